@@ -22,7 +22,7 @@
 #include "absl/status/statusor.h"
 #include "cluster/directory.h"
 #include "runtime/release.h"
-#include "storage/whole_file.h"
+#include "storage/store/whole_file.h"
 
 namespace cluster {
 

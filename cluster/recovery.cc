@@ -22,7 +22,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/rows/key_names.h"
 #include "storage/coding.h"
-#include "storage/generation.h"
+#include "storage/store/generation.h"
 
 namespace cluster {
 

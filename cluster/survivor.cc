@@ -8,8 +8,8 @@
 #include "paxos/records.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/generation.h"
-#include "storage/read_errors.h"
+#include "storage/store/generation.h"
+#include "storage/store/read_errors.h"
 
 namespace cluster {
 

@@ -22,8 +22,8 @@
 #include "absl/status/statusor.h"
 #include "cluster/data_directory.h"
 #include "runtime/task.h"
-#include "storage/log_store.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/store/store.h"
 #include "txn/shard/shard_state.h"
 
 namespace cluster {

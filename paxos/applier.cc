@@ -12,8 +12,8 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/log_store.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 namespace {

@@ -30,7 +30,7 @@
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "storage/apply_batch.h"
+#include "storage/store/apply_batch.h"
 
 namespace paxos {
 

@@ -16,9 +16,9 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "storage/log_store.h"
-#include "storage/range_snapshot.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/store/range_snapshot.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "storage/generation.h"
-#include "storage/generation_writer.h"
+#include "storage/repair/generation_writer.h"
+#include "storage/store/generation.h"
 
 namespace paxos {
 namespace {

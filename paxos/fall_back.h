@@ -17,9 +17,9 @@
 #include "absl/status/statusor.h"
 #include "paxos/records.h"
 #include "paxos/store_rescue.h"
-#include "storage/damage.h"
-#include "storage/salvage.h"
-#include "storage/store.h"
+#include "storage/repair/salvage.h"
+#include "storage/store/damage.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 

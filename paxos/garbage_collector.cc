@@ -9,7 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
-#include "storage/store.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 

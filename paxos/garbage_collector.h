@@ -26,7 +26,7 @@
 #include "runtime/task.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
-#include "storage/work_step.h"
+#include "storage/store/work_step.h"
 
 namespace paxos {
 

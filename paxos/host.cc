@@ -11,7 +11,7 @@
 #include "runtime/log.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/generation.h"
+#include "storage/store/generation.h"
 
 namespace paxos {
 namespace {

@@ -38,8 +38,8 @@
 #include "runtime/executor.h"
 #include "runtime/network.h"
 #include "runtime/task_scope.h"
-#include "storage/log_store.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/store/store.h"
 #include "truetime/truetime.h"
 
 namespace paxos {

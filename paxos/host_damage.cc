@@ -20,7 +20,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "storage/read_errors.h"
+#include "storage/store/read_errors.h"
 
 namespace paxos {
 namespace {

@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "paxos/kernel/options.h"
 #include "runtime/time.h"
-#include "storage/log_store.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/store/store.h"
 
 namespace storage {
 class Salvage;

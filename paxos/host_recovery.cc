@@ -14,8 +14,8 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/generation.h"
-#include "storage/read_errors.h"
+#include "storage/store/generation.h"
+#include "storage/store/read_errors.h"
 
 namespace paxos {
 namespace {

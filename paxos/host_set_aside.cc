@@ -18,8 +18,8 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/database.h"
-#include "storage/generation.h"
+#include "storage/store/database.h"
+#include "storage/store/generation.h"
 
 namespace paxos {
 namespace {

@@ -14,7 +14,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/disk_reserve.h"
+#include "storage/log/disk_reserve.h"
 
 namespace paxos {
 namespace {

@@ -6,7 +6,7 @@
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
 #include "runtime/status_macros.h"
-#include "storage/store.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 namespace {

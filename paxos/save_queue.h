@@ -20,7 +20,7 @@
 #include "paxos/signal.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 namespace paxos {
 

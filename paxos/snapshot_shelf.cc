@@ -13,8 +13,8 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/range_snapshot.h"
-#include "storage/store.h"
+#include "storage/store/range_snapshot.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 

@@ -22,9 +22,9 @@
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/entry.h"
 #include "runtime/task.h"
-#include "storage/apply_batch.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
+#include "storage/store/apply_batch.h"
 
 namespace storage {
 class Store;

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
-#include "storage/generation.h"
-#include "storage/generation_writer.h"
-#include "storage/read_errors.h"
+#include "storage/repair/generation_writer.h"
+#include "storage/store/generation.h"
+#include "storage/store/read_errors.h"
 
 namespace paxos {
 namespace {

@@ -22,9 +22,9 @@
 #include "absl/status/statusor.h"
 #include "paxos/host_options.h"
 #include "paxos/records.h"
-#include "storage/log_store.h"
-#include "storage/salvage.h"
-#include "storage/store.h"
+#include "storage/log/log_store.h"
+#include "storage/repair/salvage.h"
+#include "storage/store/store.h"
 
 namespace paxos {
 

@@ -1,7 +1,7 @@
 // ByteStream: an ordered, two-way connection to a client that is not a node.
 // StreamListener: accepts such connections.
 //
-// Place:       created by a listener (runtime/real/client_listener.h).
+// Place:       created by a listener (runtime/real/sockets/client_listener.h).
 // Concurrency: the executor that called Accept() or JoinLoop(). One Read() and one Write() may be
 //              in progress at the same time.
 #ifndef RUNTIME_BYTE_STREAM_H_

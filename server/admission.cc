@@ -11,14 +11,14 @@
 #include "absl/strings/str_split.h"
 #include "cluster/data_directory.h"
 #include "runtime/deadline.h"
-#include "runtime/real/join_secret.h"
-#include "runtime/real/keyring.h"
-#include "runtime/real/socket_listener.h"
-#include "runtime/real/text_log.h"
+#include "runtime/real/process/text_log.h"
+#include "runtime/real/sockets/socket_listener.h"
+#include "runtime/real/tls/join_secret.h"
+#include "runtime/real/tls/keyring.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "server/real_node.h"
-#include "storage/whole_file.h"
+#include "storage/store/whole_file.h"
 
 namespace server {
 namespace {

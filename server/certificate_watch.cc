@@ -3,7 +3,7 @@
 #include "runtime/blocking.h"
 #include "runtime/log.h"
 #include "runtime/metrics.h"
-#include "runtime/real/keyring.h"
+#include "runtime/real/tls/keyring.h"
 #include "runtime/sleep.h"
 
 namespace server {

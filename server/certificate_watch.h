@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "runtime/metrics.h"
-#include "runtime/real/client_listener.h"
 #include "runtime/real/real_world.h"
+#include "runtime/real/sockets/client_listener.h"
 #include "runtime/task.h"
 
 namespace server {

@@ -6,7 +6,7 @@
 #include "cluster/founding.h"
 #include "runtime/blocking.h"
 #include "runtime/random.h"
-#include "runtime/real/listen_address.h"
+#include "runtime/real/sockets/listen_address.h"
 #include "runtime/status_macros.h"
 #include "server/admission.h"
 #include "sql/catalog/key_space.h"

@@ -19,7 +19,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "sql/exec/scan_program.h"
+#include "sql/exec/scan/scan_program.h"
 #include "txn/shard/vacant_state.h"
 
 namespace server {

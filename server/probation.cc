@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "storage/file_names.h"
-#include "storage/whole_file.h"
+#include "storage/store/whole_file.h"
 
 namespace server {
 namespace {

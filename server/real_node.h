@@ -22,10 +22,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/real/client_listener.h"
-#include "runtime/real/host_scratch.h"
+#include "runtime/real/files/host_scratch.h"
 #include "runtime/real/real_world.h"
-#include "runtime/real/tls_options.h"
+#include "runtime/real/sockets/client_listener.h"
+#include "runtime/real/tls/tls_options.h"
 #include "runtime/task_scope.h"
 #include "server/admission.h"
 #include "server/closed_front.h"

@@ -17,10 +17,10 @@
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "sql/rows/key_names.h"
-#include "storage/generation.h"
-#include "storage/generation_writer.h"
 #include "storage/key_encoding.h"
-#include "storage/read_errors.h"
+#include "storage/repair/generation_writer.h"
+#include "storage/store/generation.h"
+#include "storage/store/read_errors.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/vacant_state.h"
 

@@ -11,8 +11,8 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/range_survey.h"
-#include "storage/store.h"
+#include "storage/store/range_survey.h"
+#include "storage/store/store.h"
 #include "txn/gateway/first_error.h"
 #include "txn/kernel/lock.h"
 

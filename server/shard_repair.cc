@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "paxos/store_rescue.h"
 #include "runtime/status_macros.h"
-#include "storage/stored_key.h"
+#include "storage/store/stored_key.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/vacant_state.h"
 

@@ -14,7 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/records.h"
-#include "storage/salvage.h"
+#include "storage/repair/salvage.h"
 #include "txn/shard/commands.h"
 
 namespace server {

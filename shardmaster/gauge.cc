@@ -9,8 +9,8 @@
 #include "runtime/rest.h"
 #include "runtime/sleep.h"
 #include "runtime/world.h"
-#include "storage/range_survey.h"
-#include "storage/store.h"
+#include "storage/store/range_survey.h"
+#include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/shard/shard_machine.h"
 

@@ -1,74 +1,30 @@
 add_floor(
   simulation
-  SOURCES
-    campaign.cc
-    deadlock_scenarios.cc
-    deadlock_watcher.cc
-    drawn_options.cc
-    group_truth.cc
-    guard_truth.cc
-    harms.cc
-    host_node.cc
-    isolation_scenarios.cc
-    ledger_node.cc
-    lock_sights.cc
-    lock_watcher.cc
-    membership_operator.cc
-    nemesis.cc
-    paxos_cluster.cc
-    paxos_harms.cc
-    paxos_liar_scenario.cc
-    paxos_node.cc
-    paxos_reconfig_scenario.cc
-    paxos_scenario.cc
-    paxos_watchers.cc
-    register_client.cc
-    register_command.cc
-    register_machine.cc
-    register_protocol.cc
-    register_service.cc
-    replay_scenario.cc
-    replica_contents.cc
-    rules.cc
-    runtime_scenario.cc
-    scenarios.cc
-    sent_messages.cc
-    server_cluster.cc
-    server_node.cc
-    session_connection.cc
-    shard_operator.cc
-    pending_work.cc
-    shard_watcher.cc
-    simulated_source.cc
-    sql_scenarios.cc
-    storage_scenario.cc
-    time_cluster.cc
-    time_node.cc
-    time_watchers.cc
-    transaction_client.cc
-    transaction_cluster.cc
-    transaction_node.cc
-    transaction_scenarios.cc
-    truetime_liar_scenario.cc
-    truetime_scenario.cc
-    cluster_frame.cc
-    broken_link_scenario.cc
-    last_copy_scenario.cc
-    story/story.cc
-    story/narrator.cc
-    story/stage.cc
-    story/plays.cc
-    story/testimony.cc
-    steering.cc
-    steered/aimed_harms.cc
-    steered/lease_watcher.cc
-    steered/schema_moments.cc
-    steered/server_moments.cc
-    steered/transaction_moments.cc
-    leap_scenario.cc
-    schema_leftovers.cc
-    upgrade_scenario.cc
-    passing_faults_scenario.cc
+  SOURCES rules.cc
+          frame/cluster_frame.cc frame/drawn_options.cc frame/group_truth.cc frame/harms.cc
+          frame/host_node.cc frame/nemesis.cc frame/pending_work.cc frame/register_command.cc
+          frame/replica_contents.cc frame/sent_messages.cc frame/simulated_source.cc
+          frame/steering.cc frame/time_cluster.cc frame/time_node.cc frame/time_watchers.cc
+          paxos/membership_operator.cc paxos/paxos_cluster.cc paxos/paxos_harms.cc
+          paxos/paxos_node.cc paxos/paxos_watchers.cc paxos/register_client.cc
+          paxos/register_machine.cc paxos/register_protocol.cc paxos/register_service.cc
+          scenarios/broken_link_scenario.cc scenarios/campaign.cc scenarios/deadlock_scenarios.cc
+          scenarios/isolation_scenarios.cc scenarios/last_copy_scenario.cc
+          scenarios/leap_scenario.cc scenarios/passing_faults_scenario.cc
+          scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
+          scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
+          scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc
+          scenarios/transaction_scenarios.cc scenarios/truetime_liar_scenario.cc
+          scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc
+          servers/schema_leftovers.cc servers/server_node.cc servers/session_connection.cc
+          steered/aimed_harms.cc steered/lease_watcher.cc steered/schema_moments.cc
+          steered/server_moments.cc steered/transaction_moments.cc
+          story/narrator.cc story/plays.cc story/stage.cc story/story.cc story/testimony.cc
+          transactions/deadlock_watcher.cc transactions/guard_truth.cc transactions/ledger_node.cc
+          transactions/lock_sights.cc transactions/lock_watcher.cc transactions/server_cluster.cc
+          transactions/shard_operator.cc transactions/shard_watcher.cc
+          transactions/transaction_client.cc transactions/transaction_cluster.cc
+          transactions/transaction_node.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb)

@@ -1,49 +1,16 @@
 add_floor(
   storage
-  SOURCES
-    apply_batch.cc
-    coding.cc
-    crc32c.cc
-    database.cc
-    generation.cc
-    key_encoding.cc
-    log_cleaner.cc
-    log_committer.cc
-    log_format.cc
-    log_index.cc
-    log_metrics.cc
-    log_reader.cc
-    log_recovery.cc
-    log_scan.cc
-    log_segment.cc
-    log_store.cc
-    range_scan.cc
-    range_snapshot.cc
-    range_survey.cc
-    range_work.cc
-    snapshot_chunk.cc
-    store.cc
-    stored_key.cc
-    view.cc
-    whole_file.cc
-    write_ahead_log.cc
-    write_chain.cc
-    damage.cc
-    disk_reserve.cc
-    generation_writer.cc
-    manifest.cc
-    memory_overlay.cc
-    salvage.cc
-    table_walk.cc
-    bloom_filter.cc
-    store_compaction.cc
-    manifest_twins.cc
-    read_errors.cc
-    stored_groups.cc
-    file_names.cc
-    dead_stretches.cc
-    key_order.cc
-    key_walk.cc
-    stretch_finder.cc
+  SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc
+          log/disk_reserve.cc log/log_cleaner.cc log/log_committer.cc log/log_format.cc
+          log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
+          log/log_segment.cc log/log_store.cc log/write_ahead_log.cc
+          repair/generation_writer.cc repair/salvage.cc repair/table_walk.cc
+          store/apply_batch.cc store/bloom_filter.cc store/damage.cc store/database.cc
+          store/dead_stretches.cc store/generation.cc store/key_order.cc store/key_walk.cc
+          store/manifest.cc store/manifest_twins.cc store/memory_overlay.cc store/range_scan.cc
+          store/range_snapshot.cc store/range_survey.cc store/range_work.cc store/read_errors.cc
+          store/snapshot_chunk.cc store/store.cc store/store_compaction.cc store/stored_groups.cc
+          store/stored_key.cc store/stretch_finder.cc store/view.cc store/whole_file.cc
+          store/write_chain.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "storage/whole_file.h"
+#include "storage/store/whole_file.h"
 
 namespace storage {
 

@@ -12,8 +12,8 @@
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
-#include "storage/store.h"
-#include "storage/view.h"
+#include "storage/store/store.h"
+#include "storage/store/view.h"
 
 namespace bench {
 namespace {

@@ -16,8 +16,8 @@
 #include "runtime/random.h"
 #include "runtime/real/real_world.h"
 #include "runtime/status_macros.h"
-#include "storage/range_snapshot.h"
-#include "storage/store.h"
+#include "storage/store/range_snapshot.h"
+#include "storage/store/store.h"
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "cli/shell/run_shell.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
-#include "runtime/real/server_process.h"
+#include "runtime/real/process/server_process.h"
 #include "runtime/status_macros.h"
 #include "server/local_cluster.h"
 

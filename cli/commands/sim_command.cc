@@ -21,9 +21,9 @@
 #include "runtime/format.h"
 #include "runtime/simulated/trace.h"
 #include "runtime/status_macros.h"
-#include "simulation/campaign.h"
 #include "simulation/rules.h"
 #include "simulation/scenario.h"
+#include "simulation/scenarios/campaign.h"
 #include "simulation/story/narrator.h"
 #include "simulation/story/plays.h"
 

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "runtime/real/socket_address.h"
+#include "runtime/real/sockets/socket_address.h"
 #include "runtime/status_macros.h"
 #include "server/experiments/supervisor.h"
 

@@ -12,9 +12,9 @@
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
 #include "server/cluster_functions.h"
-#include "sql/expression/aggregates.h"
-#include "sql/expression/function_tables.h"
-#include "sql/plan/function_signatures.h"
+#include "sql/expression/functions/aggregates.h"
+#include "sql/expression/functions/function_tables.h"
+#include "sql/plan/bind/function_signatures.h"
 
 namespace cli {
 namespace {

@@ -24,7 +24,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/log.h"
-#include "runtime/real/tls_options.h"
+#include "runtime/real/tls/tls_options.h"
 #include "runtime/task.h"
 #include "runtime/when.h"
 #include "runtime/world.h"

@@ -4,9 +4,9 @@
 #include <memory>
 #include <optional>
 
-#include "simulation/drawn_options.h"
+#include "simulation/frame/drawn_options.h"
 #include "simulation/steered/node_parts.h"
-#include "simulation/transaction_node.h"
+#include "simulation/transactions/transaction_node.h"
 #include "txn/leader/shard.h"
 
 namespace simulation {

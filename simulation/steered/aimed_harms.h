@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "simulation/nemesis.h"
+#include "simulation/frame/nemesis.h"
 
 namespace simulation {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "paxos/group.h"
-#include "simulation/host_node.h"
-#include "simulation/server_node.h"
+#include "simulation/frame/host_node.h"
+#include "simulation/servers/server_node.h"
 
 namespace simulation {
 

@@ -2,16 +2,16 @@
 #include <algorithm>
 #include <vector>
 
-#include "simulation/drawn_options.h"
-#include "simulation/paxos_harms.h"
-#include "simulation/scenario_list.h"
-#include "simulation/server_cluster.h"
-#include "simulation/session_connection.h"
+#include "simulation/frame/drawn_options.h"
+#include "simulation/frame/steering.h"
+#include "simulation/frame/time_watchers.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+#include "simulation/servers/session_connection.h"
 #include "simulation/steered/aimed_harms.h"
 #include "simulation/steered/lease_watcher.h"
 #include "simulation/steered/node_parts.h"
-#include "simulation/steering.h"
-#include "simulation/time_watchers.h"
+#include "simulation/transactions/server_cluster.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "txn/leader/shard_context.h"

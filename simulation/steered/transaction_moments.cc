@@ -3,15 +3,15 @@
 #include <utility>
 #include <vector>
 
-#include "simulation/drawn_options.h"
-#include "simulation/paxos_harms.h"
-#include "simulation/scenario_list.h"
+#include "simulation/frame/drawn_options.h"
+#include "simulation/frame/steering.h"
+#include "simulation/frame/time_watchers.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
 #include "simulation/steered/aimed_harms.h"
 #include "simulation/steered/lease_watcher.h"
 #include "simulation/steered/node_parts.h"
-#include "simulation/steering.h"
-#include "simulation/time_watchers.h"
-#include "simulation/transaction_cluster.h"
+#include "simulation/transactions/transaction_cluster.h"
 
 namespace simulation {
 

@@ -14,8 +14,8 @@
 #include "paxos/group.h"
 #include "runtime/release.h"
 #include "runtime/simulated/universe.h"
-#include "simulation/cluster_frame.h"
-#include "simulation/server_node.h"
+#include "simulation/frame/cluster_frame.h"
+#include "simulation/servers/server_node.h"
 
 namespace simulation {
 

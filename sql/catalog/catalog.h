@@ -89,8 +89,8 @@ class Catalog {
   bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }
   const Table* FindExtension(std::string_view name) const;
 
-  // A cache for data that the planner derives from the tables (sql/plan/table_expression.h). All
-  // its users must share one loop.
+  // A cache for data that the planner derives from the tables (sql/plan/bind/table_expression.h).
+  // All its users must share one loop.
   class Kept {
    public:
     virtual ~Kept() = default;

@@ -19,7 +19,7 @@
 #include "sql/define/user_types.h"
 #include "sql/define/views.h"
 #include "sql/expression/function.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/plan/attribute.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/modifier.h"

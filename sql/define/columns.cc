@@ -12,7 +12,7 @@
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/texts.h"
-#include "sql/plan/type_name.h"
+#include "sql/plan/bind/type_name.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {

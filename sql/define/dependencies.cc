@@ -9,7 +9,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/views.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -14,7 +14,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/object_lookup.h"
 
 namespace sql {
 namespace {

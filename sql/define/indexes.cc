@@ -13,8 +13,8 @@
 #include "sql/define/names.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/texts.h"
-#include "sql/expression/identifier.h"
-#include "sql/plan/column_name.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/plan/bind/column_name.h"
 #include "sql/rows/key_datum.h"
 #include "sql/syntax/parse.h"
 

@@ -11,7 +11,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/define/columns.h"
 #include "sql/define/names.h"
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -10,7 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/errors.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 
 namespace sql::define {
 namespace {

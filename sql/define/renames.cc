@@ -16,7 +16,7 @@
 #include "sql/define/sequences.h"
 #include "sql/define/texts.h"
 #include "sql/define/views.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 
 namespace sql::define {
 namespace {

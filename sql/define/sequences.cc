@@ -13,8 +13,8 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/expression/identifier.h"
-#include "sql/plan/type_name.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/plan/bind/type_name.h"
 
 namespace sql::define {
 namespace {

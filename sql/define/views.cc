@@ -18,7 +18,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/texts.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/plan/definition_binder.h"
 
 namespace sql::define {

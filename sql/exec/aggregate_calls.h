@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "sql/exec/distinct_rows.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/group/distinct_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/expression/function.h"

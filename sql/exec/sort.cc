@@ -4,7 +4,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/row_order.h"
-#include "sql/exec/scan_hints.h"
+#include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"

@@ -11,7 +11,7 @@
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/value_budget.h"
 #include "sql/plan/attribute.h"
-#include "sql/plan/row_function.h"
+#include "sql/plan/bind/row_function.h"
 #include "sql/types/error.h"
 
 namespace sql {

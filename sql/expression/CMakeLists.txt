@@ -2,19 +2,28 @@ find_package(ICU REQUIRED COMPONENTS uc)
 
 add_floor(
   sql/expression
-  SOURCES aggregates.cc aggregates_statistic.cc cast_input.cc casts.cc casts_number.cc casts_text.cc
-          casts_time.cc choose.cc decimal_math.cc evaluate.cc expression.cc expression_text.cc
-          fold.cc function.cc functions_array.cc functions_catalog.cc json/building.cc
-          functions_moment_reading.cc functions_moment_text.cc functions_number.cc
-          functions_number_text.cc functions_regex.cc functions_row_id.cc functions_system.cc
-          functions_text.cc functions_text_format.cc functions_time.cc identifier.cc letters.cc
-          like.cc moment_format.cc numbered_functions.cc operators_comparison.cc operators_number.cc
-          operators_text.cc operators_time.cc regex.cc regex_pattern.cc registered.cc resolver.cc
-          resolver_common.cc type_category.cc regex_automaton.cc number_format.cc
-          functions_privilege.cc object_lookup.cc functions_waiting.cc object_text.cc records.cc
-          subscripts.cc json/document.cc json/reading.cc json/jsonb_edits.cc functions_enum.cc
-          functions_range.cc functions_network.cc functions_bits.cc functions_extension.cc
-          json/path_item.cc json/path_query.cc missing_functions.cc functions_unicode.cc
+  SOURCES evaluate.cc expression.cc expression_text.cc fold.cc function.cc letters.cc
+          numbered_functions.cc registered.cc type_category.cc
+          casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
+          casts/casts_time.cc
+          functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
+          functions/functions_array.cc functions/functions_bits.cc functions/functions_catalog.cc
+          functions/functions_enum.cc functions/functions_extension.cc
+          functions/functions_moment_reading.cc functions/functions_moment_text.cc
+          functions/functions_network.cc functions/functions_number.cc
+          functions/functions_number_text.cc functions/functions_privilege.cc
+          functions/functions_range.cc functions/functions_regex.cc functions/functions_row_id.cc
+          functions/functions_system.cc functions/functions_text.cc
+          functions/functions_text_format.cc functions/functions_time.cc
+          functions/functions_unicode.cc functions/functions_waiting.cc functions/identifier.cc
+          functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
+          functions/object_text.cc functions/operators_comparison.cc functions/operators_number.cc
+          functions/operators_text.cc functions/operators_time.cc functions/records.cc
+          json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc
+          json/reading.cc
+          patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
+          resolver/choose.cc resolver/missing_functions.cc resolver/resolver.cc
+          resolver/resolver_common.cc resolver/subscripts.cc
   FLOORS runtime sql/types sql/syntax sql/catalog
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr ICU::uc)

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
-#include "sql/expression/function_tables.h"
+#include "sql/expression/functions/function_tables.h"
 #include "sql/expression/registry.h"
 #include "sql/types/range.h"
 #include "sql/types/type_definition.h"

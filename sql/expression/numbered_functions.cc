@@ -11,8 +11,8 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/identifier.h"
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 
 namespace sql {

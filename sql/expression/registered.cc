@@ -14,10 +14,10 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/expression/numbered_functions.h"
-#include "sql/expression/object_lookup.h"
-#include "sql/expression/object_text.h"
 #include "sql/types/error.h"
 
 namespace sql {

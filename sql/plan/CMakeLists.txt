@@ -1,43 +1,15 @@
 add_floor(
   sql/plan
-  SOURCES
-    access_path.cc
-    attribute.cc
-    binding.cc
-    call_binder.cc
-    change_planner.cc
-    column_name.cc
-    estimates.cc
-    explain.cc
-    expression_binder.cc
-    from_binder.cc
-    grouping.cc
-    join_planner.cc
-    key_tests.cc
-    lock_planner.cc
-    logical.cc
-    ordering.cc
-    physical_planner.cc
-    planner.cc
-    query_binder.cc
-    recursion_binder.cc
-    rewrite.cc
-    row_function.cc
-    scan_planner.cc
-    scope.cc
-    select_binder.cc
-    subquery_binder.cc
-    table_expression.cc
-    type_name.cc
-    placement.cc
-    same_subquery.cc
-    change_target.cc
-    definition_binder.cc
-    function_table.cc
-    implication.cc
-    insert_planner.cc
-    named_queries.cc
-    record_binder.cc
-    reference_planner.cc
+  SOURCES attribute.cc binding.cc definition_binder.cc estimates.cc explain.cc key_tests.cc
+          logical.cc named_queries.cc placement.cc planner.cc
+          bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
+          bind/from_binder.cc bind/function_table.cc bind/grouping.cc bind/query_binder.cc
+          bind/record_binder.cc bind/recursion_binder.cc bind/row_function.cc bind/same_subquery.cc
+          bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
+          bind/type_name.cc
+          optimize/access_path.cc optimize/implication.cc optimize/join_planner.cc
+          optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
+          optimize/rewrite.cc optimize/scan_planner.cc
+          write/change_planner.cc write/insert_planner.cc write/reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
   PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector)

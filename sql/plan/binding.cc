@@ -4,8 +4,8 @@
 #include <string>
 
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
-#include "sql/plan/table_expression.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"

@@ -16,10 +16,10 @@
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/bind/scope.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/plan.h"
-#include "sql/plan/scope.h"
 #include "sql/plan/table_sizes.h"
 #include "sql/syntax/statement.h"
 

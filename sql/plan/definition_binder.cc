@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
-#include "sql/plan/change_target.h"
-#include "sql/plan/physical_planner.h"
+#include "sql/plan/bind/change_target.h"
+#include "sql/plan/optimize/physical_planner.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/internal_error.h"
 

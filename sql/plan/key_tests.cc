@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "sql/plan/implication.h"
+#include "sql/plan/optimize/implication.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/plan/change_planner.h"
-#include "sql/plan/query_binder.h"
-#include "sql/plan/rewrite.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/write/change_planner.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 

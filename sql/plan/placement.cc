@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/query_binder.h"
 #include "sql/plan/conditions.h"
-#include "sql/plan/query_binder.h"
 
 namespace sql {
 namespace {

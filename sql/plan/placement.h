@@ -6,7 +6,7 @@
 #define SQL_PLAN_PLACEMENT_H_
 
 #include "absl/status/statusor.h"
-#include "sql/plan/expression_binder.h"
+#include "sql/plan/bind/expression_binder.h"
 
 namespace sql {
 

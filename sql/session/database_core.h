@@ -17,7 +17,7 @@
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/coordination/coordination.h"
 #include "sql/exec/execute.h"
-#include "sql/expression/row_ids.h"
+#include "sql/expression/functions/row_ids.h"
 #include "sql/migration/schema_service.h"
 #include "sql/roles/roles.h"
 #include "sql/session/counted_tables.h"

@@ -19,7 +19,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
-#include "sql/expression/row_ids.h"
+#include "sql/expression/functions/row_ids.h"
 #include "sql/migration/index_progress.h"
 #include "sql/session/learned_locks.h"
 #include "txn/kernel/transaction_id.h"

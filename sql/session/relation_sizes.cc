@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
-#include "sql/expression/object_lookup.h"
-#include "sql/expression/object_text.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/rows/row_codec.h"
 #include "sql/session/database_core.h"
 

@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
-#include "sql/plan/type_name.h"
+#include "sql/plan/bind/type_name.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 

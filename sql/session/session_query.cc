@@ -6,7 +6,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/session/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"

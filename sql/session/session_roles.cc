@@ -10,7 +10,7 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/roles/roles.h"
 #include "sql/session/session_core.h"
 #include "sql/session/stored_defaults.h"

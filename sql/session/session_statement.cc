@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/session/setting_table.h"

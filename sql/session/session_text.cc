@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/session/error_names.h"
 #include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"

@@ -10,7 +10,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/coordination/coordination.h"
-#include "sql/expression/object_text.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/session/cluster_sessions.h"
 #include "sql/session/database_core.h"
 #include "sql/session/relation_sizes.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sql/expression/object_text.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/syntax/stored_text.h"
 #include "sql/views/catalog_rows.h"
 

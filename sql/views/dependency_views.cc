@@ -2,7 +2,7 @@
 // the sequence of a column.
 #include <string>
 
-#include "sql/expression/object_lookup.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/syntax/stored_text.h"
 #include "sql/views/catalog_rows.h"
 

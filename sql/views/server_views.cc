@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/oids.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/types/zone_list.h"
 #include "sql/views/catalog_rows.h"
 

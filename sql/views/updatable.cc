@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/expression/identifier.h"
-#include "sql/expression/object_text.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
 

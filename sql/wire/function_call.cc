@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/identifier.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/expression/numbered_functions.h"
 #include "sql/session/first_value.h"
 #include "sql/wire/conversation.h"

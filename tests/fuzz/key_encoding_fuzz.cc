@@ -6,7 +6,7 @@
 
 #include "runtime/check.h"
 #include "storage/key_encoding.h"
-#include "storage/stored_key.h"
+#include "storage/store/stored_key.h"
 
 namespace {
 

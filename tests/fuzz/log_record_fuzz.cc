@@ -6,9 +6,9 @@
 
 #include "runtime/check.h"
 #include "storage/crc32c.h"
-#include "storage/log_format.h"
-#include "storage/log_index.h"
-#include "storage/log_scan.h"
+#include "storage/log/log_format.h"
+#include "storage/log/log_index.h"
+#include "storage/log/log_scan.h"
 
 namespace {
 

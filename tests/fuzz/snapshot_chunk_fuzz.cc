@@ -7,8 +7,8 @@
 #include "runtime/check.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
-#include "storage/snapshot_chunk.h"
-#include "storage/stored_key.h"
+#include "storage/store/snapshot_chunk.h"
+#include "storage/store/stored_key.h"
 
 namespace {
 

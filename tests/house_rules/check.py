@@ -24,7 +24,7 @@ from exemptions import EXEMPTIONS, without_exempt
 from source import Source, Violation
 
 RULES = [
-    floors.check_txn_rooms,
+    floors.check_rooms,
     floors.check_kernel_includes,
     floors.check_level_readers,
     world.check_world,

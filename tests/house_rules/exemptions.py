@@ -20,7 +20,7 @@ EXEMPTIONS: List[Exemption] = [
         "metrics are made from any loop; the lock guards their registry only",
     ),
     Exemption(
-        "storage/dead_stretches.*",
+        "storage/store/dead_stretches.*",
         {"lock"},
         "reads on any thread share what they find, as they share LevelDB's cache",
     ),
@@ -42,7 +42,7 @@ EXEMPTIONS: List[Exemption] = [
         "ClockStamp, a value, is declared with the network",
     ),
     Exemption(
-        "simulation/ledger_node.cc",
+        "simulation/transactions/ledger_node.cc",
         {"libraries"},
         "checks the simulated disk with a store, LevelDB itself",
     ),

@@ -8,8 +8,16 @@ from source import Source, Violation
 # Pairs of floors that must not include each other, whatever their order.
 STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
 
-# The subfolders (rooms) of txn/, lowest first.
-TXN_ROOMS = ["txn/kernel", "txn/shard", "txn/calls", "txn/leader", "txn/gateway"]
+# The subfolders (rooms) of each floor, lowest first.
+ROOMS = {
+    "runtime/real": ["threads", "process", "files", "tls", "sockets", "network"],
+    "storage": ["log", "store", "repair"],
+    "txn": ["kernel", "shard", "calls", "leader", "gateway"],
+    "sql/expression": ["patterns", "casts", "functions", "json", "resolver"],
+    "sql/plan": ["bind", "optimize", "write"],
+    "sql/exec": ["spill", "scan", "join", "group", "write"],
+    "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered"],
+}
 
 # Each key may be included only by the listed floors, and by tests.
 KNOWN_ONLY_TO = {
@@ -101,14 +109,16 @@ def check_floors(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
             )
 
 
-def check_txn_rooms(source: Source) -> Iterator[Violation]:
-    """A subfolder of txn/ includes only itself and the subfolders below it."""
-    own = floor_of(source.path, TXN_ROOMS)
+def check_rooms(source: Source) -> Iterator[Violation]:
+    """A room includes no room of its floor that is above it."""
+    floor = floor_of(source.path, list(ROOMS))
+    rooms = [f"{floor}/{room}" for room in ROOMS[floor]] if floor else []
+    own = floor_of(source.path, rooms)
     if own is None:
         return
     for include in source.includes:
-        other = floor_of(include.path, TXN_ROOMS)
-        if other is not None and TXN_ROOMS.index(other) > TXN_ROOMS.index(own):
+        other = floor_of(include.path, rooms)
+        if other is not None and rooms.index(other) > rooms.index(own):
             yield Violation(
                 source.path, include.line, "rooms", f"{own} includes {other}, which is above it."
             )

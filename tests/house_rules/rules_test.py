@@ -95,7 +95,7 @@ class FloorsTest(RuleTest):
 
     def test_the_rooms_of_txn_include_only_downwards(self):
         rooms = ["kernel", "shard", "calls", "leader", "gateway"]
-        rule = floors.check_txn_rooms
+        rule = floors.check_rooms
         for lower, upper in zip(rooms, rooms[1:]):
             upwards = f'#include "txn/{upper}/a.h"\n'
             self.refuses(rule, upwards, "rooms", path=f"txn/{lower}/b.h")

@@ -6,7 +6,7 @@
 #include "runtime/check.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 
 namespace paxos {
 

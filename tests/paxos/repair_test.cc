@@ -8,7 +8,7 @@
 #include "paxos/errors.h"
 #include "paxos/paxos.pb.h"
 #include "runtime/when.h"
-#include "storage/database.h"
+#include "storage/store/database.h"
 #include "tests/paxos/cluster.h"
 
 namespace paxos {

@@ -1,5 +1,5 @@
 // Tests that a campaign stops at the first failing seed and detects nondeterminism.
-#include "simulation/campaign.h"
+#include "simulation/scenarios/campaign.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "runtime/simulated/universe.h"
-#include "simulation/simulated_source.h"
+#include "simulation/frame/simulated_source.h"
 #include "truetime/truetime.h"
 
 namespace simulation {

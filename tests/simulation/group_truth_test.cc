@@ -1,5 +1,5 @@
 // Tests that GroupTruth detects each kind of violation and accepts valid histories.
-#include "simulation/group_truth.h"
+#include "simulation/frame/group_truth.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "runtime/simulated/universe.h"
-#include "simulation/sent_messages.h"
+#include "simulation/frame/sent_messages.h"
 
 namespace simulation {
 namespace {

@@ -1,5 +1,5 @@
 // Tests that the comparison of replicas reads every version, and reports only real differences.
-#include "simulation/replica_contents.h"
+#include "simulation/frame/replica_contents.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Tests that SentMessages detects a replica that forgets a promise, vote or accepted value.
-#include "simulation/sent_messages.h"
+#include "simulation/frame/sent_messages.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

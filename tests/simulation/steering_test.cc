@@ -1,12 +1,12 @@
 // Tests required probes, and faults that are steered to probes.
-#include "simulation/steering.h"
+#include "simulation/frame/steering.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <vector>
 
-#include "simulation/campaign.h"
+#include "simulation/scenarios/campaign.h"
 
 namespace simulation {
 

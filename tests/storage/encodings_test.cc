@@ -9,8 +9,8 @@
 #include "runtime/random.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
-#include "storage/stored_key.h"
-#include "storage/write_chain.h"
+#include "storage/store/stored_key.h"
+#include "storage/store/write_chain.h"
 
 namespace storage {
 namespace {

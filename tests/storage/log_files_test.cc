@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/run_on.h"
 #include "runtime/task_scope.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace storage {

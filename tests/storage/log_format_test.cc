@@ -1,5 +1,5 @@
 // Tests the log format of docs/formats.md: round trips, and the rejection of invalid bytes.
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "storage/crc32c.h"
-#include "storage/log_scan.h"
+#include "storage/log/log_scan.h"
 
 namespace storage {
 namespace {

@@ -1,11 +1,11 @@
 // Tests LogIndex, the in-memory index of the log's files.
-#include "storage/log_index.h"
+#include "storage/log/log_index.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 
 namespace storage {
 namespace {

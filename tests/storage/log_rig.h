@@ -16,7 +16,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 namespace storage {
 

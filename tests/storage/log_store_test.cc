@@ -1,5 +1,5 @@
 // Tests each guarantee of the log store on a simulated machine.
-#include "storage/log_store.h"
+#include "storage/log/log_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
-#include "storage/log_format.h"
+#include "storage/log/log_format.h"
 #include "tests/storage/log_rig.h"
 
 namespace storage {

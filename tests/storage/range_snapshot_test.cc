@@ -1,6 +1,6 @@
 // Tests that a snapshot copies a range exactly between simulated machines, despite crashes and
 // repeated, corrupt or foreign chunks (PX-SNAPSHOT).
-#include "storage/range_snapshot.h"
+#include "storage/store/range_snapshot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
-#include "storage/snapshot_chunk.h"
+#include "storage/store/snapshot_chunk.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/trials.h"

@@ -10,8 +10,8 @@
 
 #include "runtime/random.h"
 #include "runtime/time.h"
-#include "storage/apply_batch.h"
-#include "storage/view.h"
+#include "storage/store/apply_batch.h"
+#include "storage/store/view.h"
 
 namespace storage {
 

@@ -16,8 +16,8 @@
 #include "runtime/random.h"
 #include "runtime/simulated/simulated_disk.h"
 #include "runtime/simulated/simulated_env.h"
-#include "storage/database.h"
-#include "storage/write_ahead_log.h"
+#include "storage/log/write_ahead_log.h"
+#include "storage/store/database.h"
 #include "tests/storage/row_model.h"
 #include "tests/trials.h"
 

@@ -12,8 +12,8 @@
 #include "runtime/real/real_world.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
-#include "storage/range_snapshot.h"
-#include "storage/store.h"
+#include "storage/store/range_snapshot.h"
+#include "storage/store/store.h"
 
 namespace storage {
 namespace {

@@ -14,7 +14,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "storage/store.h"
+#include "storage/store/store.h"
 
 namespace storage {
 

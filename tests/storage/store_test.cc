@@ -1,6 +1,6 @@
 // Tests the store's life cycle: full and failing disks, damage and wiping, and reopening while in
 // use.
-#include "storage/store.h"
+#include "storage/store/store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,8 +14,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
-#include "storage/database.h"
-#include "storage/range_survey.h"
+#include "storage/store/database.h"
+#include "storage/store/range_survey.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/trials.h"

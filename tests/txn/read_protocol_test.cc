@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "storage/database.h"
+#include "storage/store/database.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/leader/shard.h"
 #include "txn/shard/refusal.h"

@@ -9,9 +9,9 @@
 
 #include "paxos/store_rescue.h"
 #include "runtime/simulated/simulated_env.h"
-#include "storage/generation.h"
-#include "storage/generation_writer.h"
-#include "storage/whole_file.h"
+#include "storage/repair/generation_writer.h"
+#include "storage/store/generation.h"
+#include "storage/store/whole_file.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
 

@@ -6,7 +6,7 @@
 #include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "storage/range_scan.h"
+#include "storage/store/range_scan.h"
 
 namespace txn {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/blocking.h"
 #include "runtime/task.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 #include "txn/calls/row_program.h"
 #include "txn/kernel/rows.h"
 #include "txn/shard/shard_read.h"

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "storage/bloom_filter.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 #include "storage/faults.h"
+#include "storage/store/bloom_filter.h"
 
 namespace txn {
 

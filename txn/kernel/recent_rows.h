@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 #include "txn/kernel/prepared_table.h"
 
 namespace txn {

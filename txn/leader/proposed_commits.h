@@ -21,7 +21,7 @@
 
 #include "paxos/signal.h"
 #include "runtime/time.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/prepared_table.h"
 #include "txn/leader/leader_locks.h"

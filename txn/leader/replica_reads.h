@@ -21,7 +21,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 #include "txn/calls/read_rows.h"
 
 namespace paxos {

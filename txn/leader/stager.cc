@@ -6,7 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
-#include "storage/store.h"
+#include "storage/store/store.h"
 #include "txn/calls/calls.h"
 #include "txn/shard/errors.h"
 #include "txn/shard/part.h"

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
-#include "storage/apply_batch.h"
+#include "storage/store/apply_batch.h"
 
 namespace txn {
 

@@ -26,7 +26,7 @@
 #include "absl/status/statusor.h"
 #include "paxos/state_machine.h"
 #include "runtime/task.h"
-#include "storage/store.h"
+#include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/kernel/prepared_table.h"
 #include "txn/kernel/recent_rows.h"

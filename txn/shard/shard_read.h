@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/view.h"
+#include "storage/store/view.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/apply_batch.h"
-#include "storage/view.h"
+#include "storage/store/apply_batch.h"
+#include "storage/store/view.h"
 #include "txn/kernel/prepared_table.h"
 
 namespace txn {

@@ -6,7 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "storage/key_encoding.h"
-#include "storage/stored_key.h"
+#include "storage/store/stored_key.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
 

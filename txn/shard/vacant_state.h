@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
-#include "storage/salvage.h"
+#include "storage/repair/salvage.h"
 
 namespace txn {
 

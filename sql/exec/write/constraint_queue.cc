@@ -11,7 +11,7 @@
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/pending_checks.h"
-#include "sql/plan/reference_planner.h"
+#include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
 
 namespace sql {

@@ -14,8 +14,8 @@
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
-#include "sql/plan/reference_planner.h"
-#include "sql/plan/table_expression.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
 

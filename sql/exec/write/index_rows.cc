@@ -4,7 +4,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
-#include "sql/plan/table_expression.h"
+#include "sql/plan/bind/table_expression.h"
 
 namespace sql {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/write/constraints.h"
-#include "sql/plan/table_expression.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 

@@ -15,7 +15,7 @@
 #include "absl/types/span.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/casts.h"
+#include "sql/expression/casts/casts.h"
 #include "sql/expression/json/path_item.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"

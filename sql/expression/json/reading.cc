@@ -14,7 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/casts.h"
+#include "sql/expression/casts/casts.h"
 #include "sql/expression/json/document.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"

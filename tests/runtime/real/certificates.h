@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "runtime/real/tls_options.h"
+#include "runtime/real/tls/tls_options.h"
 
 namespace real {
 

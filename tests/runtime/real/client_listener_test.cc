@@ -1,6 +1,6 @@
 // Tests client connections: data transfer, closing, the connection limit and TLS. The clients are
 // threads with blocking sockets.
-#include "runtime/real/client_listener.h"
+#include "runtime/real/sockets/client_listener.h"
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Tests the reading of control groups, on copies of the files in /proc and /sys.
-#include "runtime/real/container_limits.h"
+#include "runtime/real/threads/container_limits.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

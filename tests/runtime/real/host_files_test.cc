@@ -1,5 +1,5 @@
 // Tests the additions of HostFiles to LevelDB's Env: cheap segment syncs and parallel compactions.
-#include "runtime/real/host_files.h"
+#include "runtime/real/files/host_files.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/real/segment_file.h"
+#include "runtime/real/files/segment_file.h"
 
 namespace real {
 namespace {

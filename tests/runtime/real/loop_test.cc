@@ -1,5 +1,5 @@
 // Tests the real event loops: the order of posts and timers, work across loops, and shutdown.
-#include "runtime/real/loop.h"
+#include "runtime/real/threads/loop.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Tests what OutputQueue does with lines that wait. tests/cluster/process_test.py tests nodes.
-#include "runtime/real/output_queue.h"
+#include "runtime/real/process/output_queue.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 
 #include "runtime/check.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/real/server_process.h"
+#include "runtime/real/process/server_process.h"
 
 namespace real {
 namespace {

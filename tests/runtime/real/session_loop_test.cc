@@ -8,7 +8,7 @@
 #include "runtime/blocking.h"
 #include "runtime/deadline.h"
 #include "runtime/interrupt.h"
-#include "runtime/real/cores.h"
+#include "runtime/real/threads/cores.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"

@@ -15,7 +15,7 @@
 #include "runtime/network.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/real_world.h"
-#include "runtime/real/socket_address.h"
+#include "runtime/real/sockets/socket_address.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"

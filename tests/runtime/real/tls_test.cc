@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "runtime/network.h"
-#include "runtime/real/keyring.h"
 #include "runtime/real/real_world.h"
+#include "runtime/real/tls/keyring.h"
 #include "runtime/sleep.h"
 #include "tests/runtime/real/certificates.h"
 #include "tests/runtime/real/test_world.h"

@@ -23,7 +23,7 @@
 #include "runtime/random.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/real_world.h"
-#include "runtime/real/socket_address.h"
+#include "runtime/real/sockets/socket_address.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
-#include "sql/exec/parallel_scan.h"
+#include "sql/exec/scan/parallel_scan.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

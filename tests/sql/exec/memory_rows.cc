@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/scan_program.h"
+#include "sql/exec/scan/scan_program.h"
 
 namespace sql {
 

@@ -14,7 +14,7 @@
 #include "runtime/check.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/casts.h"
+#include "sql/expression/casts/casts.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"

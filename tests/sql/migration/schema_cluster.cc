@@ -9,7 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/exec/scan_program.h"
+#include "sql/exec/scan/scan_program.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -10,7 +10,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
-#include "sql/plan/type_name.h"
+#include "sql/plan/bind/type_name.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 

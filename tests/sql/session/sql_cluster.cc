@@ -7,7 +7,7 @@
 #include "runtime/check.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/scan_program.h"
+#include "sql/exec/scan/scan_program.h"
 #include "sql/types/format.h"
 
 namespace sql {

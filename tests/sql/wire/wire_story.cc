@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
-#include "sql/exec/scan_program.h"
+#include "sql/exec/scan/scan_program.h"
 #include "sql/roles/roles.h"
 #include "sql/roles/scram.h"
 #include "tests/sql/wire/message_text.h"

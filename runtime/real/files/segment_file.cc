@@ -1,0 +1,102 @@
+#include "runtime/real/files/segment_file.h"
+
+#include <fcntl.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+namespace real {
+namespace {
+
+// Only writes below this size add zeros ahead. For larger writes the journal commit is a minor
+// cost, and the zeros would double the I/O.
+constexpr size_t kSmall = 64 << 10;
+// The buffer is written out when it reaches this size.
+constexpr size_t kBuffer = 1 << 20;
+
+FileDescriptor Open(const std::string& path, int flags) {
+  return FileDescriptor(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | flags, 0644));
+}
+
+}  // namespace
+
+leveldb::Status SegmentFile::Make(const std::string& path, leveldb::WritableFile** file) {
+  *file = nullptr;
+  FileDescriptor opened = Open(path, O_DIRECT);
+  if (!opened.open() && errno == EINVAL) opened = Open(path, 0);
+  if (!opened.open()) return leveldb::Status::IOError(path, strerror(errno));
+  *file = new SegmentFile(std::move(opened), path);
+  return leveldb::Status::OK();
+}
+
+leveldb::Status SegmentFile::Failed(const char* what) const {
+  return leveldb::Status::IOError(path_ + ": " + what, strerror(errno));
+}
+
+leveldb::Status SegmentFile::Append(const leveldb::Slice& data) {
+  buffer_.insert(buffer_.end(), data.data(), data.data() + data.size());
+  return buffer_.size() < kBuffer ? leveldb::Status::OK() : Flush();
+}
+
+leveldb::Status SegmentFile::Flush() {
+  if (buffer_.size() == written_) return leveldb::Status::OK();
+  unsynced_ = true;
+  return Write(0, 0);
+}
+
+leveldb::Status SegmentFile::Write(size_t zeros, int flags) {
+  const size_t content = buffer_.size();
+  buffer_.resize((content + zeros + kPageBytes - 1) / kPageBytes * kPageBytes);
+  for (size_t done = 0; done < buffer_.size();) {
+    const iovec rest = {buffer_.data() + done, buffer_.size() - done};
+    const ssize_t more =
+        pwritev2(file_.number(), &rest, 1, static_cast<off_t>(begin_ + done), flags);
+    if (more < 0 && errno == EINTR) continue;
+    // A write of less than a page means that the disk is full.
+    if (more >= 0 && more < static_cast<ssize_t>(kPageBytes)) errno = ENOSPC;
+    if (more < static_cast<ssize_t>(kPageBytes)) {
+      buffer_.resize(written_);  // Drop the failed data, so that no later write includes it.
+      return Failed("write");
+    }
+    done += static_cast<size_t>(more) / kPageBytes * kPageBytes;
+  }
+  length_ = std::max(length_, begin_ + buffer_.size());
+  written_ = content % kPageBytes;
+  const size_t whole = content - written_;
+  std::copy_n(buffer_.data() + whole, written_, buffer_.data());
+  buffer_.resize(written_);
+  begin_ += whole;
+  return leveldb::Status::OK();
+}
+
+leveldb::Status SegmentFile::Sync() {
+  const size_t added = buffer_.size() - written_;
+  const bool in_place = begin_ + buffer_.size() <= length_;
+  // RWF_DSYNC writes and syncs in one system call, and on some disks in one command.
+  if (in_place && added > 0 && !unsynced_) return Write(0, RWF_DSYNC);
+  const bool ahead = !in_place && added < kSmall;
+  if (leveldb::Status done = Write(ahead ? kZerosAhead - kPageBytes : 0, 0); !done.ok()) {
+    return done;
+  }
+  if (fdatasync(file_.number()) != 0) return Failed("fdatasync");
+  unsynced_ = false;
+  return leveldb::Status::OK();
+}
+
+leveldb::Status SegmentFile::Close() {
+  if (!file_.open()) return leveldb::Status::OK();
+  leveldb::Status closed = Flush();
+  const uint64_t end = begin_ + written_;
+  if (closed.ok() && length_ > end && ftruncate(file_.number(), static_cast<off_t>(end)) != 0) {
+    closed = Failed("ftruncate");
+  }
+  file_ = FileDescriptor();
+  return closed;
+}
+
+}  // namespace real

@@ -1,0 +1,19 @@
+// The settings of a process that runs nodes, so that its surroundings cannot stall or end it.
+//
+// Concurrency: call these from the main thread, before the process starts other threads.
+#ifndef RUNTIME_REAL_PROCESS_SERVER_PROCESS_H_
+#define RUNTIME_REAL_PROCESS_SERVER_PROCESS_H_
+
+namespace real {
+
+// Makes a write to a closed pipe, or beyond `ulimit -f`, fail instead of ending the process. Opens
+// /dev/null for each standard stream that is closed, or else a data file would get its number.
+void SurviveBrokenStreams();
+
+// Sends all that is printed to `stdout` and `stderr` through their queues (output_queue.h). This
+// includes what libraries print, and the message of a failed CHECK.
+void QueueStandardStreams();
+
+}  // namespace real
+
+#endif  // RUNTIME_REAL_PROCESS_SERVER_PROCESS_H_

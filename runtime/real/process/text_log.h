@@ -1,0 +1,51 @@
+// TextLog: log lines to standard error, a file or nowhere.
+//
+//   2026-11-20T10:00:00.123456Z warning network.disconnected peer=2 reason="..."
+//
+// Times are in UTC. A line below the minimum severity costs one comparison. Write() never blocks:
+// output_queue.h says when lines are dropped, and how a file is rotated.
+#ifndef RUNTIME_REAL_PROCESS_TEXT_LOG_H_
+#define RUNTIME_REAL_PROCESS_TEXT_LOG_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "runtime/log.h"
+
+namespace runtime {
+class Counter;
+class Metrics;
+}  // namespace runtime
+
+namespace real {
+
+class OutputQueue;
+
+class TextLog final : public runtime::Log {
+ public:
+  // Returns a log that discards all lines.
+  static std::unique_ptr<TextLog> ToNowhere();
+  static std::unique_ptr<TextLog> ToStandardError(runtime::Severity minimum);
+  // Appends to the file at `path`, making it and its folder if need be.
+  static absl::StatusOr<std::unique_ptr<TextLog>> ToFile(const std::string& path,
+                                                         runtime::Severity minimum);
+  ~TextLog() override;
+
+  // Call it before the first Write(). `metrics` must outlive the log.
+  void CountDroppedLinesIn(runtime::Metrics* metrics);
+
+  void Write(runtime::Severity severity, absl::string_view event,
+             std::initializer_list<runtime::LogField> fields) override;
+
+ private:
+  TextLog(std::shared_ptr<OutputQueue> queue, runtime::Severity minimum);
+
+  const std::shared_ptr<OutputQueue> queue_;  // Null if all lines are discarded.
+  const runtime::Severity minimum_;
+  runtime::Counter* dropped_ = nullptr;
+};
+
+}  // namespace real
+
+#endif  // RUNTIME_REAL_PROCESS_TEXT_LOG_H_

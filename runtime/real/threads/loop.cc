@@ -1,0 +1,371 @@
+#include "runtime/real/threads/loop.h"
+
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/timerfd.h>
+#include <time.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/check.h"
+#include "runtime/real/threads/session_thread.h"
+#include "runtime/real/threads/socket_watch.h"
+#include "runtime/real/threads/thread_name.h"
+#include "runtime/stack.h"
+
+namespace real {
+namespace {
+
+using runtime::Duration;
+using runtime::MonotonicTime;
+
+// The maximum number of posts, and of ready tasks, that one turn runs.
+constexpr int kPiecesPerTurn = 64;
+// How long Deliver() may run the loop before the loop's own thread takes over. It is short because
+// gRPC's threads have other connections to poll.
+constexpr Duration kGuestTurn = std::chrono::microseconds(200);
+// How long the loop's thread runs before it looks at its descriptors again.
+constexpr Duration kOwnTurn = std::chrono::milliseconds(1);
+
+// The epoll tags of the loop's own descriptors. Socket watches are numbered from 1.
+constexpr uint64_t kWakeTag = ~uint64_t{0};
+constexpr uint64_t kTimerTag = kWakeTag - 1;
+
+// A socket's event bits and its watch id share one word, so posting them needs no allocation.
+constexpr uint64_t kEventBits = 16;
+constexpr uint64_t kEventMask = (1 << kEventBits) - 1;
+
+bool AddToEpoll(int epoll, int fd, uint64_t tag, uint32_t events) {
+  epoll_event event{};
+  event.events = events;
+  event.data.u64 = tag;
+  return epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event) == 0;
+}
+
+}  // namespace
+
+Loop::~Loop() { CHECK(threads_.empty()) << "a loop was not stopped"; }
+
+Loop& Loop::Current() {
+  Executor& current = Executor::Current();
+  DCHECK(dynamic_cast<Loop*>(&current) != nullptr);
+  return static_cast<Loop&>(current);
+}
+
+absl::Status Loop::Start() {
+  epoll_fd_ = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
+  wake_fd_ = FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  timer_fd_ = FileDescriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
+  // Edge-triggered: each write and expiry is reported once, so the descriptors need not be read.
+  constexpr uint32_t kEachTime = EPOLLIN | EPOLLET;
+  if (!epoll_fd_.open() || !wake_fd_.open() || !timer_fd_.open() ||
+      !AddToEpoll(epoll_fd_.number(), wake_fd_.number(), kWakeTag, kEachTime) ||
+      !AddToEpoll(epoll_fd_.number(), timer_fd_.number(), kTimerTag, kEachTime)) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("cannot make an event loop: ", strerror(errno)));
+  }
+  return ReplaceResident();
+}
+
+void Loop::Stop() {
+  std::vector<pthread_t> threads;
+  {
+    MutexLock lock(&mutex_);
+    stopping_ = true;
+    WakeThread();
+    vacated_.NotifyAll();
+    if (!owned_ && !returning_.empty()) HandOver();
+    while (owned_) released_.Wait(&mutex_);
+    threads.swap(threads_);
+  }
+  for (const pthread_t thread : threads) pthread_join(thread, nullptr);
+}
+
+void Loop::DropAll(absl::FunctionRef<void()> drop_more) {
+  const RunningHere here(this);
+  DestroyAllTasks();
+  drop_more();
+  std::vector<Work> dropped;
+  {
+    MutexLock lock(&mutex_);
+    CHECK(stopping_ && !owned_);
+    dropped.swap(inbox_);
+  }
+  dropped.clear();
+  batch_.clear();
+}
+
+void Loop::Post(Work work) {
+  // The destructor of dropped work may post, so it must run after the lock is released. It does,
+  // because parameters outlive locals.
+  MutexLock lock(&mutex_);
+  if (stopping_) return;
+  inbox_.push_back(std::move(work));
+  if (owned_) return;
+  SessionThread* const caller = cores_ == nullptr ? SessionThread::Running() : nullptr;
+  if (caller == nullptr || !caller->PlanVisit(this)) WakeThread();
+}
+
+void Loop::Visit() {
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_ || owned_ || inbox_.empty()) return;
+    owned_ = true;
+  }
+  RunAndRelease(kGuestTurn);
+}
+
+void Loop::Wake() {
+  MutexLock lock(&mutex_);
+  if (!owned_) WakeThread();
+}
+
+void Loop::Deliver(Work work) {
+  if (CurrentOrNull() != nullptr || cores_ != nullptr) return Post(std::move(work));
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_) return;
+    inbox_.push_back(std::move(work));
+    if (owned_) return;
+    owned_ = true;
+  }
+  RunAndRelease(kGuestTurn);
+}
+
+void Loop::RunOrPost(Work work) {
+  if (CurrentOrNull() == this) return work();
+  Post(std::move(work));
+}
+
+MonotonicTime Loop::Now() {
+  timespec now{};
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
+}
+
+absl::Status Loop::ReplaceResident() {
+  MutexLock lock(&mutex_);
+  if (spare_threads_ == 0 && !stopping_) {
+    // std::thread would stop the process at the system's limit on threads.
+    const auto run = [](void* loop) -> void* {
+      static_cast<Loop*>(loop)->ThreadMain();
+      return nullptr;
+    };
+    pthread_t thread{};
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, runtime::kLoopStackBytes);
+    const int error = pthread_create(&thread, &attributes, run, this);
+    pthread_attr_destroy(&attributes);
+    if (error != 0) {
+      return absl::ResourceExhaustedError(absl::StrCat("cannot start a thread: ", strerror(error)));
+    }
+    threads_.push_back(thread);
+  }
+  vacant_ = true;
+  vacated_.NotifyOne();
+  return absl::OkStatus();
+}
+
+void Loop::Leave() {
+  EndGathering();
+  MutexLock lock(&mutex_);
+  // While the loop runs, the resident has a turn first, so returning threads cannot starve it.
+  if (stopping_ && !returning_.empty()) return HandOver();
+  owned_ = false;
+  ArmTimer();
+  if (HasWork()) WakeThread();
+  if (stopping_) released_.NotifyAll();
+}
+
+void Loop::Return() {
+  MutexLock lock(&mutex_);
+  if (!owned_ && (stopping_ || !HasWork())) {
+    owned_ = true;
+    return;
+  }
+  Returning self;
+  returning_.push_back(&self);
+  if (!owned_) WakeThread();
+  while (!self.owns) self.changed.Wait(&mutex_);
+}
+
+void Loop::HandOver() {
+  owned_ = true;
+  returning_.front()->owns = true;
+  returning_.front()->changed.NotifyOne();
+  returning_.pop_front();
+}
+
+void Loop::ThreadMain() {
+  NameThisThread(cores_ == nullptr ? "loop" : "sessions");
+  if (cores_ == nullptr) {
+    while (RunOrSleep(nullptr)) continue;
+    return;
+  }
+  SessionThread thread(this, cores_);
+  while (WaitForVacancy()) {
+    thread.BecomeResident();
+    while (thread.resident() && RunOrSleep(&thread)) continue;
+  }
+}
+
+bool Loop::WaitForVacancy() {
+  MutexLock lock(&mutex_);
+  ++spare_threads_;
+  while (!vacant_ && !stopping_) vacated_.Wait(&mutex_);
+  --spare_threads_;
+  vacant_ = false;
+  if (stopping_) return false;
+  lock.Unlock();
+  PollDescriptors(0);  // The previous resident may never have reached the end of a turn.
+  return true;
+}
+
+bool Loop::RunOrSleep(const SessionThread* thread) {
+  bool work = false;
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_) return false;
+    work = !owned_ && HasWork();
+    if (work) {
+      owned_ = true;
+    } else {
+      asleep_ = true;
+      if (!owned_) ArmTimer();
+    }
+  }
+  if (!work) {
+    PollDescriptors(-1);
+  } else if (RunAndRelease(kOwnTurn) && (thread == nullptr || thread->resident())) {
+    PollDescriptors(0);
+  }
+  return true;
+}
+
+void Loop::PollDescriptors(int timeout_ms) {
+  std::array<epoll_event, 32> events;
+  const int count = epoll_wait(epoll_fd_.number(), events.data(), events.size(), timeout_ms);
+  MutexLock lock(&mutex_);
+  asleep_ = false;
+  for (int i = 0; i < count; ++i) {
+    const uint64_t tag = events[static_cast<size_t>(i)].data.u64;
+    if (tag == kWakeTag) {
+      // This event only wakes the thread.
+    } else if (tag == kTimerTag) {
+      armed_ = MonotonicTime::Max();
+    } else {
+      const uint64_t told =
+          tag << kEventBits | (events[static_cast<size_t>(i)].events & kEventMask);
+      inbox_.push_back([this, told] {
+        // The watch may have been destroyed since the event was posted.
+        const auto watch = watches_.find(told >> kEventBits);
+        if (watch != watches_.end()) watch->second->Told(static_cast<uint32_t>(told & kEventMask));
+      });
+    }
+  }
+}
+
+void Loop::ReadyLast(runtime::Runnable& runnable) {
+  if (!crashing()) gathering_.push_back(runnable);
+}
+
+bool Loop::EndGathering() {
+  const bool any = !gathering_.empty();
+  while (!gathering_.empty()) {
+    runtime::Runnable& runnable = gathering_.front();
+    gathering_.pop_front();
+    Ready(runnable);
+  }
+  return any;
+}
+
+bool Loop::RunAndRelease(Duration at_most) {
+  const RunningHere here(this);
+  // The deadline is computed lazily, so that a short run need not read the clock.
+  std::optional<MonotonicTime> end;
+  while (true) {
+    RunTurn();
+    MutexLock lock(&mutex_);
+    if (!returning_.empty()) {
+      HandOver();
+      return true;
+    }
+    bool more = HasWork();
+    if (!more) more = EndGathering();
+    if (more && !stopping_) {
+      const MonotonicTime now = Now();
+      if (!end.has_value()) end = now + at_most;
+      if (now < *end) continue;
+      EndGathering();  // The time slice is over, so stop deferring ReadyLast() work.
+    }
+    owned_ = false;
+    ArmTimer();
+    if (more) WakeThread();
+    if (stopping_) released_.NotifyAll();
+    return more;
+  }
+}
+
+void Loop::RunTurn() {
+  SessionThread* const thread = cores_ == nullptr ? nullptr : SessionThread::Running();
+  if (next_ == batch_.size()) {
+    batch_.clear();
+    next_ = 0;
+    MutexLock lock(&mutex_);
+    batch_.swap(inbox_);
+  }
+  for (int i = 0; i < kPiecesPerTurn && next_ < batch_.size(); ++i) {
+    // Move the closure out, so that its captures are destroyed before the next one runs.
+    Work work = std::move(batch_[next_++]);
+    work();
+    if (thread != nullptr && !thread->EndItem()) break;
+  }
+  if (TimerDue()) FireTimers(Now());
+  for (int i = 0; i < kPiecesPerTurn && has_ready(); ++i) {
+    RunOne();
+    if (thread != nullptr && !thread->EndItem()) break;
+  }
+  if (thread != nullptr) thread->EndTurn();
+}
+
+void Loop::ArmTimer() {
+  const MonotonicTime next = NextTimer();
+  if (next >= armed_) return;
+  armed_ = next;
+  itimerspec when{};
+  // A time of zero would disarm the timerfd and a negative time is invalid; 1 fires immediately.
+  const int64_t nanoseconds = std::max<int64_t>(next.nanoseconds(), 1);
+  when.it_value.tv_sec = nanoseconds / 1'000'000'000;
+  when.it_value.tv_nsec = nanoseconds % 1'000'000'000;
+  CHECK_EQ(timerfd_settime(timer_fd_.number(), TFD_TIMER_ABSTIME, &when, nullptr), 0);
+}
+
+void Loop::WakeThread() {
+  if (!asleep_) return;
+  asleep_ = false;
+  const uint64_t one = 1;
+  CHECK_EQ(write(wake_fd_.number(), &one, sizeof(one)), static_cast<ssize_t>(sizeof(one)));
+}
+
+absl::StatusOr<uint64_t> Loop::Watch(int fd, SocketWatch* watch) {
+  const uint64_t number = ++watches_made_;
+  if (!AddToEpoll(epoll_fd_.number(), fd, number, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)) {
+    return absl::ResourceExhaustedError(absl::StrCat("cannot watch a socket: ", strerror(errno)));
+  }
+  watches_.emplace(number, watch);
+  return number;
+}
+
+void Loop::Unwatch(uint64_t number, int fd) {
+  watches_.erase(number);
+  epoll_ctl(epoll_fd_.number(), EPOLL_CTL_DEL, fd, nullptr);
+}
+
+}  // namespace real

@@ -1,0 +1,117 @@
+#include "runtime/real/threads/session_thread.h"
+
+#include <time.h>
+
+#include <coroutine>
+#include <utility>
+
+namespace real {
+namespace {
+
+using runtime::Duration;
+using runtime::MonotonicTime;
+
+// Self-contained work leaves the loop after this time. Leaving costs about a twentieth of it.
+constexpr Duration kLeaveAfter = std::chrono::microseconds(200);
+// The time slices of work that needs the loop, and of work that has left it.
+constexpr Duration kLoopSlice = std::chrono::milliseconds(1);
+constexpr Duration kCoreSlice = std::chrono::milliseconds(10);
+
+constinit thread_local SessionThread* this_session_thread = nullptr;
+
+// Advances only at the kernel's ticks, and costs a quarter as much as the exact clock.
+MonotonicTime CoarseNow() {
+  timespec now{};
+  clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+  return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
+}
+
+// Hides the session thread from checks in the work of a visited loop.
+class VisitorPacer final : private runtime::Pacer {};
+
+}  // namespace
+
+// The first slice needs no core, so a statement of a few milliseconds never waits for long ones.
+SessionThread::Absence::Absence(Cores* cores) : core(cores), slice_end(CoarseNow() + kCoreSlice) {
+  if (!Suspend(std::noop_coroutine(), runtime::internal::running_scope)) core.Cancel();
+}
+
+SessionThread::SessionThread(Loop* loop, Cores* cores) : loop_(*loop), cores_(*cores) {
+  this_session_thread = this;
+}
+
+SessionThread::~SessionThread() { this_session_thread = nullptr; }
+
+SessionThread* SessionThread::Running() {
+  SessionThread* const thread = this_session_thread;
+  return thread != nullptr && Loop::CurrentOrNull() == &thread->loop_ ? thread : nullptr;
+}
+
+bool SessionThread::EndItem() {
+  ReturnToLoop();
+  item_began_.reset();
+  return !turn_over_;
+}
+
+void SessionThread::EndTurn() {
+  turn_began_.reset();
+  turn_over_ = false;
+  if (visit_ == nullptr) return;
+  const VisitorPacer visitor;
+  std::exchange(visit_, nullptr)->Visit();
+}
+
+bool SessionThread::PlanVisit(Loop* other) {
+  // A thread that has just computed is likely to be preempted, and would hold up the other loop.
+  if (resident_ && visit_ == nullptr) visit_ = other;
+  return visit_ == other;
+}
+
+bool SessionThread::Interrupted() {
+  if (!absence_) ShareLoop();
+  if (!absence_) return Pacer::Interrupted();
+  if (CoarseNow() >= absence_->slice_end) {
+    absence_->core.TakeTurn();
+    absence_->slice_end = CoarseNow() + kCoreSlice;
+  }
+  return absence_->core.cancelled();
+}
+
+absl::Status SessionThread::Reason() {
+  const bool absent = absence_.has_value();
+  ReturnToLoop();
+  absl::Status reason = Pacer::Reason();
+  if (absent) LeaveLoop();  // The work may have much memory to free.
+  return reason;
+}
+
+void SessionThread::ShareLoop() {
+  const MonotonicTime now = loop_.Now();
+  if (!item_began_) item_began_ = now;
+  if (!turn_began_) turn_began_ = now;
+  turn_over_ = now - *turn_began_ >= kLoopSlice;
+  const bool parallel = runtime::IsSelfContained();
+  if (now - *item_began_ < (parallel ? kLeaveAfter : kLoopSlice)) return;
+  LeaveLoop();
+  if (!parallel) ReturnToLoop();
+}
+
+void SessionThread::LeaveLoop() {
+  // Work that makes no checks for a while could not pass its core on.
+  if (absence_) return absence_->core.Release();
+  item_began_.reset();
+  if (visit_ != nullptr) std::exchange(visit_, nullptr)->Wake();
+  if (resident_ && !loop_.ReplaceResident().ok()) return;
+  resident_ = false;
+  absence_.emplace(&cores_);
+  loop_.Leave();
+}
+
+void SessionThread::ReturnToLoop() {
+  if (!absence_) return;
+  absence_->core.Release();
+  loop_.Return();
+  absence_.reset();
+}
+
+}  // namespace real

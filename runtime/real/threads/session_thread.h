@@ -1,0 +1,80 @@
+// SessionThread: one thread of a session loop, and what interrupt checks do on it.
+//
+// A stack cannot move to another thread, but a loop can. When one item of work has run too long,
+// its thread releases the loop at the next check (runtime/interrupt.h), and a spare thread becomes
+// the loop's *resident*: the one that polls its descriptors. Self-contained work then continues in
+// parallel, until it needs the loop again. Other work queues for the loop at once. When the item
+// has ended, its thread becomes a spare. Short work pays one clock reading per check.
+//
+// Visits:      a resident that posts to an idle plain loop runs that loop itself after its turn. A
+//              read from a local shard thus wakes no thread.
+// Place:       on the stack of its thread, which alone uses it.
+#ifndef RUNTIME_REAL_THREADS_SESSION_THREAD_H_
+#define RUNTIME_REAL_THREADS_SESSION_THREAD_H_
+
+#include <optional>
+
+#include "absl/status/status.h"
+#include "runtime/cancel_scope.h"
+#include "runtime/pacer.h"
+#include "runtime/real/threads/cores.h"
+#include "runtime/real/threads/loop.h"
+#include "runtime/time.h"
+
+namespace real {
+
+class SessionThread final : private runtime::Pacer {
+ public:
+  SessionThread(Loop* loop, Cores* cores);
+  ~SessionThread();
+
+  // The calling thread, if it is running its session loop. Null otherwise.
+  static SessionThread* Running();
+
+  bool resident() const { return resident_; }
+  void BecomeResident() { resident_ = true; }
+
+  // Called after each item of work. Returns false if the turn has lasted long enough.
+  bool EndItem();
+  // Makes the planned visit, if any.
+  void EndTurn();
+  // Returns true if this thread undertakes to run or wake `other` soon.
+  bool PlanVisit(Loop* other);
+
+ private:
+  // Exists while the work is off the loop. Created and destroyed while the thread owns the loop.
+  class Absence final : private runtime::Waiter {
+   public:
+    explicit Absence(Cores* cores);
+
+    Cores::Claim core;
+    runtime::MonotonicTime slice_end;
+
+   private:
+    void Cancelled(const absl::Status& /*reason*/) override { core.Cancel(); }
+
+    const Loop::RunningHere nowhere_{nullptr};
+  };
+
+  bool Interrupted() override;
+  absl::Status Reason() override;
+  void LeaveLoop() override;
+  void ReturnToLoop() override;
+
+  // Lets other work have the loop if the running item has used up its time slice.
+  void ShareLoop();
+
+  Loop& loop_;
+  Cores& cores_;
+  bool resident_ = false;
+  Loop* visit_ = nullptr;
+  // The times of the first checks in the current item and turn.
+  std::optional<runtime::MonotonicTime> item_began_;
+  std::optional<runtime::MonotonicTime> turn_began_;
+  bool turn_over_ = false;
+  std::optional<Absence> absence_;
+};
+
+}  // namespace real
+
+#endif  // RUNTIME_REAL_THREADS_SESSION_THREAD_H_

@@ -1,0 +1,69 @@
+#include "simulation/frame/drawn_options.h"
+
+namespace simulation {
+
+using runtime::Duration;
+using namespace std::chrono_literals;
+
+paxos::HostOptions DrawHostOptions(runtime::Random* random) {
+  paxos::HostOptions host;
+  const Duration lease = OneOf<Duration>(random, {1s, 2s, 3s});
+  host.replica.lease = lease;
+  host.replica.renew_every = lease / 4;
+  host.support_length = lease / 2;
+  host.support_every = lease / 6;
+  host.replica.stall_max = lease / 4;
+  host.replica.tell_after = OneOf<Duration>(random, {0ms, 2ms, 50ms});
+  host.replica.candidacy_max = lease / 6;
+  host.replica.open_slots_max = OneOf<size_t>(random, {4, 16, 256, 4096});
+  host.replica.open_bytes_max = OneOf<size_t>(random, {8 << 10, 64 << 10, 8 << 20});
+  host.replica.message_bytes_max = OneOf<size_t>(random, {256, 4 << 10, 512 << 10});
+  host.log.segment_bytes = OneOf<size_t>(random, {16 << 10, 64 << 10, 1 << 20});
+  host.log.batch_bytes_max = OneOf<size_t>(random, {1 << 10, 16 << 10, 1 << 20});
+  host.log.cache_bytes_max = OneOf<size_t>(random, {0, 4 << 10, 1 << 20});
+  host.store.write_buffer_bytes = OneOf<size_t>(random, {64 << 10, 256 << 10});
+  host.store.block_cache_bytes = 256 << 10;
+  host.log_retained_bytes = OneOf<size_t>(random, {0, 2 << 10, 32 << 10, 16 << 20});
+  host.collect_period = OneOf<Duration>(random, {300ms, 1s, 10s});
+  host.cut_period = OneOf<Duration>(random, {200ms, 1s, 5s});
+  host.apply_pause = OneOf<Duration>(random, {0ms, 2ms, 20ms});
+  host.checkpoint_pause = OneOf<Duration>(random, {0ms, 20ms, 500ms, 3s});
+  host.apply_bytes_max = OneOf<size_t>(random, {1, 1 << 10, 1 << 20});
+  host.fetch_bytes_max = OneOf<size_t>(random, {256, 4 << 10, 1 << 20});
+  host.snapshot_chunk_bytes_max = OneOf<size_t>(random, {256, 4 << 10, 1 << 20});
+  host.call_timeout = OneOf<Duration>(random, {300ms, 1s, 2s});
+  host.join_pause = 200ms;
+  return host;
+}
+
+void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway) {
+  gateway->call_max = OneOf<Duration>(random, {2s, 5s, 10s});
+  gateway->attempt_max = OneOf<Duration>(random, {300ms, 1s, 2s});
+  gateway->hedge_after = OneOf<Duration>(random, {1ms, 20ms, 100ms});
+}
+
+void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
+                      txn::GatewayOptions* gateway) {
+  shards->participant.silence_max = OneOf<Duration>(random, {1s, 3s, 6s});
+  shards->participant.guard_length = OneOf<Duration>(random, {200ms, 1s, 2s});
+  shards->participant.inquire_after = OneOf<Duration>(random, {100ms, 500ms, 1s});
+  gateway->keep_alive_every = shards->participant.silence_max / 5;
+  shards->coordinator.reports_max = OneOf<Duration>(random, {200ms, 1s, 4s});
+  shards->participant.outcome_delay_max = OneOf<Duration>(random, {0ms, 1ms, 20ms});
+  shards->coordinator.outcomes_per_message = OneOf<size_t>(random, {1, 3, 256});
+  shards->coordinator.outcome_messages_max = OneOf<size_t>(random, {1, 2, 8});
+  shards->coordinator.resolve_pause = OneOf<Duration>(random, {50ms, 200ms});
+  shards->machine.version_retention = OneOf<Duration>(random, {15s, 3600s});
+  shards->machine.recent_outcomes_max = OneOf<size_t>(random, {2, 4'000});
+  shards->machine.results_max = OneOf<size_t>(random, {10, 1'000});
+  shards->machine.recent_rows_bytes_max = 100 * shards->machine.results_max;
+  shards->calls.attempt_max = OneOf<Duration>(random, {300ms, 2s});
+}
+
+Duration SnapshotMax(const paxos::HostOptions& host, Duration distance) {
+  // The approximate size of a group at the end of a run.
+  constexpr size_t kSnapshotBytes = 128 << 10;
+  return static_cast<int64_t>(kSnapshotBytes / host.snapshot_chunk_bytes_max) * 3 * distance;
+}
+
+}  // namespace simulation

@@ -1,0 +1,55 @@
+// MembershipOperator: changes the groups' membership from a separate machine. During chaos it makes
+// random changes. Afterwards it restores every group to its target size, and replaces replicas that
+// lost their logs.
+#ifndef SIMULATION_PAXOS_MEMBERSHIP_OPERATOR_H_
+#define SIMULATION_PAXOS_MEMBERSHIP_OPERATOR_H_
+
+#include <string>
+#include <vector>
+
+#include "paxos/kernel/configuration.h"
+#include "runtime/simulated/universe.h"
+#include "runtime/task_scope.h"
+#include "simulation/paxos/paxos_truth.h"
+#include "simulation/paxos/register_client.h"
+
+namespace simulation {
+
+struct MembershipOperatorOptions {
+  RegisterClientOptions client;
+  size_t voters = 3;  // The target size of every group.
+  runtime::Duration rest{std::chrono::milliseconds(700)};
+};
+
+class MembershipOperator final : public simulated::NodeProgram {
+ public:
+  // The arguments must outlive this object. It makes random changes while `*calm` is false.
+  MembershipOperator(simulated::Universe* universe, simulated::NodeWorld* world, PaxosTruth* truth,
+                     const bool* calm, MembershipOperatorOptions options);
+
+  // Whether the group has reached its target membership, according to `truth`.
+  static bool Settled(const simulated::Universe& universe, const PaxosTruth& truth,
+                      storage::GroupId group, size_t voters);
+
+ private:
+  runtime::Task<void> Run();
+  runtime::Task<void> LookAfter(storage::GroupId group);
+  // Returns the next change to `members`, or a request to read them if none is needed.
+  RegisterRequest Decide(storage::GroupId group, const std::vector<paxos::Member>& members);
+  RegisterRequest Repair(storage::GroupId group, const std::vector<paxos::Member>& members);
+  RegisterRequest Stir(storage::GroupId group, const std::vector<paxos::Member>& members);
+  // A node without a replica of the group; 0 if all have one.
+  runtime::NodeId FreeNode(const std::vector<paxos::Member>& members);
+
+  simulated::Universe& universe_;
+  simulated::NodeWorld& world_;
+  PaxosTruth& truth_;
+  const bool& calm_;
+  const MembershipOperatorOptions options_;
+  RegisterClient client_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace simulation
+
+#endif  // SIMULATION_PAXOS_MEMBERSHIP_OPERATOR_H_

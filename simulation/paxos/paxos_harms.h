@@ -1,0 +1,26 @@
+// Faults (nemesis.h) specific to nodes with Paxos groups.
+#ifndef SIMULATION_PAXOS_PAXOS_HARMS_H_
+#define SIMULATION_PAXOS_PAXOS_HARMS_H_
+
+#include <vector>
+
+#include "simulation/frame/nemesis.h"
+#include "simulation/paxos/paxos_truth.h"
+
+namespace simulation {
+
+// Faults that cause planned or unplanned leader changes. `universe` must outlive them.
+std::vector<Harm> LeadHarms(simulated::Universe* universe);
+
+// Rapid, repeated hand-overs that interrupt the leaders' work. `universe` must outlive them.
+std::vector<Harm> RestlessLeadHarms(simulated::Universe* universe);
+
+// Faults that corrupt or wipe the disks in PaxosTruth::bad_disks. `truth` must outlive them.
+std::vector<Harm> DamageHarms(simulated::Universe* universe, PaxosTruth* truth);
+
+// Faults that push clocks beyond their error bounds.
+std::vector<Harm> LyingHarms(simulated::Universe* universe);
+
+}  // namespace simulation
+
+#endif  // SIMULATION_PAXOS_PAXOS_HARMS_H_

@@ -1,0 +1,51 @@
+// Scenario paxos-reconfig: the paxos scenario with continuous membership changes.
+//
+// An operator adds, promotes and removes members during the faults. One machine's disk flips bits
+// or is wiped, and its replicas are repaired from their peers or rejoin as new members. At the end,
+// every group must have its target membership.
+#include <utility>
+
+#include "simulation/frame/nemesis.h"
+#include "simulation/paxos/paxos_cluster.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr runtime::Duration kChangingChaos = 25s;
+
+// The weight of disk damage among the harms, so that it occurs several times per run.
+constexpr int kDamages = 5;
+
+std::vector<Harm> HarmsAndChanges(simulated::Universe* universe, PaxosTruth* truth) {
+  std::vector<Harm> harms =
+      AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
+             DiskHarms(universe), LeadHarms(universe)});
+  if (truth->bad_disks.empty()) return harms;
+  for (int i = 0; i < kDamages; ++i) harms = AllOf({harms, DamageHarms(universe, truth)});
+  return harms;
+}
+
+}  // namespace
+
+void RunPaxosReconfigScenario(simulated::Universe* universe) {
+  PaxosClusterOptions options;
+  options.nodes = static_cast<int>(universe->random().Uniform(3, 5));
+  options.groups = static_cast<int>(universe->random().Uniform(1, 2));
+  options.changes_members = true;
+  PaxosCluster cluster(universe, options);
+  if (universe->random().Chance(0.6)) {
+    const auto bad = universe->random().Uniform(1, options.nodes);
+    cluster.truth().bad_disks.insert(runtime::NodeId(static_cast<uint32_t>(bad)));
+  }
+  cluster.Chaos(HarmsAndChanges(universe, &cluster.truth()), kChangingChaos);
+  cluster.Settle();
+  cluster.DemandLife();
+  cluster.DemandEquality();
+  cluster.JudgeHistory();
+}
+
+}  // namespace simulation

@@ -1,0 +1,44 @@
+// Scenario paxos: linearizable registers on groups with fixed membership, under all tolerated
+// faults.
+//
+// Nodes crash (singly or all at once), pause and suspend. The network partitions, drops, duplicates
+// and reorders. Disks stall, fill, fail and lose unsynced data. Clocks err within their bounds, and
+// leaders hand over. The Paxos invariants are checked throughout. After healing, every node must
+// write and read within three leases, the replicas must converge, and each key's history must be
+// linearizable.
+#include <utility>
+
+#include "simulation/frame/nemesis.h"
+#include "simulation/paxos/paxos_cluster.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr runtime::Duration kPaxosChaos = 20s;
+
+std::vector<Harm> PaxosScenarioHarms(simulated::Universe* universe) {
+  return AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
+                DiskHarms(universe), LeadHarms(universe)});
+}
+
+}  // namespace
+
+void RunPaxosScenario(simulated::Universe* universe) {
+  PaxosClusterOptions options;
+  options.nodes = universe->random().Chance(0.7) ? 3 : 5;
+  options.voters = options.nodes;
+  options.groups = static_cast<int>(universe->random().Uniform(1, 2));
+  PaxosCluster cluster(universe, options);
+  cluster.Chaos(PaxosScenarioHarms(universe), kPaxosChaos);
+  cluster.Settle();
+  cluster.DemandLife();
+  cluster.DemandEquality();
+  cluster.DemandLifeBesideAStalledDisk();
+  cluster.JudgeHistory();
+}
+
+}  // namespace simulation

@@ -1,0 +1,205 @@
+// sql-replay: clients that never retry, while leaders are killed, shards split and merge, and the
+// schema changes (TX-REPLAY). Their own node stays up.
+//
+// A transfer changes two balances in any order, rolls a third change back, and adds a row of drawn
+// values to the history. No transfer may fail, and the history holds exactly what clients were
+// told. An increment loads a counter and saves the next number. It may fail, but only because the
+// value that it saw has changed. In the end each counter equals its committed increments.
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "simulation/frame/nemesis.h"
+#include "simulation/frame/steering.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+#include "simulation/servers/session_connection.h"
+#include "simulation/transactions/server_cluster.h"
+#include "sql/types/error.h"
+
+namespace simulation {
+
+namespace {
+
+class ClientsWithoutRetries {
+ public:
+  explicit ClientsWithoutRetries(simulated::Universe* universe)
+      : universe_(*universe), random_(universe->random().Fork()) {}
+
+  runtime::Task<absl::Status> Open() {
+    CO_ASSIGN_OR_RETURN(const auto connection, co_await Connect());
+    const auto created = co_await connection->Run(absl::StrCat(
+        "CREATE TABLE accounts (id int PRIMARY KEY, balance int, counter int) "
+        "WITH (split_at = '(3)'); INSERT INTO accounts SELECT generate_series(0, ",
+        2 * kRows - 1,
+        "), 0, 0; CREATE TABLE history (id bigserial PRIMARY KEY, amount int, at timestamptz "
+        "DEFAULT now(), tick timestamptz DEFAULT clock_timestamp(), token uuid DEFAULT "
+        "gen_random_uuid())"));
+    co_return created.status();
+  }
+
+  runtime::Task<absl::Status> Work() {
+    CO_ASSIGN_OR_RETURN(const auto connection, co_await Connect());
+    while (!stopped_) {
+      const bool transfers = random_.Chance(0.6);
+      CO_RETURN_IF_ERROR(
+          co_await (transfers ? Transfer(connection.get()) : Increment(connection.get())));
+      CO_RETURN_IF_ERROR(co_await Think());
+    }
+    co_return absl::OkStatus();
+  }
+
+  // Refusals are expected.
+  runtime::Task<absl::Status> Meddle() {
+    CO_ASSIGN_OR_RETURN(const auto connection, co_await Connect());
+    while (!stopped_) {
+      const std::string key = absl::StrCat("('accounts', '", random_.Uniform(1, kRows), "')");
+      const std::array<std::string, 6> orders = {"SELECT isochron.split_at" + key,
+                                                 "SELECT isochron.merge_at" + key,
+                                                 "ALTER TABLE accounts ADD spare int",
+                                                 "ALTER TABLE accounts DROP spare",
+                                                 "CREATE INDEX by_amount ON history (amount)",
+                                                 "DROP INDEX by_amount"};
+      (co_await connection->Run(orders.at(random_.Next() % orders.size()))).IgnoreError();
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(500)));
+    }
+    co_return absl::OkStatus();
+  }
+
+  void Stop() { stopped_ = true; }
+  size_t transfers() const { return told_.size(); }
+
+  runtime::Task<absl::Status> Check() {
+    CO_ASSIGN_OR_RETURN(const auto connection, co_await Connect());
+    CO_ASSIGN_OR_RETURN(
+        auto seen, co_await connection->Run("SELECT balance, counter FROM accounts ORDER BY id;"
+                                            "SELECT id, amount, at, tick, token FROM history"));
+    for (size_t id = 0; id < expected_.size(); ++id) {
+      const TextRow& row = seen.at(0).rows.at(id);
+      const auto [balance, counter] = expected_.at(id);
+      if (row == TextRow{absl::StrCat(balance), absl::StrCat(counter)}) continue;
+      co_return absl::DataLossError(absl::StrCat(
+          "TX-REPLAY: row ", id, " holds ", row[0].value_or(""), " and ", row[1].value_or(""),
+          ", and the committed blocks add up to ", balance, " and ", counter));
+    }
+    std::ranges::sort(told_);
+    std::ranges::sort(seen.at(1).rows);
+    if (told_ == seen.at(1).rows) co_return absl::OkStatus();
+    co_return absl::DataLossError("TX-REPLAY: the history differs from what clients were told");
+  }
+
+ private:
+  using TextRow = std::vector<std::optional<std::string>>;
+  // Transfers use the first kRows rows, and increments as many after them.
+  static constexpr int64_t kRows = 4;
+
+  runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() {
+    SessionConnector first_node(&universe_);
+    first_node.BeSteady();
+    co_return co_await first_node.Connect();
+  }
+  runtime::Task<absl::Status> Think() {
+    co_return co_await runtime::SleepFor(random_.Exponential(std::chrono::milliseconds(20)));
+  }
+  static absl::Status Lost(const absl::Status& error) {
+    const sql::ErrorReport report = sql::ReportOf(error);
+    return absl::DataLossError(absl::StrCat("TX-REPLAY: a block was lost: ", report.sqlstate, " ",
+                                            report.message, ": ", report.detail));
+  }
+
+  runtime::Task<absl::Status> Transfer(workload::SqlConnection* connection) {
+    const int64_t from = random_.Uniform(0, kRows - 1);
+    const int64_t to = random_.Uniform(0, kRows - 1);
+    const int64_t amount = random_.Uniform(1, 9);
+    const auto add = [](int64_t id, int64_t change) {
+      return absl::StrCat("UPDATE accounts SET balance = balance + ", change, " WHERE id = ", id);
+    };
+    const std::array<std::string, 4> texts = {
+        absl::StrCat("BEGIN; INSERT INTO history (amount) VALUES (", amount,
+                     ") RETURNING id, amount, at, tick, token"),
+        absl::StrCat("SAVEPOINT s; ", add(from, 1000), "; ROLLBACK TO s; ", add(from, -amount)),
+        add(to, amount), "COMMIT"};
+    for (const std::string& text : texts) {
+      const auto results = co_await connection->Run(text);
+      if (!results.ok()) co_return Lost(results.status());
+      if (!results->back().rows.empty()) told_.push_back(results->back().rows.front());
+      CO_RETURN_IF_ERROR(co_await Think());
+    }
+    expected_.at(static_cast<size_t>(from)).first -= amount;
+    expected_.at(static_cast<size_t>(to)).first += amount;
+    co_return absl::OkStatus();
+  }
+
+  runtime::Task<absl::Status> Increment(workload::SqlConnection* connection) {
+    const int64_t id = kRows + random_.Uniform(0, 1);
+    const std::string where = absl::StrCat(" WHERE id = ", id);
+    const char* const lock = random_.Chance(0.3) ? " FOR UPDATE" : "";
+    auto results = co_await connection->Run("BEGIN; SELECT counter FROM accounts" + where + lock);
+    if (!results.ok()) co_return Lost(results.status());
+    const std::string seen = results->back().rows.at(0).at(0).value_or("");
+    CO_RETURN_IF_ERROR(co_await Think());
+    results = co_await connection->Run(
+        absl::StrCat("UPDATE accounts SET counter = ", seen, " + 1", where, "; COMMIT"));
+    if (results.ok()) {
+      ++expected_.at(static_cast<size_t>(id)).second;
+      co_return absl::OkStatus();
+    }
+    if (!absl::StrContains(sql::ReportOf(results.status()).detail, "result of \"SELECT counter")) {
+      co_return Lost(results.status());
+    }
+    co_return (co_await connection->Run("ROLLBACK")).status();
+  }
+
+  simulated::Universe& universe_;
+  runtime::Random random_;
+  bool stopped_ = false;
+  std::vector<TextRow> told_;
+  std::array<std::pair<int64_t, int64_t>, 2 * kRows> expected_ = {};  // Balances and counters.
+};
+
+}  // namespace
+
+void RunSqlReplayScenario(simulated::Universe* universe) {
+  using namespace std::chrono_literals;
+  ServerCluster cluster(universe);
+  ClientsWithoutRetries clients(universe);
+  runtime::Random& random = universe->random();
+  // As on a real node, a call outlasts an election, and a few clients do not overload a shard.
+  const server::NodeOptions usual;
+  server::NodeOptions& options = cluster.node_options();
+  options.gateway.call_max = usual.gateway.call_max;
+  options.host.replica.open_slots_max = usual.host.replica.open_slots_max;
+  options.host.replica.open_bytes_max = usual.host.replica.open_bytes_max;
+  cluster.Open();
+  cluster.Begin(clients.Open());
+  cluster.DemandEnd("the tables cannot be made although nothing has happened");
+  for (int64_t i = random.Uniform(3, 6); i > 0; --i) cluster.Begin(clients.Work());
+  cluster.Begin(clients.Meddle());
+  const Harm crash = Only({"crash"}, ProcessHarms(universe)).front();
+  const Harm hand_over = Only({"hand-over"}, LeadHarms(universe)).front();
+  // One node at a time is down, so every shard soon has a leader again.
+  for (int round = 0; round < 3; ++round) {
+    hand_over.inflict(&universe->node(runtime::NodeId(1)));
+    universe->RunFor(random.Uniform(runtime::Duration(1s), runtime::Duration(2s)));
+    const runtime::NodeId victim(static_cast<uint32_t>(random.Uniform(2, cluster.nodes())));
+    const auto restart = crash.inflict(&universe->node(victim));
+    universe->RunFor(random.Uniform(runtime::Duration(100ms), runtime::Duration(4s)));
+    if (restart != nullptr) restart();
+    cluster.Settle();
+  }
+  clients.Stop();
+  cluster.DemandEnd("a client waits for an answer long after all has healed");
+  cluster.Begin(clients.Check());
+  cluster.DemandEnd("what was written cannot be read");
+  universe->Note(clients.transfers());
+}
+
+}  // namespace simulation

@@ -1,0 +1,61 @@
+// The entry points of the scenarios.
+#ifndef SIMULATION_SCENARIOS_SCENARIO_LIST_H_
+#define SIMULATION_SCENARIOS_SCENARIO_LIST_H_
+
+#include "runtime/simulated/universe.h"
+#include "simulation/scenario.h"
+
+namespace simulation {
+
+void RunTrueTimeScenario(simulated::Universe* universe);
+void RunTrueTimeLiarScenario(simulated::Universe* universe);
+void RunLeapScenario(simulated::Universe* universe);
+void RunRuntimeScenario(simulated::Universe* universe);
+void RunStorageScenario(simulated::Universe* universe);
+void RunLastCopyScenario(simulated::Universe* universe);
+void RunPaxosScenario(simulated::Universe* universe);
+void RunPaxosReconfigScenario(simulated::Universe* universe);
+void RunPaxosLiarScenario(simulated::Universe* universe);
+void RunBankScenario(simulated::Universe* universe);
+void RunAppendScenario(simulated::Universe* universe);
+void RunHotRowScenario(simulated::Universe* universe);
+void RunRegisterScenario(simulated::Universe* universe);
+void RunWriteSkewScenario(simulated::Universe* universe);
+void RunLongForkScenario(simulated::Universe* universe);
+void RunPhantomScenario(simulated::Universe* universe);
+void RunExternalScenario(simulated::Universe* universe);
+void RunReferenceScenario(simulated::Universe* universe);
+void RunLargeScenario(simulated::Universe* universe);
+void RunHugeScenario(simulated::Universe* universe);
+void RunHandOverScenario(simulated::Universe* universe);
+void RunRebalanceScenario(simulated::Universe* universe);
+void RunTransactionLiarScenario(simulated::Universe* universe);
+void RunBrokenLinkScenario(simulated::Universe* universe);
+void RunSqlBankScenario(simulated::Universe* universe);
+void RunSqlRebalanceScenario(simulated::Universe* universe);
+void RunSqlReplaceScenario(simulated::Universe* universe);
+void RunSqlRecoverScenario(simulated::Universe* universe);
+void RunSqlPassingFaultsScenario(simulated::Universe* universe);
+void RunSqlAppendScenario(simulated::Universe* universe);
+Scenario SqlConstraintsScenario();
+Scenario SqlLevelsScenario();
+void RunSqlMigrateScenario(simulated::Universe* universe);
+void RunSqlCoordinateScenario(simulated::Universe* universe);
+void RunSqlReplayScenario(simulated::Universe* universe);
+void RunSqlSchemaScenario(simulated::Universe* universe);
+Scenario SqlUpgradeScenario();
+Scenario CyclesScenario();
+Scenario WoundWaitScenario();
+
+// The scenarios of steered/, with their required probes.
+Scenario ReshapeScenario();
+Scenario ReshapeFaultsScenario();
+Scenario ForgetScenario();
+Scenario ClocksScenario();
+Scenario SqlClocksScenario();
+Scenario SqlLeaseScenario();
+Scenario SqlMasterScenario();
+
+}  // namespace simulation
+
+#endif  // SIMULATION_SCENARIOS_SCENARIO_LIST_H_

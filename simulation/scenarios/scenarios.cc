@@ -1,0 +1,165 @@
+#include <utility>
+
+#include "runtime/simulated/universe.h"
+#include "simulation/scenario.h"
+#include "simulation/scenarios/scenario_list.h"
+
+namespace simulation {
+namespace {
+
+std::vector<Scenario> LowerScenarios() {
+  return {
+      {"runtime", "calls, messages and synced writes under crashes, partitions and bad disks",
+       RunRuntimeScenario},
+      {"truetime",
+       "clocks within their bounds: intervals contain the true time and never go back",
+       RunTrueTimeScenario,
+       {"truetime.held_latest", "truetime.step", "truetime.recovered"}},
+      {"truetime-liar",
+       "a minority of clocks exceed their error bounds and are detected in one round",
+       RunTrueTimeLiarScenario,
+       {"truetime.disjoint", "truetime.outside_majority"}},
+      {"truetime-leap", "a leap second: intervals contain the smeared time, and nodes stay usable",
+       RunLeapScenario},
+      {"storage", "stored bits flip: the damage is harmless, or is detected and repaired",
+       RunStorageScenario},
+      {"last-copy", "damaged files of lone replicas: rows are read correctly or refused",
+       RunLastCopyScenario},
+      {"paxos", "linearizable registers under crashes, partitions, bad disks and hand-overs",
+       RunPaxosScenario},
+      {"paxos-reconfig",
+       "linearizable registers while members change and disks are lost or damaged",
+       RunPaxosReconfigScenario,
+       {"simulation.members_changed", "simulation.read_as_of"}},
+      {"paxos-liar", "clocks exceed their error bounds: reads may be stale, but replicas agree",
+       RunPaxosLiarScenario},
+  };
+}
+
+std::vector<Scenario> TransactionScenarios() {
+  return {
+      {"bank", "transfers between shards: the total is the same in every snapshot",
+       RunBankScenario},
+      {"append", "lists appended to and read in transactions: strictly serializable",
+       RunAppendScenario},
+      {"register", "registers read and written in transactions: strictly serializable",
+       RunRegisterScenario},
+      {"write-skew", "transactions keep a constraint over two rows: no write skew",
+       RunWriteSkewScenario},
+      {"long-fork", "blind writes in different shards: no two snapshots disagree on their order",
+       RunLongForkScenario},
+      {"phantom", "inserts and deletes that depend on a range scan: no phantoms",
+       RunPhantomScenario},
+      {"external", "a transaction that starts after another has committed is ordered after it",
+       RunExternalScenario},
+      {"rebalance",
+       "transactions while shards split, merge and move: each key has one shard",
+       RunRebalanceScenario,
+       {"simulation.shard_split", "simulation.shards_merged"}},
+      {"reference", "a foreign key under existence locks: no child lacks its parent",
+       RunReferenceScenario},
+      {"large", "transactions beyond their buffers, while shards change: all rows or none",
+       RunLargeScenario},
+      {"huge", "transactions of 100,000 rows, with the default buffers: all rows or none",
+       RunHugeScenario},
+      {"hot-row",
+       "writers of one list follow each other along the log: strictly serializable",
+       RunHotRowScenario,
+       {"txn.read_proposed_commit", "txn.outcome_told_early"}},
+      {"hand-over", "hand-overs, splits and moves without faults: open transactions keep locks",
+       RunHandOverScenario},
+      {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
+       RunTransactionLiarScenario},
+      CyclesScenario(),
+      WoundWaitScenario(),
+      ReshapeScenario(),
+      ReshapeFaultsScenario(),
+      ForgetScenario(),
+      ClocksScenario(),
+  };
+}
+
+std::vector<Scenario> SqlScenarios() {
+  return {
+      {"sql-broken-link", "single links stay cut: every node still writes and reads all shards",
+       RunBrokenLinkScenario},
+      {"sql-bank", "SQL transfers on complete nodes: totals are exact, no transfer runs twice",
+       RunSqlBankScenario},
+      {"sql-rebalance", "SQL transfers during automatic and manual splits, merges and moves",
+       RunSqlRebalanceScenario},
+      {"sql-replace", "a node loses its disk and rejoins at its address: the cluster heals",
+       RunSqlReplaceScenario},
+      {"sql-recover", "two of three nodes are lost: recovery keeps every transfer whole",
+       RunSqlRecoverScenario},
+      {"sql-passing-faults",
+       "disk faults strike all nodes at once and pass: every row is served again",
+       RunSqlPassingFaultsScenario,
+       {"paxos.state_taken_back"}},
+      {"sql-append", "lists in SQL transactions of every form: strictly serializable",
+       RunSqlAppendScenario},
+      SqlConstraintsScenario(),
+      SqlLevelsScenario(),
+      {"sql-schema",
+       "an index and a column are added and dropped under writes: rows and index agree",
+       RunSqlSchemaScenario},
+      {"sql-migrate",
+       "transactions change the schema under writes: all or nothing, no write lost",
+       RunSqlMigrateScenario,
+       {"steered.sql.wait.schema_commit", "steered.sql.wait.build_step",
+        "steered.sql.wait.removal"}},
+      {"sql-replay",
+       "clients that never retry lose no block to kills, splits and schema changes",
+       RunSqlReplayScenario,
+       {"sql.replay.step_repeated", "sql.replay.result_changed"}},
+      {"sql-coordinate",
+       "sequences and advisory locks: no value twice, one holder at a time",
+       RunSqlCoordinateScenario,
+       {"sql.advisory_lease_revoked", "sql.wait.sequence_blocks",
+        "steered.sql.wait.sequence_commit"}},
+      SqlUpgradeScenario(),
+      SqlClocksScenario(),
+      SqlLeaseScenario(),
+      SqlMasterScenario(),
+  };
+}
+
+}  // namespace
+
+const std::vector<Scenario>& Scenarios() {
+  static const auto* const scenarios = [] {
+    auto* const all = new std::vector<Scenario>;
+    for (const auto& some : {LowerScenarios(), TransactionScenarios(), SqlScenarios()}) {
+      all->insert(all->end(), some.begin(), some.end());
+    }
+    return all;
+  }();
+  return *scenarios;
+}
+
+const Scenario* FindScenario(absl::string_view name) {
+  for (const Scenario& scenario : Scenarios()) {
+    if (name == scenario.name) return &scenario;
+  }
+  return nullptr;
+}
+
+SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::string>& without,
+                   simulated::TraceSink* trace, const ClusterShape& shape) {
+  simulated::UniverseOptions options;
+  options.without = without;
+  options.nodes = shape.nodes;
+  options.delay = shape.delay;
+  simulated::Universe universe(seed, std::move(options));
+  universe.SetTrace(trace);
+  scenario.run(&universe);
+  SeedResult result{.seed = seed,
+                    .hash = universe.hash(),
+                    .events = universe.events(),
+                    .simulated = universe.now() - runtime::MonotonicTime(),
+                    .violation = universe.violation(),
+                    .probes = universe.probes()};
+  universe.SetTrace(nullptr);
+  return result;
+}
+
+}  // namespace simulation

@@ -1,0 +1,197 @@
+#include "simulation/servers/session_connection.h"
+
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "runtime/check.h"
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "simulation/servers/server_node.h"
+#include "sql/session/database.h"
+#include "sql/session/session.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/internal_error.h"
+
+namespace simulation {
+
+using runtime::Duration;
+using runtime::Task;
+using namespace std::chrono_literals;
+using workload::SqlResult;
+
+namespace {
+
+// The mean delay, which models both message latency and the client's own time.
+constexpr Duration kDelay = 10ms;
+// A client abandons its connection after this time without a reply.
+constexpr Duration kStatementPatience = 15s;
+// The probability that a connection breaks spontaneously during a statement.
+constexpr double kBreaks = 0.005;
+// The probability that the client cancels a statement.
+constexpr double kCancels = 0.01;
+
+absl::Status Broken() { return absl::UnavailableError("the connection to the server is broken"); }
+
+// Collects a query's results in the form that a client receives.
+class ResultKeeper final : public sql::ResultSink {
+ public:
+  explicit ResultKeeper(const sql::Session* session) : session_(*session) {}
+
+  std::vector<SqlResult> Take() { return std::move(results_); }
+
+  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
+    columns_ = std::move(columns);
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
+    for (const sql::Row& row : rows) {
+      std::vector<std::optional<std::string>>& texts = result_.rows.emplace_back();
+      for (size_t i = 0; i < row.size(); ++i) {
+        std::optional<std::string>& text = texts.emplace_back();
+        if (!row[i].is_null()) text = ToText(columns_[i].type, row[i], session_.format());
+      }
+    }
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Complete(std::string tag) override {
+    // The row count is the last word of a tag such as "INSERT 0 3".
+    if (!absl::SimpleAtoi(tag.substr(tag.rfind(' ') + 1), &result_.changed)) result_.changed = 0;
+    results_.push_back(std::exchange(result_, {}));
+    co_return absl::OkStatus();
+  }
+
+  // The simulated workloads do not use COPY.
+  Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return sql::NotSupported("COPY"); }
+  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
+    co_return sql::NotSupported("COPY");
+  }
+  Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return sql::NotSupported("COPY"); }
+  Task<absl::Status> PutCopyData(std::string) override { co_return sql::NotSupported("COPY"); }
+  Task<absl::Status> EndCopyOut() override { co_return sql::NotSupported("COPY"); }
+
+ private:
+  const sql::Session& session_;
+  std::vector<sql::OutputColumn> columns_;
+  SqlResult result_;
+  std::vector<SqlResult> results_;
+};
+
+// Attaches a session to a line. Marks the line dead when the task ends or the node crashes.
+class Attendance {
+ public:
+  Attendance(SessionLine* line, sql::Session* session) : line_(*line) {
+    line_.session = session;
+    line_.session_loop = &runtime::Executor::Current();
+  }
+  ~Attendance() {
+    line_.session = nullptr;
+    line_.dead = true;
+    line_.answer.Set(Broken());
+  }
+  Attendance(const Attendance&) = delete;
+  Attendance& operator=(const Attendance&) = delete;
+
+ private:
+  SessionLine& line_;
+};
+
+}  // namespace
+
+Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> line) {
+  sql::Session session(database, {.user = "simulated"});
+  const Attendance attendance(line.get(), &session);
+  while (!line->client_left && (co_await line->question.Wait()).ok()) {
+    // A query still runs if the client leaves after sending it.
+    std::string text = line->question.Take();
+    line->question = {};
+    ResultKeeper results(&session);
+    const absl::Status done = co_await session.Run(std::move(text), &results);
+    CHECK_EQ(sql::InternalErrorCount(), 0u) << "a statement broke an invariant: " << done;
+    if (done.ok()) {
+      line->answer.Set(results.Take());
+    } else {
+      co_await session.Failed();
+      line->answer.Set(sql::SqlError(sql::ReportOf(done)));
+    }
+  }
+}
+
+// --- The client's end ---
+
+namespace {
+
+class SessionConnection final : public workload::SqlConnection {
+ public:
+  SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random, bool steady)
+      : line_(std::move(line)), random_(random), steady_(steady) {}
+  ~SessionConnection() override { Leave(); }
+
+  Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
+    absl::StatusOr<std::vector<SqlResult>> answer = Broken();
+    if (!line_->client_left) answer = co_await Ask(std::move(text));
+    if (absl::IsUnavailable(answer.status()) && line_->dead) Leave();
+    co_return answer;
+  }
+
+ private:
+  Task<absl::StatusOr<std::vector<SqlResult>>> Ask(std::string text) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(kDelay)));
+    if (line_->dead) co_return Broken();
+    line_->question.Set(std::move(text));
+    if (!steady_ && random_.Chance(kCancels)) {
+      const Duration soon = random_.Exponential(2 * kDelay);
+      if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) Cancel();
+    }
+    const Duration patience =
+        !steady_ && random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
+    if (!(co_await runtime::WithTimeout(patience, Heard(line_))).ok()) {
+      Leave();
+      co_return Broken();
+    }
+    SessionLine::Answer answer = line_->answer.Take();
+    line_->answer = {};
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(kDelay)));
+    co_return answer;
+  }
+
+  static Task<absl::Status> Heard(std::shared_ptr<SessionLine> line) {
+    co_return co_await line->answer.Wait();
+  }
+
+  void Cancel() {
+    if (line_->session == nullptr) return;
+    line_->session_loop->Post([line = line_] {
+      if (line->session != nullptr) line->session->Cancel();
+    });
+  }
+
+  // Disconnects and cancels the running statement, as a real server does when its client is gone.
+  void Leave() {
+    if (std::exchange(line_->client_left, true)) return;
+    Cancel();
+    line_->question.Set("");
+  }
+
+  const std::shared_ptr<SessionLine> line_;
+  runtime::Random random_;
+  const bool steady_;
+};
+
+}  // namespace
+
+Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> SessionConnector::Connect() {
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(universe_.random().Exponential(kDelay)));
+  const auto place = static_cast<ptrdiff_t>(next_++ % universe_.nodes().size());
+  ServerNode* const node = FindServerNode(*std::next(universe_.nodes().begin(), place)->second);
+  auto line = std::make_shared<SessionLine>();
+  if (node == nullptr || !node->Connect(line))
+    co_return absl::UnavailableError("nobody listens there");
+  co_return std::make_unique<SessionConnection>(std::move(line), universe_.random().Fork(),
+                                                steady_);
+}
+
+}  // namespace simulation

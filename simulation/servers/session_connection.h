@@ -1,0 +1,61 @@
+// SessionConnection: a workload's connection to a sql::Session on a simulated node.
+//
+// Client and session run on different loops and share a SessionLine, which plays the role of a
+// socket. Queries and replies arrive after a short delay. If the node crashes, the line dies and
+// the running statement's outcome is unknown. If the client leaves, the session rolls back.
+#ifndef SIMULATION_SERVERS_SESSION_CONNECTION_H_
+#define SIMULATION_SERVERS_SESSION_CONNECTION_H_
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "runtime/simulated/completion.h"
+#include "runtime/simulated/universe.h"
+#include "runtime/task.h"
+#include "workload/sql_connection.h"
+
+namespace sql {
+class Database;
+class Session;
+}  // namespace sql
+
+namespace simulation {
+
+struct SessionLine {
+  using Answer = absl::StatusOr<std::vector<workload::SqlResult>>;
+
+  simulated::Completion<std::string> question;
+  simulated::Completion<Answer> answer;
+  // Null while no session is attached.
+  sql::Session* session = nullptr;
+  runtime::Executor* session_loop = nullptr;
+  bool client_left = false;
+  bool dead = false;  // The session has ended permanently.
+};
+
+// The server's end: runs queries until the client leaves or the task is cancelled.
+runtime::Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> line);
+
+// Connects to the nodes round-robin. Its connections are used on the universe's own loop.
+class SessionConnector final : public workload::SqlConnector {
+ public:
+  // `universe` outlives the connector and its connections. `first` is the index of the first node.
+  explicit SessionConnector(simulated::Universe* universe, size_t first = 0)
+      : universe_(*universe), next_(first) {}
+
+  runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
+  // Later connections neither cancel statements at random nor break by themselves.
+  void BeSteady() { steady_ = true; }
+
+ private:
+  simulated::Universe& universe_;
+  size_t next_;
+  bool steady_ = false;
+};
+
+}  // namespace simulation
+
+#endif  // SIMULATION_SERVERS_SESSION_CONNECTION_H_

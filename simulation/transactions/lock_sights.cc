@@ -1,0 +1,86 @@
+#include "simulation/transactions/lock_sights.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "simulation/servers/server_node.h"
+#include "simulation/transactions/transaction_node.h"
+#include "sql/session/database_core.h"
+#include "txn/leader/shard.h"
+
+namespace simulation {
+
+namespace {
+
+template <typename Leaders>
+void AddIfLeader(const NodeSight& node, txn::Shard* shard, Leaders* leaders) {
+  if (shard == nullptr || !shard->participant().ballot()) return;
+  const std::shared_ptr<paxos::Group> group = node.host->FindGroup(shard->participant().group());
+  if (group != nullptr) leaders->push_back({group.get(), &shard->participant()});
+}
+
+}  // namespace
+
+NodeSight LookAtNode(const simulated::NodeWorld& node) {
+  if (TransactionNode* const program = FindTransactionNode(node)) {
+    return {program->host(), &program->shards(), {&program->gateway().core()}};
+  }
+  const ServerNode* const program = FindServerNode(node);
+  server::Node* const server = program == nullptr ? nullptr : program->node();
+  if (server == nullptr) return {};
+  NodeSight sight{server->host(), &server->shards(), {&server->gateway().core()}};
+  for (sql::Database* const database : server->front().session_databases()) {
+    const txn::GatewayCore* const gateway = &database->core().gateway().core();
+    if (gateway != sight.gateways.front()) sight.gateways.push_back(gateway);
+  }
+  return sight;
+}
+
+storage::KeyRange LeaderSight::range() const {
+  const storage::KeyRange& all = machine().descriptor().range;
+  const std::optional<storage::KeyRange>& closed = participant->closed();
+  return closed ? txn::Intersection(all, {"", closed->start}) : all;
+}
+
+bool LeaderSight::MayServe(runtime::Timestamp now) const {
+  return group->replica().leading_ballot() == participant->ballot() && now < group->lease_end() &&
+         group->current() && !machine().prepared().offers_keys();
+}
+
+std::string LeaderSight::Name() const {
+  return absl::StrCat("replica ", group->replica().self().value(), " of group ",
+                      group->id().value());
+}
+
+std::vector<LeaderSight> AllLeaders(const simulated::Universe& universe) {
+  std::vector<LeaderSight> leaders;
+  for (const auto& [id, world] : universe.nodes()) {
+    const NodeSight node = LookAtNode(*world);
+    if (node.host == nullptr) continue;
+    for (const auto& [group, shard] : node.shards->all()) AddIfLeader(node, shard.get(), &leaders);
+  }
+  return leaders;
+}
+
+absl::InlinedVector<LeaderSight, 2> LeadersOf(const simulated::Universe& universe,
+                                              storage::GroupId group) {
+  absl::InlinedVector<LeaderSight, 2> leaders;
+  for (const auto& [id, world] : universe.nodes()) {
+    const NodeSight node = LookAtNode(*world);
+    if (node.host != nullptr) AddIfLeader(node, node.shards->FindShard(group), &leaders);
+  }
+  return leaders;
+}
+
+const txn::ReadWrite* FindAtGateway(simulated::Universe* universe, const txn::TransactionId& id) {
+  const simulated::NodeWorld* const world = universe->FindNode(id.gateway);
+  if (world == nullptr) return nullptr;
+  const NodeSight node = LookAtNode(*world);
+  for (const txn::GatewayCore* const gateway : node.gateways) {
+    const auto found = gateway->transactions().find(id);
+    if (found != gateway->transactions().end()) return found->second;
+  }
+  return nullptr;
+}
+
+}  // namespace simulation

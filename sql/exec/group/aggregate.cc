@@ -1,0 +1,162 @@
+// GROUP BY and aggregates.
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/exec/groups.h"
+#include "sql/exec/scan/shard_sums.h"
+#include "sql/exec/spill/partitions.h"
+#include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+std::unique_ptr<Groups> NewGroups(const AggregatePlan& plan, const ExecutionContext& context) {
+  return std::make_unique<Groups>(&plan.groups, &plan.aggregates, &context);
+}
+
+// Other aggregates, such as string_agg() and sums of floats, show the order of a sorted subquery.
+bool TakesAnyOrder(const AggregateCallPlan& call) {
+  const auto& name = call.aggregate->name;
+  if (name == "count" || name == "min" || name == "max") return true;
+  return (name == "sum" || name == "avg") &&
+         RepresentationOf(call.arguments.front()->type) != Datum::Kind::kReal;
+}
+
+// For input that is sorted by the grouping keys. A group is complete when the next one begins, so
+// only the groups of one batch are in memory.
+class SortedAggregateCursor final : public Cursor {
+ public:
+  SortedAggregateCursor(const AggregatePlan* plan, ExecutionContext* context)
+      : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (groups_ == nullptr || groups_->size() == 0) CO_RETURN_IF_ERROR(co_await ReadGroups());
+    co_return Guarded([&] { return groups_->TakeBatch(); });
+  }
+
+ private:
+  // Reads the groups that begin in the current batch of input.
+  Task<absl::Status> ReadGroups() {
+    groups_ = NewGroups(plan_, context_);
+    while (!input_ended_) {
+      if (next_ == rows_.size()) {
+        if (groups_->size() > 0) groups_->Close();
+        CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
+        next_ = 0;
+        input_ended_ = rows_.empty();
+        continue;
+      }
+      CO_ASSIGN_OR_RETURN(const bool added, Guarded([&] { return groups_->Add(rows_[next_]); }));
+      if (!added) break;
+      ++next_;
+    }
+    co_return Guarded([&] { return groups_->EndInput(); });
+  }
+
+  const AggregatePlan& plan_;
+  const CursorPtr input_;
+  const ExecutionContext& context_;
+  std::unique_ptr<Groups> groups_;
+  Batch rows_;
+  size_t next_ = 0;
+  bool input_ended_ = false;
+};
+
+// For input in any order. When the hash table is full, the rows of further groups are partitioned.
+// Each partition is then the input of a pass of its own.
+class HashAggregateCursor final : public Cursor {
+ public:
+  // With `sums`, the input consists of the partial aggregates that the shards compute.
+  HashAggregateCursor(const AggregatePlan* plan, std::unique_ptr<ShardSums> sums,
+                      ExecutionContext* context)
+      : plan_(*plan),
+        sums_(std::move(sums)),
+        input_(sums_ == nullptr ? OpenPlan(*plan->input, context) : nullptr),
+        context_(*context) {
+    if (input_ != nullptr && std::ranges::all_of(plan->aggregates, TakesAnyOrder))
+      input_->IgnoreOrder();
+  }
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (groups_ == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
+    if (groups_->size() == 0 && !pending_.empty())
+      CO_RETURN_IF_ERROR(Guarded([&] { return ReadPartition(); }));
+    co_return Guarded([&] { return groups_->TakeBatch(); });
+  }
+
+ private:
+  struct Pending {
+    RowStorePtr rows;
+    int level = 0;
+  };
+
+  Task<absl::Status> ReadInput() {
+    groups_ = NewGroups(plan_, context_);
+    for (bool ended = false; !ended;) {
+      auto next = sums_ != nullptr ? sums_->Next() : input_->Next();
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await std::move(next));
+      for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return Add(&row, 0); }));
+      ended = batch.empty();
+    }
+    co_return Guarded([&] { return EndPass(0); });
+  }
+
+  absl::Status ReadPartition() {
+    const Pending part = std::move(pending_.back());
+    pending_.pop_back();
+    groups_ = NewGroups(plan_, context_);
+    for (size_t i = 0; i < part.rows->size(); ++i) {
+      ASSIGN_OR_RETURN(Row row, part.rows->Take(i));
+      RETURN_IF_ERROR(Add(&row, part.level));
+    }
+    return EndPass(part.level);
+  }
+
+  absl::Status Add(Row* row, int level) {
+    ASSIGN_OR_RETURN(const bool added,
+                     sums_ != nullptr ? groups_->Merge(*row) : groups_->Add(*row));
+    if (!added) return overflow_->Add(groups_->refused_hash(), std::move(*row));
+    if (overflow_ == nullptr && groups_->IsFull(level)) {
+      groups_->Close();
+      overflow_ = std::make_unique<Partitions>(context_.memory, level);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status EndPass(int level) {
+    if (const std::unique_ptr<Partitions> overflow = std::move(overflow_)) {
+      RETURN_IF_ERROR(overflow->Flush());
+      for (size_t part = 0; part < Partitions::kCount; ++part) {
+        RowStorePtr rows = overflow->Take(part);
+        if (!rows->empty()) pending_.push_back({std::move(rows), level + 1});
+      }
+    }
+    return groups_->EndInput();
+  }
+
+  const AggregatePlan& plan_;
+  const std::unique_ptr<ShardSums> sums_;
+  const CursorPtr input_;
+  const ExecutionContext& context_;
+  std::unique_ptr<Groups> groups_;
+  std::unique_ptr<Partitions> overflow_;
+  std::vector<Pending> pending_;
+};
+
+}  // namespace
+
+CursorPtr OpenStep(const AggregatePlan& node, ExecutionContext* context) {
+  std::unique_ptr<ShardSums> sums = node.at_shards ? ShardSums::Make(&node, context) : nullptr;
+  if (sums == nullptr && node.sorted)
+    return std::make_unique<SortedAggregateCursor>(&node, context);
+  return std::make_unique<HashAggregateCursor>(&node, std::move(sums), context);
+}
+
+}  // namespace sql

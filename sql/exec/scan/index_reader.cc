@@ -1,0 +1,190 @@
+#include "sql/exec/scan/index_reader.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/scan/scan_program.h"
+#include "sql/exec/step.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The target size of one reply from the store. Large rows are fetched in smaller batches.
+constexpr size_t kFetchBytes = 1 << 20;
+// The first read of values that may be large, and the growth of later reads.
+constexpr size_t kFirstFetchKeys = 32;
+constexpr size_t kFetchGrowth = 8;
+
+bool MayBeLarge(const Column& column) {
+  const Datum::Kind kind = RepresentationOf(column.type);
+  return kind == Datum::Kind::kText || kind == Datum::Kind::kArray || kind == Datum::Kind::kRecord;
+}
+
+void AddSlots(const Expression& expression, std::vector<size_t>* slots) {
+  if (const auto* const column = std::get_if<ColumnRef>(&expression.node)) {
+    slots->push_back(column->slot);
+  }
+  for (const ExpressionPtr& part : PartsOf(expression)) AddSlots(*part, slots);
+}
+
+bool CanFilterEntries(const ScanPlan& plan, const IndexCodec& codec) {
+  if (plan.filter == nullptr || plan.lock == RowLock::kNone) return false;
+  std::vector<size_t> slots;
+  AddSlots(*plan.filter, &slots);
+  for (size_t& slot : slots) slot = plan.columns[slot];
+  return codec.Covers(slots);
+}
+
+}  // namespace
+
+IndexReader::FetchSize::FetchSize(const Table& table, const Index& index) {
+  const bool has_values = index.id == table.primary().id || !index.include.empty();
+  if (has_values && std::ranges::any_of(table.columns, MayBeLarge)) keys_ = kFirstFetchKeys;
+}
+
+size_t IndexReader::FetchSize::Learn(const txn::Values& values) {
+  size_t bytes = 0;
+  size_t found = 0;
+  for (const std::optional<std::string>& value : values) {
+    if (!value) continue;
+    bytes += value->size();
+    ++found;
+  }
+  // Missing rows say nothing about the size of the others.
+  const size_t fitting = bytes == 0 ? 2 * keys_ : kFetchBytes * found / bytes;
+  keys_ = std::clamp<size_t>(fitting, 1, std::min(kFetchGrowth * keys_, kBatchRows));
+  return bytes;
+}
+
+IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
+    : plan_(*plan),
+      context_(*context),
+      codec_(*context->catalog, *plan->table, *plan->index),
+      spans_(plan, &codec_),
+      covers_(codec_.Covers(plan->columns)),
+      entry_fetch_(*plan->table, *plan->index),
+      row_fetch_(*plan->table, plan->table->primary()) {
+  if (plan_.filter_at_shards) filter_at_shards_ = ScanProgram::Make(plan_, *context);
+  if (covers_) {
+    filters_entries_ = plan_.filter != nullptr;
+    return;
+  }
+  rows_codec_.emplace(*context->catalog, *plan->table, plan->table->primary());
+  filters_entries_ = CanFilterEntries(plan_, codec_);
+}
+
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> keys) {
+  Found found;
+  std::vector<txn::Key> row_keys;
+  if (const size_t count = entry_fetch_.keys(); keys.size() > count) {
+    std::move(keys.begin() + static_cast<ptrdiff_t>(count), keys.end(),
+              std::back_inserter(unread_keys_));
+    keys.resize(count);
+  }
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(keys, plan_.lock));
+  entry_fetch_.Learn(values);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!values[i]) continue;
+    CO_RETURN_IF_ERROR(Add(std::move(keys[i]), *std::move(values[i]), &found, &row_keys));
+  }
+  if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
+  co_return found;
+}
+
+Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRange> ranges,
+                                                          bool backward, size_t rows_max) {
+  std::vector<txn::ScanQuery> queries;
+  for (txn::KeyRange& range : ranges) {
+    queries.push_back({.range = std::move(range), .backward = backward, .rows_max = rows_max});
+  }
+  CO_ASSIGN_OR_RETURN(
+      std::vector<txn::ScanPage> stored,
+      co_await context_.rows->ScanEach(std::move(queries), plan_.lock, filter_at_shards_));
+  Page page;
+  std::vector<txn::Key> row_keys;
+  for (txn::ScanPage& part : stored) {
+    if (part.rest) page.rest.push_back(*std::move(part.rest));
+    page.found.keys.reserve(page.found.keys.size() + part.rows.size());
+    page.found.rows.reserve(page.found.rows.size() + part.rows.size());
+    for (txn::ScannedRow& row : part.rows) {
+      CO_RETURN_IF_ERROR(Add(std::move(row.key), std::move(row.value), &page.found, &row_keys));
+    }
+  }
+  if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &page.found));
+  co_return page;
+}
+
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {
+  if (unfollowed_rows_.empty()) co_return co_await Get(std::exchange(unread_keys_, {}));
+  Found found{.keys = std::exchange(unfollowed_entries_, {}), .rows = {}};
+  CO_RETURN_IF_ERROR(co_await Follow(std::exchange(unfollowed_rows_, {}), &found));
+  co_return found;
+}
+
+absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
+                              std::vector<txn::Key>* row_keys) const {
+  if (covers_ || filters_entries_) {
+    ASSIGN_OR_RETURN(std::optional<Row> row, codec_.Decode(key, value, plan_.columns));
+    if (!row) return absl::OkStatus();
+    if (filters_entries_) {
+      ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+      if (!holds) return absl::OkStatus();
+    }
+    if (covers_) found->rows.push_back(*std::move(row));
+  }
+  if (!covers_) {
+    ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(key, value));
+    row_keys->push_back(std::move(row_key));
+  }
+  found->keys.push_back(std::move(key));
+  return absl::OkStatus();
+}
+
+Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* found) {
+  size_t kept = 0;
+  size_t begin = 0;
+  for (size_t fetched = 0; begin < row_keys.size() && fetched < kBatchBytes;) {
+    const size_t end = std::min(row_keys.size(), begin + row_fetch_.keys());
+    std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
+                               row_keys.begin() + static_cast<ptrdiff_t>(end));
+    CO_ASSIGN_OR_RETURN(const txn::Values values,
+                        co_await context_.rows->Get(std::move(keys), plan_.lock));
+    fetched += row_fetch_.Learn(values);
+    for (size_t i = begin; i < end; ++i) {
+      const std::optional<std::string>& value = values[i - begin];
+      std::optional<Row> row;
+      if (value) {
+        CO_ASSIGN_OR_RETURN(row, rows_codec_->Decode(row_keys[i], *value, plan_.columns));
+      }
+      // Without locks, the row may have changed since its entry was read.
+      if (plan_.lock == RowLock::kNone && !row) continue;
+      if (!row) {
+        co_return SqlError(sqlstate::kDataCorrupted,
+                           absl::StrCat("index \"", plan_.index->name, "\" of table \"",
+                                        plan_.table->name, "\" has an entry without a row"));
+      }
+      if (plan_.filter != nullptr && !filters_entries_) {
+        CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+        if (!holds) continue;
+      }
+      found->rows.push_back(*std::move(row));
+      if (kept != i) found->keys[kept] = std::move(found->keys[i]);
+      ++kept;
+    }
+    begin = end;
+  }
+  const auto followed = static_cast<ptrdiff_t>(begin);
+  unfollowed_entries_.assign(found->keys.begin() + followed, found->keys.end());
+  unfollowed_rows_.assign(row_keys.begin() + followed, row_keys.end());
+  found->keys.resize(kept);
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

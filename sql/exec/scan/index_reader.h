@@ -1,0 +1,92 @@
+// IndexReader: reads a table's rows through one of its indexes.
+//
+// If the index does not cover the needed columns, the rows are fetched from the primary index in
+// batches. The scan's filter is applied as soon as its columns are available.
+#ifndef SQL_EXEC_SCAN_INDEX_READER_H_
+#define SQL_EXEC_SCAN_INDEX_READER_H_
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/execute.h"
+#include "sql/exec/scan/key_spans.h"
+#include "sql/plan/plan.h"
+#include "sql/rows/row_codec.h"
+
+namespace sql {
+
+class IndexReader {
+ public:
+  // Both arguments must outlive this object.
+  IndexReader(const ScanPlan* plan, ExecutionContext* context);
+  IndexReader(const IndexReader&) = delete;
+  IndexReader& operator=(const IndexReader&) = delete;
+
+  const KeySpans& spans() const { return spans_; }
+  // Whether the index has all the columns that the scan needs.
+  bool covers() const { return covers_; }
+
+  // Rows that pass the filter, each with its key in the index.
+  struct Found {
+    std::vector<txn::Key> keys;
+    std::vector<Row> rows;
+  };
+  // Returns the rows in the order of `keys`, skipping keys that do not exist.
+  runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
+
+  struct Page {
+    Found found;
+    std::vector<txn::KeyRange> rest;  // The unread parts of the ranges.
+  };
+  // Reads at most `rows_max` index entries from each range.
+  runtime::Task<absl::StatusOr<Page>> Scan(std::vector<txn::KeyRange> ranges, bool backward,
+                                           size_t rows_max);
+
+  // Keys and small entries can lead to large rows, so Get() and Scan() stop at about kBatchBytes.
+  // More() gives the next part. All parts must be taken before another read begins.
+  bool has_more() const { return !unfollowed_rows_.empty() || !unread_keys_.empty(); }
+  runtime::Task<absl::StatusOr<Found>> More();
+
+ private:
+  // Chooses how many keys to read at once, from the sizes of the values so far.
+  class FetchSize {
+   public:
+    FetchSize(const Table& table, const Index& index);
+    size_t keys() const { return keys_; }
+    // Returns the size of `values`.
+    size_t Learn(const txn::Values& values);
+
+   private:
+    size_t keys_ = kBatchRows;
+  };
+
+  // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
+  // to `row_keys`.
+  absl::Status Add(txn::Key key, std::string value, Found* found,
+                   std::vector<txn::Key>* row_keys) const;
+  // Fetches rows by primary key to replace the partial rows in `found`.
+  runtime::Task<absl::Status> Follow(std::vector<txn::Key> row_keys, Found* found);
+
+  const ScanPlan& plan_;
+  ExecutionContext& context_;
+  const IndexCodec codec_;
+  const KeySpans spans_;
+  const bool covers_;
+  std::optional<IndexCodec> rows_codec_;  // Set only if the index is not covering.
+  bool filters_entries_ = false;          // The index has all columns that the filter uses.
+  FetchSize entry_fetch_;
+  FetchSize row_fetch_;
+  std::vector<txn::Key> unread_keys_;  // The keys that Get() has left for More().
+  // Keys of the entries that More() has yet to follow, and of their rows.
+  std::vector<txn::Key> unfollowed_entries_;
+  std::vector<txn::Key> unfollowed_rows_;
+  txn::RowProgramPtr filter_at_shards_;  // Null if there is no filter or it must run locally.
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_SCAN_INDEX_READER_H_

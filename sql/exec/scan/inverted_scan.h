@@ -1,0 +1,14 @@
+// The scan of an inverted index. It merges posting lists (sql/rows/inverted_codec.h), fetches the
+// rows that they name, and applies the scan's filter.
+#ifndef SQL_EXEC_SCAN_INVERTED_SCAN_H_
+#define SQL_EXEC_SCAN_INVERTED_SCAN_H_
+
+#include "sql/exec/step.h"
+
+namespace sql {
+
+CursorPtr OpenInvertedScan(const ScanPlan& node, ExecutionContext* context);
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_SCAN_INVERTED_SCAN_H_

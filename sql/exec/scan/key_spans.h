@@ -1,0 +1,50 @@
+// KeySpans: converts the spans of a scan to keys of the store.
+//
+// A span that fixes all columns of the primary key or of a unique index becomes a single key. Other
+// spans become key ranges.
+#ifndef SQL_EXEC_SCAN_KEY_SPANS_H_
+#define SQL_EXEC_SCAN_KEY_SPANS_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/catalog/table.h"
+#include "sql/expression/evaluate.h"
+#include "sql/plan/plan.h"
+#include "sql/rows/row_codec.h"
+#include "txn/gateway/transaction.h"
+
+namespace sql {
+
+class KeySpans {
+ public:
+  // Both arguments must outlive this object.
+  KeySpans(const ScanPlan* plan, const IndexCodec* codec);
+
+  // Whether each span is one key at most.
+  bool are_points() const { return points_; }
+
+  // These evaluate the spans and append their keys or ranges. Spans that are empty or contain a
+  // null are skipped.
+  absl::Status AddPoints(const Evaluation& in, std::vector<txn::Key>* keys) const;
+  absl::Status AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const;
+
+ private:
+  bool IsPoint(const KeySpan& span) const;
+  // Evaluates the span's prefix, once for each combination of array elements. Skips prefixes that
+  // contain a null.
+  absl::StatusOr<std::vector<Row>> PrefixesOf(const KeySpan& span, const Evaluation& in) const;
+
+  const Table& table_;
+  const Index& index_;
+  const std::vector<KeySpan>& spans_;
+  const IndexCodec& codec_;
+  bool points_ = false;
+};
+
+// Sorts the ranges and merges those that overlap or touch.
+void Unite(std::vector<txn::KeyRange>* ranges);
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_SCAN_KEY_SPANS_H_

@@ -1,0 +1,157 @@
+// Scans of tables and their indexes.
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/exec/kept_rows.h"
+#include "sql/exec/scan/index_reader.h"
+#include "sql/exec/scan/inverted_scan.h"
+#include "sql/exec/scan/long_scan.h"
+#include "sql/exec/step.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Reads an index page by page. The first page is no larger than the limit and later pages grow,
+// which avoids reading and locking unneeded rows. After a full page, a long scan takes over.
+class ScanCursor final : public Cursor {
+ public:
+  ScanCursor(const ScanPlan* plan, ExecutionContext* context)
+      : plan_(*plan), context_(*context), reader_(plan, context) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    while (left_ > 0 && (reader_.has_more() || next_ < points_.size() + ranges_.size())) {
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await Read());
+      if (batch.size() > left_) batch.resize(left_);
+      left_ -= batch.size();
+      if (!batch.empty()) co_return batch;
+    }
+    co_return Batch();
+  }
+  void Expect(size_t rows) override { page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  // Under a limit, dropping a row would bring another one in.
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
+  }
+  void ExpectTop(const TopRows& top) override {
+    if (plan_.limit == nullptr) hints_.top = top;
+  }
+
+ private:
+  absl::Status Begin();
+  Task<absl::StatusOr<Batch>> Read() {
+    if (reader_.has_more()) return RestOfRead();
+    if (is_long_) return NextOfLongScan();
+    return points_.empty() ? NextPage() : NextPoints();
+  }
+  Task<absl::StatusOr<Batch>> RestOfRead() {
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
+    co_return std::move(found.rows);
+  }
+  Task<absl::StatusOr<Batch>> NextPoints();
+  Task<absl::StatusOr<Batch>> NextPage();
+  Task<absl::StatusOr<Batch>> NextOfLongScan();
+  bool MayReadAhead() const;
+
+  const ScanPlan& plan_;
+  ExecutionContext& context_;
+  IndexReader reader_;
+  bool begun_ = false;
+  uint64_t left_ = std::numeric_limits<uint64_t>::max();
+  // The keys or the ranges to read (never both), in scan order.
+  std::vector<txn::Key> points_;
+  std::vector<txn::KeyRange> ranges_;
+  size_t next_ = 0;
+  size_t page_rows_ = kBatchRows;
+  ScanHints hints_;
+  bool is_long_ = false;
+  CursorPtr long_scan_;
+};
+
+absl::Status ScanCursor::Begin() {
+  begun_ = true;
+  ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
+  if (limit) {
+    left_ = *limit;
+    page_rows_ = std::clamp<uint64_t>(*limit, 1, page_rows_);
+  }
+  const Evaluation in = On(&context_, nullptr);
+  if (reader_.spans().are_points()) {
+    RETURN_IF_ERROR(reader_.spans().AddPoints(in, &points_));
+    if (points_.size() > 1) {
+      std::sort(points_.begin(), points_.end());
+      points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
+      if (plan_.backward) std::reverse(points_.begin(), points_.end());
+    }
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges_));
+  if (ranges_.size() > 1) {
+    Unite(&ranges_);
+    if (plan_.backward) std::reverse(ranges_.begin(), ranges_.end());
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {
+  const size_t end = std::min(points_.size(), next_ + kBatchRows);
+  std::vector<txn::Key> keys(
+      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_)),
+      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(end)));
+  next_ = end;
+  CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(std::move(keys)));
+  co_return std::move(found.rows);
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
+  std::vector<txn::KeyRange> range;
+  range.push_back(std::move(ranges_[next_]));
+  CO_ASSIGN_OR_RETURN(IndexReader::Page page,
+                      co_await reader_.Scan(std::move(range), plan_.backward, page_rows_));
+  is_long_ = page_rows_ == kBatchRows && !page.rest.empty() && MayReadAhead();
+  page_rows_ = std::min(4 * page_rows_, kBatchRows);
+  if (page.rest.empty()) {
+    ++next_;
+  } else {
+    ranges_[next_] = std::move(page.rest.front());
+  }
+  co_return std::move(page.found.rows);
+}
+
+bool ScanCursor::MayReadAhead() const {
+  const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
+  return reader_.covers() && !ends_soon &&
+         (IsShared(plan_.lock) || plan_.lock == RowLock::kExclusive);
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
+  if (long_scan_ == nullptr) {
+    CO_RETURN_IF_ERROR(Guarded([&] {
+      long_scan_ =
+          OpenLongScan(plan_, {ranges_.begin() + static_cast<ptrdiff_t>(next_), ranges_.end()},
+                       std::move(hints_), &context_);
+    }));
+  }
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());
+  if (batch.empty()) next_ = ranges_.size();
+  co_return batch;
+}
+
+}  // namespace
+
+CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
+  if (node.index->inverted) return OpenInvertedScan(node, context);
+  return std::make_unique<ScanCursor>(&node, context);
+}
+
+CursorPtr OpenStep(const ScanPlan& node, ExecutionContext* context) {
+  return node.hashed != nullptr ? OpenHashedScan(node, context) : OpenScan(node, context);
+}
+
+}  // namespace sql

@@ -1,0 +1,115 @@
+#include "sql/exec/scan/scan_hints.h"
+
+#include <algorithm>
+
+#include "runtime/status_macros.h"
+#include "sql/rows/key_datum.h"
+#include "sql/types/value_coding.h"
+#include "storage/coding.h"
+#include "storage/crc32c.h"
+
+namespace sql {
+namespace {
+
+// The bits that stand for a value. They lie in one word, so a test reads one cache line.
+struct FilterBits {
+  size_t word = 0;
+  uint64_t mask = 0;
+};
+
+// All nodes must agree on these bits. They derive from the key encoding, because Hash() may differ
+// between builds.
+FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
+  uint64_t hash = 0;
+  if (value.kind() == Datum::Kind::kInteger) {
+    hash = static_cast<uint64_t>(value.integer());
+  } else {
+    storage::KeyBuilder key{storage::Key()};
+    AppendToKey(filter.type, {}, value, &key);
+    hash = storage::Crc32c(key.key());
+  }
+  for (int round = 0; round < 2; ++round) {
+    hash *= 0x9E3779B97F4A7C15U;
+    hash ^= hash >> 32;
+  }
+  FilterBits bits{.word = (hash >> 32) * filter.words.size() >> 32};
+  for (int i = 0; i < 4; ++i) bits.mask |= uint64_t{1} << (hash >> (6 * i) & 63);
+  return bits;
+}
+
+}  // namespace
+
+std::optional<JoinFilter> JoinFilter::Make(size_t slot, const Type& type, size_t values) {
+  if (values > kValuesMax || !IsKeyType(type)) return std::nullopt;
+  return JoinFilter{.slot = slot, .type = type, .words = std::vector<uint64_t>(values / 4 + 1)};
+}
+
+void JoinFilter::Add(const Datum& value) {
+  const FilterBits bits = BitsOf(*this, value);
+  words[bits.word] |= bits.mask;
+}
+
+bool JoinFilter::MayContain(const Datum& value) const {
+  const FilterBits bits = BitsOf(*this, value);
+  return (words[bits.word] & bits.mask) == bits.mask;
+}
+
+std::vector<size_t*> ScanHints::Slots() {
+  std::vector<size_t*> slots;
+  slots.reserve(joins.size());
+  for (JoinFilter& join : joins) slots.push_back(&join.slot);
+  if (top) {
+    for (SortColumn& column : top->order) slots.push_back(&column.slot);
+  }
+  return slots;
+}
+
+std::string ScanHints::ToBytes() const {
+  std::string out;
+  storage::AppendVarint(joins.size(), &out);
+  for (const JoinFilter& join : joins) {
+    storage::AppendVarint(join.slot, &out);
+    AppendType(join.type, &out);
+    storage::AppendVarint(join.words.size(), &out);
+    for (const uint64_t word : join.words) storage::AppendFixed64(word, &out);
+  }
+  storage::AppendVarint(top ? top->count : 0, &out);
+  if (!top) return out;
+  storage::AppendVarint(top->order.size(), &out);
+  for (const SortColumn& column : top->order) {
+    storage::AppendVarint(column.slot, &out);
+    AppendType(column.type, &out);
+    out.push_back(column.order.descending ? 1 : 0);
+    out.push_back(column.order.nulls_first ? 1 : 0);
+  }
+  return out;
+}
+
+absl::StatusOr<ScanHints> ScanHints::Read(absl::string_view bytes, size_t width) {
+  storage::Decoder in(bytes);
+  ScanHints hints;
+  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+    hints.joins.push_back({.slot = in.TakeVarint(), .type = TakeType(&in)});
+    for (uint64_t words = in.TakeVarint(); words > 0 && !in.failed(); --words) {
+      hints.joins.back().words.push_back(in.TakeFixed64());
+    }
+  }
+  if (const uint64_t count = in.TakeVarint(); count > 0) {
+    TopRows& top = hints.top.emplace(TopRows{.order = {}, .count = count});
+    for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+      top.order.push_back(
+          {in.TakeVarint(), TakeType(&in), {in.TakeByte() != 0, in.TakeByte() != 0}});
+    }
+  }
+  RETURN_IF_ERROR(in.Finish("the hints of a scan"));
+  const auto usable = [](const JoinFilter& one) {
+    return !one.words.empty() && IsKeyType(one.type);
+  };
+  const auto in_row = [width](const size_t* slot) { return *slot < width; };
+  if (std::ranges::all_of(hints.joins, usable) && std::ranges::all_of(hints.Slots(), in_row)) {
+    return hints;
+  }
+  return absl::DataLossError("invalid hints of a scan");
+}
+
+}  // namespace sql

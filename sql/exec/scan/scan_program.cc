@@ -1,0 +1,258 @@
+#include "sql/exec/scan/scan_program.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/exec/scan/program_coding.h"
+#include "sql/exec/scan/scan_passes.h"
+#include "sql/exec/step.h"
+#include "sql/plan/attribute.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+namespace {
+
+absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program"); }
+
+// Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
+std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {
+  std::vector<std::shared_ptr<const Table>> tables;
+  while (table != nullptr) {
+    const auto found = std::lower_bound(catalog.tables().begin(), catalog.tables().end(), table->id,
+                                        [](const auto& one, TableId id) { return one->id < id; });
+    if (found == catalog.tables().end()) {
+      BrokenInvariant("a plan reads a table of another catalog");
+      break;
+    }
+    tables.push_back(*found);
+    table = table->interleave_in ? catalog.FindTable(*table->interleave_in) : nullptr;
+  }
+  std::sort(tables.begin(), tables.end(),
+            [](const auto& a, const auto& b) { return a->id < b->id; });
+  return std::make_shared<const Catalog>(catalog.version(), std::move(tables));
+}
+
+// Replaces variables and parameters with their values, so that expressions can run elsewhere.
+class Fixer {
+ public:
+  explicit Fixer(const ExecutionContext* context) : context_(*context) {}
+
+  ExpressionPtr operator()(const ExpressionPtr& expression) {
+    if (expression == nullptr) return nullptr;
+    ExpressionPtr fixed = Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+      const auto* const variable = As<VariableRef>(part);
+      if (variable == nullptr) return nullptr;
+      return MakeConstant(part->type, context_.variables[variable->index]);
+    });
+    fixed = FoldForRun(fixed, On(&context_, nullptr));
+    portable_ = portable_ && IsPortable(*fixed);
+    return fixed;
+  }
+  void Fix(std::vector<ExpressionPtr>* expressions) {
+    for (ExpressionPtr& expression : *expressions) expression = (*this)(expression);
+  }
+
+  bool portable() const { return portable_; }
+
+ private:
+  const ExecutionContext& context_;
+  bool portable_ = true;
+};
+
+bool AlwaysHolds(const ExpressionPtr& filter) {
+  if (filter == nullptr) return true;
+  const auto* const constant = As<Constant>(filter);
+  return constant != nullptr && constant->value.kind() == Datum::Kind::kBoolean &&
+         constant->value.boolean();
+}
+
+// --- Lists ---
+
+void Append(const std::vector<ExpressionPtr>& expressions, std::string* out) {
+  storage::AppendVarint(expressions.size(), out);
+  for (const ExpressionPtr& expression : expressions) AppendExpression(*expression, out);
+}
+
+absl::Status Take(storage::Decoder* in, std::vector<ExpressionPtr>* expressions) {
+  const uint64_t count = in->TakeVarint();
+  for (uint64_t i = 0; i < count; ++i) {
+    ASSIGN_OR_RETURN(ExpressionPtr expression, TakeExpression(in));
+    expressions->push_back(std::move(expression));
+  }
+  return absl::OkStatus();
+}
+
+// Represents an optional expression as a list of zero or one.
+std::vector<ExpressionPtr> ListOf(const ExpressionPtr& expression) {
+  if (expression == nullptr) return {};
+  return {expression};
+}
+absl::Status Take(storage::Decoder* in, ExpressionPtr* expression) {
+  std::vector<ExpressionPtr> some;
+  RETURN_IF_ERROR(Take(in, &some));
+  // Fold again to rebuild precomputed state, which is not serialized.
+  if (!some.empty()) *expression = Fold(some.front());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<const Aggregate*> FindAggregate(absl::string_view name,
+                                               const std::vector<Type>& arguments) {
+  for (const Aggregate& aggregate : AllAggregates()) {
+    if (aggregate.name == name && aggregate.arguments == arguments) return &aggregate;
+  }
+  return InvalidProgram();
+}
+
+}  // namespace
+
+ScanProgram::ScanProgram(Parts parts)
+    : parts_(std::move(parts)),
+      codec_(*parts_.catalog, *parts_.table, *parts_.index),
+      decoder_(&codec_, parts_.columns) {}
+
+txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContext& context) {
+  Fixer fix(&context);
+  Parts parts{.catalog = nullptr, .filter = fix(scan.filter)};
+  if (!fix.portable()) return nullptr;
+  return MakeFilter(scan, *context.catalog, std::move(parts));
+}
+
+ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hints,
+                                              const ExecutionContext& context) {
+  Fixer fix(&context);
+  ExpressionPtr filter = fix(scan.filter);
+  if (filter == nullptr || !fix.portable()) filter = MakeConstant(kBooleanType, Datum(true));
+  if (!fix.portable()) hints.top.reset();
+  Parts parts{.catalog = nullptr, .filter = std::move(filter), .hints = std::move(hints)};
+  return {MakeFilter(scan, *context.catalog, std::move(parts)), fix.portable()};
+}
+
+txn::RowProgramPtr ScanProgram::MakeFilter(const ScanPlan& scan, const Catalog& catalog,
+                                           Parts parts) {
+  // Decode only the columns that the filter and the hints use.
+  const auto renumbered = [&](size_t slot) {
+    const auto place = std::ranges::find(parts.columns, scan.columns[slot]) - parts.columns.begin();
+    if (place == std::ssize(parts.columns)) parts.columns.push_back(scan.columns[slot]);
+    return static_cast<size_t>(place);
+  };
+  parts.filter = Fold(Rewrite(parts.filter, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const auto* const column = As<ColumnRef>(part);
+    if (column == nullptr) return nullptr;
+    return MakeColumnRef(part->type, renumbered(column->slot), column->name);
+  }));
+  if (parts.hints) {
+    for (size_t* const slot : parts.hints->Slots()) *slot = renumbered(*slot);
+  }
+  parts.catalog = CatalogOf(catalog, scan.table);
+  parts.table = scan.table;
+  parts.index = scan.index;
+  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
+txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionContext& context) {
+  const auto& scan = std::get<ScanPlan>(sums.input->node);
+  Fixer fix(&context);
+  Parts parts{.catalog = nullptr,
+              .table = scan.table,
+              .index = scan.index,
+              .columns = scan.columns,
+              .filter = fix(scan.filter),
+              .sums = true,
+              .by = sums.groups,
+              .calls = sums.aggregates};
+  fix.Fix(&parts.by);
+  for (AggregateCallPlan& call : parts.calls) {
+    fix.Fix(&call.arguments);
+    call.filter = fix(call.filter);
+  }
+  if (!fix.portable()) return nullptr;
+  parts.catalog = CatalogOf(*context.catalog, scan.table);
+  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
+ScanPassPtr ScanProgram::Begin() const {
+  const Expression* const filter = AlwaysHolds(parts_.filter) ? nullptr : parts_.filter.get();
+  if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls);
+  if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints);
+  return BeginFiltering(&decoder_, filter);
+}
+
+// --- Serialization ---
+
+std::string ScanProgram::ToBytes() const {
+  std::string out;
+  storage::AppendVarint(parts_.catalog->tables().size(), &out);
+  for (const auto& table : parts_.catalog->tables()) {
+    storage::AppendBytes(EncodeTable(*table), &out);
+  }
+  storage::AppendVarint(parts_.table->id.value(), &out);
+  storage::AppendVarint(parts_.index->id.value(), &out);
+  storage::AppendVarint(parts_.columns.size(), &out);
+  for (const size_t column : parts_.columns) storage::AppendVarint(column, &out);
+  Append(ListOf(parts_.filter), &out);
+  out.push_back(parts_.sums ? 1 : 0);
+  // Hints take the place of the grouping keys, where a release without hints ignores them.
+  Append(parts_.hints ? ListOf(MakeConstant({TypeId::kBytea}, Datum(parts_.hints->ToBytes())))
+                      : parts_.by,
+         &out);
+  storage::AppendVarint(parts_.calls.size(), &out);
+  for (const AggregateCallPlan& call : parts_.calls) {
+    storage::AppendBytes(call.aggregate->name, &out);
+    storage::AppendVarint(call.aggregate->arguments.size(), &out);
+    for (const Type& argument : call.aggregate->arguments) AppendType(argument, &out);
+    Append(call.arguments, &out);
+    Append(ListOf(call.filter), &out);
+  }
+  return out;
+}
+
+absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view bytes) {
+  storage::Decoder in(bytes);
+  std::vector<std::shared_ptr<const Table>> tables;
+  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+    ASSIGN_OR_RETURN(Table table, DecodeTable(in.TakeBytes()));
+    tables.push_back(std::make_shared<const Table>(std::move(table)));
+  }
+  Parts parts{.catalog = std::make_shared<const Catalog>(0, std::move(tables))};
+  parts.table = parts.catalog->FindTable(TableId(in.TakeVarint()));
+  if (parts.table == nullptr) return InvalidProgram();
+  parts.index = parts.table->FindIndex(IndexId(static_cast<uint32_t>(in.TakeVarint())));
+  if (parts.index == nullptr) return InvalidProgram();
+  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+    parts.columns.push_back(in.TakeVarint());
+    if (parts.columns.back() >= parts.table->columns.size()) return InvalidProgram();
+  }
+  RETURN_IF_ERROR(Take(&in, &parts.filter));
+  parts.sums = in.TakeByte() != 0;
+  RETURN_IF_ERROR(Take(&in, &parts.by));
+  if (!parts.sums && !parts.by.empty()) {
+    const auto* const hints = As<Constant>(parts.by.front());
+    if (hints == nullptr || hints->value.kind() != Datum::Kind::kText) return InvalidProgram();
+    ASSIGN_OR_RETURN(parts.hints, ScanHints::Read(hints->value.text(), parts.columns.size()));
+  }
+  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
+    const absl::string_view name = in.TakeBytes();
+    std::vector<Type> arguments;
+    for (uint64_t more = in.TakeVarint(); more > 0 && !in.failed(); --more) {
+      arguments.push_back(TakeType(&in));
+    }
+    AggregateCallPlan& call = parts.calls.emplace_back();
+    ASSIGN_OR_RETURN(call.aggregate, FindAggregate(name, arguments));
+    RETURN_IF_ERROR(Take(&in, &call.arguments));
+    RETURN_IF_ERROR(Take(&in, &call.filter));
+  }
+  RETURN_IF_ERROR(in.Finish("a program of a scan"));
+  return parts;
+}
+
+absl::StatusOr<txn::RowProgramPtr> ScanProgram::Read(absl::string_view bytes) {
+  ASSIGN_OR_RETURN(Parts parts, Guarded([&] { return ReadParts(bytes); }));
+  if (!parts.sums && parts.filter == nullptr) return InvalidProgram();
+  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
+}  // namespace sql

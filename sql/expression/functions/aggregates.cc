@@ -1,0 +1,441 @@
+// General aggregates: counts, sums, averages, min and max, and those that collect values. The
+// statistical aggregates are in aggregates_statistic.cc.
+#include "sql/expression/functions/aggregates.h"
+
+#include <cstdint>
+#include <iterator>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/arithmetic.h"
+#include "sql/expression/registry.h"
+#include "sql/types/array_shape.h"
+#include "sql/types/decimal.h"
+#include "sql/types/interval.h"
+#include "sql/types/value_limit.h"
+
+namespace sql {
+namespace {
+
+using Values = absl::Span<const Datum>;
+
+class CountRows : public Accumulator {
+ public:
+  explicit CountRows(const Aggregate&) {}
+  absl::Status Add(Values) override {
+    ++count_;
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Finish() override { return Datum(count_); }
+  size_t bytes() const override { return sizeof(*this); }
+  size_t saved_values() const override { return 1; }
+  void Save(std::vector<Datum>* values) const override { values->emplace_back(count_); }
+  absl::Status Merge(Values values) override {
+    count_ += values[0].integer();
+    return absl::OkStatus();
+  }
+
+ protected:
+  int64_t count_ = 0;
+};
+
+class CountOfValues : public CountRows {
+ public:
+  using CountRows::CountRows;
+  absl::Status Add(Values values) override {
+    count_ += !values[0].is_null();
+    return absl::OkStatus();
+  }
+};
+
+// The base of most aggregates. It skips nulls, and returns null if there were no values.
+class OfValues : public Accumulator {
+ public:
+  absl::Status Add(Values values) final {
+    if (values[0].is_null()) return absl::OkStatus();
+    ++count_;
+    return AddValue(values[0]);
+  }
+  absl::StatusOr<Datum> Finish() final { return count_ == 0 ? Datum() : Result(); }
+  size_t bytes() const override { return sizeof(*this) + 64; }
+
+  size_t saved_values() const override { return 2; }
+  void Save(std::vector<Datum>* values) const override {
+    values->emplace_back(count_);
+    values->push_back(Saved());
+  }
+  absl::Status Merge(Values values) override {
+    const int64_t count = values[0].integer();
+    if (count == 0) return absl::OkStatus();
+    // Add the partial result as a single value, then correct the count.
+    ++count_;
+    RETURN_IF_ERROR(AddSaved(values.subspan(1)));
+    count_ += count - 1;
+    return absl::OkStatus();
+  }
+
+ protected:
+  // `count_` already includes `value`.
+  virtual absl::Status AddValue(const Datum& value) = 0;
+  virtual absl::StatusOr<Datum> Result() = 0;
+  virtual Datum Saved() const = 0;
+  virtual absl::Status AddSaved(Values values) { return AddValue(values[0]); }
+
+  int64_t count_ = 0;
+};
+
+// --- Sums and averages ---
+
+// Sums integers of any width in 128 bits, which no number of bigint rows can overflow.
+class IntegerSum : public OfValues {
+ public:
+  explicit IntegerSum(const Aggregate& aggregate) : result_(aggregate.result.id) {}
+
+  size_t saved_values() const final { return 3; }
+  void Save(std::vector<Datum>* values) const final {
+    OfValues::Save(values);
+    values->emplace_back(static_cast<int64_t>(sum_ >> kHalfBits));
+  }
+
+ protected:
+  // Returns the lower 64 bits. Save() appends the upper 64 bits.
+  Datum Saved() const final { return Datum(static_cast<int64_t>(static_cast<uint64_t>(sum_))); }
+  absl::Status AddSaved(Values values) final {
+    const auto low = static_cast<uint64_t>(values[0].integer());
+    sum_ += (static_cast<__int128>(values[1].integer()) << kHalfBits) + low;
+    return absl::OkStatus();
+  }
+  absl::Status AddValue(const Datum& value) override {
+    sum_ += value.integer();
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override {
+    if (result_ == TypeId::kBigint) {
+      if (static_cast<int64_t>(sum_) != sum_) return IntegerOutOfRange<int64_t>();
+      return Datum(static_cast<int64_t>(sum_));
+    }
+    ASSIGN_OR_RETURN(Decimal sum, Sum());
+    return Datum(std::move(sum));
+  }
+  // Converts the sum to a Decimal. A large sum is built as high * 2^32 + low.
+  absl::StatusOr<Decimal> Sum() const {
+    if (static_cast<int64_t>(sum_) == sum_) return Decimal(static_cast<int64_t>(sum_));
+    constexpr int kHalf = 32;
+    ASSIGN_OR_RETURN(const Decimal high,
+                     Decimal::Multiply(Decimal(static_cast<int64_t>(sum_ >> kHalf)),
+                                       Decimal(int64_t{1} << kHalf)));
+    return Decimal::Add(high, Decimal(static_cast<int64_t>(static_cast<uint32_t>(sum_))));
+  }
+
+ private:
+  static constexpr int kHalfBits = 64;
+
+  const TypeId result_;
+  __int128 sum_ = 0;
+};
+
+class IntegerAverage : public IntegerSum {
+ public:
+  using IntegerSum::IntegerSum;
+
+ protected:
+  absl::StatusOr<Datum> Result() override {
+    ASSIGN_OR_RETURN(const Decimal sum, Sum());
+    ASSIGN_OR_RETURN(Decimal average, Decimal::Divide(sum, Decimal(count_)));
+    return Datum(std::move(average));
+  }
+};
+
+class DecimalSum : public OfValues {
+ public:
+  explicit DecimalSum(const Aggregate&) {}
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    ASSIGN_OR_RETURN(sum_, Decimal::Add(sum_, value.decimal()));
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return Datum(sum_); }
+  Datum Saved() const final { return Datum(sum_); }
+
+  Decimal sum_;
+};
+
+class DecimalAverage : public DecimalSum {
+ public:
+  using DecimalSum::DecimalSum;
+
+ protected:
+  absl::StatusOr<Datum> Result() override {
+    ASSIGN_OR_RETURN(Decimal average, Decimal::Divide(sum_, Decimal(count_)));
+    return Datum(std::move(average));
+  }
+};
+
+template <typename Width>
+class RealSum : public OfValues {
+ public:
+  explicit RealSum(const Aggregate&) {}
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    const bool is_infinite = std::isinf(sum_) || std::isinf(value.real());
+    ASSIGN_OR_RETURN(sum_, CheckReal<Width>(sum_ + value.real(), is_infinite, true));
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return Datum(sum_); }
+  Datum Saved() const final { return Datum(sum_); }
+
+  double sum_ = 0;
+};
+
+class RealAverage : public RealSum<double> {
+ public:
+  using RealSum::RealSum;
+
+ protected:
+  absl::StatusOr<Datum> Result() override { return Datum(sum_ / static_cast<double>(count_)); }
+};
+
+class IntervalSum : public OfValues {
+ public:
+  explicit IntervalSum(const Aggregate&) {}
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    ASSIGN_OR_RETURN(sum_, sql::Add(sum_, value.interval()));
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return Datum(sum_); }
+  Datum Saved() const final { return Datum(sum_); }
+
+  Interval sum_;
+};
+
+class IntervalAverage : public IntervalSum {
+ public:
+  using IntervalSum::IntervalSum;
+
+ protected:
+  absl::StatusOr<Datum> Result() override {
+    ASSIGN_OR_RETURN(const Interval average, Divide(sum_, static_cast<double>(count_)));
+    return Datum(average);
+  }
+};
+
+// --- Extremes, and Boolean and bitwise aggregates ---
+
+template <int kSign>
+class ExtremeOfValues : public OfValues {
+ public:
+  explicit ExtremeOfValues(const Aggregate& aggregate) : type_(aggregate.result) {}
+
+  size_t bytes() const override { return sizeof(*this) + extreme_.bytes(); }
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    if (count_ == 1 || Compare(type_, value, extreme_) * kSign > 0) extreme_ = value;
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return extreme_; }
+  Datum Saved() const override { return extreme_; }
+
+ private:
+  const Type type_;
+  Datum extreme_;
+};
+
+template <bool kAll>
+class TruthOfValues : public OfValues {
+ public:
+  explicit TruthOfValues(const Aggregate&) {}
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    truth_ = kAll ? truth_ && value.boolean() : truth_ || value.boolean();
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return Datum(truth_); }
+  Datum Saved() const override { return Datum(truth_); }
+
+ private:
+  bool truth_ = kAll;
+};
+
+template <typename Operation>
+class BitsOfValues : public OfValues {
+ public:
+  explicit BitsOfValues(const Aggregate&) {}
+
+ protected:
+  absl::Status AddValue(const Datum& value) override {
+    bits_ = count_ == 1 ? value.integer() : Operation()(bits_, value.integer());
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Result() override { return Datum(bits_); }
+  Datum Saved() const override { return Datum(bits_); }
+
+ private:
+  int64_t bits_ = 0;
+};
+
+// --- Aggregates that collect values ---
+
+// Implements string_agg(). Each value but the first is preceded by its own separator.
+class Joined : public Accumulator {
+ public:
+  explicit Joined(const Aggregate&) {}
+
+  absl::Status Add(Values values) override {
+    if (values[0].is_null()) return absl::OkStatus();
+    if (any_ && !values[1].is_null()) text_ += values[1].text();
+    text_ += values[0].text();
+    any_ = true;
+    return CheckValueBytes(text_.size());
+  }
+  absl::StatusOr<Datum> Finish() override { return any_ ? Datum(text_) : Datum(); }
+  size_t bytes() const override { return sizeof(*this) + text_.capacity(); }
+
+ private:
+  std::string text_;
+  bool any_ = false;
+};
+
+// Implements array_agg(). It keeps nulls, and returns null if there were no rows.
+class Collected : public Accumulator {
+ public:
+  explicit Collected(const Aggregate& aggregate) : of_arrays_(aggregate.arguments[0].array) {}
+
+  absl::Status Add(Values values) override {
+    elements_.push_back(values[0]);
+    bytes_ += values[0].bytes();
+    return CheckValueBytes(bytes_);
+  }
+  absl::StatusOr<Datum> Finish() override {
+    if (elements_.empty()) return Datum();
+    if (!of_arrays_) return Datum(Array{elements_});
+    ASSIGN_OR_RETURN(Array stacked, StackArrays(elements_));
+    return Datum(std::move(stacked));
+  }
+  size_t bytes() const override { return sizeof(*this) + bytes_; }
+
+ private:
+  const bool of_arrays_;
+  std::vector<Datum> elements_;
+  size_t bytes_ = 0;
+};
+
+constexpr AggregateEntry kAggregates[] = {
+    {"count() int8", Make<CountRows>},
+    {"count(any) int8", Make<CountOfValues>},
+
+    {"sum(int2) int8", Make<IntegerSum>},
+    {"sum(int4) int8", Make<IntegerSum>},
+    {"sum(int8) numeric", Make<IntegerSum>},
+    {"sum(numeric) numeric", Make<DecimalSum>},
+    {"sum(float4) float4", Make<RealSum<float>>},
+    {"sum(float8) float8", Make<RealSum<double>>},
+    {"sum(interval) interval", Make<IntervalSum>},
+    {"avg(int2) numeric", Make<IntegerAverage>},
+    {"avg(int4) numeric", Make<IntegerAverage>},
+    {"avg(int8) numeric", Make<IntegerAverage>},
+    {"avg(numeric) numeric", Make<DecimalAverage>},
+    {"avg(float4) float8", Make<RealAverage>},
+    {"avg(float8) float8", Make<RealAverage>},
+    {"avg(interval) interval", Make<IntervalAverage>},
+
+    {"min(int2) int2", Make<ExtremeOfValues<-1>>},
+    {"min(int4) int4", Make<ExtremeOfValues<-1>>},
+    {"min(int8) int8", Make<ExtremeOfValues<-1>>},
+    {"min(float4) float4", Make<ExtremeOfValues<-1>>},
+    {"min(float8) float8", Make<ExtremeOfValues<-1>>},
+    {"min(numeric) numeric", Make<ExtremeOfValues<-1>>},
+    {"min(text) text", Make<ExtremeOfValues<-1>>},
+    {"min(bpchar) bpchar", Make<ExtremeOfValues<-1>>},
+    {"min(date) date", Make<ExtremeOfValues<-1>>},
+    {"min(time) time", Make<ExtremeOfValues<-1>>},
+    {"min(timestamp) timestamp", Make<ExtremeOfValues<-1>>},
+    {"min(timestamptz) timestamptz", Make<ExtremeOfValues<-1>>},
+    {"min(interval) interval", Make<ExtremeOfValues<-1>>},
+    {"min(oid) oid", Make<ExtremeOfValues<-1>>},
+    {"min(timetz) timetz", Make<ExtremeOfValues<-1>>},
+    {"min(inet) inet", Make<ExtremeOfValues<-1>>},
+    {"min(anyenum) anyenum", Make<ExtremeOfValues<-1>>},
+    {"min(T[]) T[]", Make<ExtremeOfValues<-1>>},
+    {"max(int2) int2", Make<ExtremeOfValues<1>>},
+    {"max(int4) int4", Make<ExtremeOfValues<1>>},
+    {"max(int8) int8", Make<ExtremeOfValues<1>>},
+    {"max(float4) float4", Make<ExtremeOfValues<1>>},
+    {"max(float8) float8", Make<ExtremeOfValues<1>>},
+    {"max(numeric) numeric", Make<ExtremeOfValues<1>>},
+    {"max(text) text", Make<ExtremeOfValues<1>>},
+    {"max(bpchar) bpchar", Make<ExtremeOfValues<1>>},
+    {"max(date) date", Make<ExtremeOfValues<1>>},
+    {"max(time) time", Make<ExtremeOfValues<1>>},
+    {"max(timestamp) timestamp", Make<ExtremeOfValues<1>>},
+    {"max(timestamptz) timestamptz", Make<ExtremeOfValues<1>>},
+    {"max(interval) interval", Make<ExtremeOfValues<1>>},
+    {"max(oid) oid", Make<ExtremeOfValues<1>>},
+    {"max(timetz) timetz", Make<ExtremeOfValues<1>>},
+    {"max(inet) inet", Make<ExtremeOfValues<1>>},
+    {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>},
+    {"max(T[]) T[]", Make<ExtremeOfValues<1>>},
+
+    {"bool_and(bool) bool", Make<TruthOfValues<true>>},
+    {"every(bool) bool", Make<TruthOfValues<true>>},
+    {"bool_or(bool) bool", Make<TruthOfValues<false>>},
+    {"bit_and(int2) int2", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_and(int4) int4", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_and(int8) int8", Make<BitsOfValues<std::bit_and<>>>},
+    {"bit_or(int2) int2", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_or(int4) int4", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_or(int8) int8", Make<BitsOfValues<std::bit_or<>>>},
+    {"bit_xor(int2) int2", Make<BitsOfValues<std::bit_xor<>>>},
+    {"bit_xor(int4) int4", Make<BitsOfValues<std::bit_xor<>>>},
+    {"bit_xor(int8) int8", Make<BitsOfValues<std::bit_xor<>>>},
+
+    {"string_agg(text, text) text", Make<Joined>},
+    {"string_agg(bytea, bytea) bytea", Make<Joined>},
+    {"array_agg(T) T[]", Make<Collected>},
+    {"array_agg(T[]) T[]", Make<Collected>},
+};
+
+std::vector<Aggregate> BuildAggregates() {
+  std::vector<Aggregate> aggregates;
+  for (const auto& entries : {PlainAggregates(), StatisticAggregates(), JsonAggregates()}) {
+    for (const AggregateEntry& entry : entries) {
+      // Aggregate signatures have the same syntax as function signatures.
+      for (Function& function : FunctionsOf({entry.signature, nullptr})) {
+        aggregates.push_back({.name = std::move(function.name),
+                              .arguments = std::move(function.arguments),
+                              .result = function.result,
+                              .make = entry.make});
+      }
+    }
+  }
+  return aggregates;
+}
+
+}  // namespace
+
+absl::Span<const AggregateEntry> PlainAggregates() { return kAggregates; }
+
+const std::vector<Aggregate>& AllAggregates() {
+  static const std::vector<Aggregate> aggregates = BuildAggregates();
+  return aggregates;
+}
+
+bool IsAggregate(absl::string_view name) {
+  static const absl::flat_hash_set<std::string> names = [] {
+    absl::flat_hash_set<std::string> result;
+    for (const Aggregate& aggregate : AllAggregates()) result.insert(aggregate.name);
+    return result;
+  }();
+  return names.contains(name);
+}
+
+}  // namespace sql

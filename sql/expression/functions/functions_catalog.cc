@@ -1,0 +1,379 @@
+// Catalog information functions, used by psql's \d and by the schema introspection of drivers.
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/roles_and_comments.h"
+#include "sql/catalog/system_views.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
+#include "sql/expression/numbered_functions.h"
+#include "sql/expression/registered.h"
+#include "sql/expression/registry.h"
+#include "sql/expression/wrap.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+CatalogObject ObjectOf(const Evaluation& in, int64_t oid) {
+  return FindObject(in.session->catalog(), static_cast<uint32_t>(oid));
+}
+
+// --- Types and roles ---
+
+Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) {
+  if (oid.is_null()) return Datum();
+  if (oid.integer() == 0) return Datum("-");
+  if (const SignatureType* const known = FindSignatureType(oid.integer())) {
+    return Datum(std::string(known->name));
+  }
+  std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
+  if (!type) return Datum("???");
+  if (type->definition) return Datum(ShownName(in.session->catalog(), *type));
+  if (modifier.is_null() || IsVector(*type)) return Datum(TypeName(*type));
+  type->modifier = static_cast<int32_t>(modifier.integer());
+  // "character" would be read back as character(1).
+  if (type->id == TypeId::kBpchar && type->modifier < 0) {
+    return Datum(type->array ? "bpchar[]" : "bpchar");
+  }
+  return Datum(TypeName(*type));
+}
+
+// The built-in role that owns all objects is shown under the name of the session's user.
+std::string UserOfId(const Evaluation& in, int64_t oid) {
+  if (oid == kOwnerOid) return in.session->user();
+  if (const RolesAndComments* const stored = in.session->roles_and_comments()) {
+    for (const auto& [name, role] : stored->role_oids) {
+      if (role == oid) return name;
+    }
+  }
+  return absl::StrCat("unknown (OID=", oid, ")");
+}
+
+// Implements acldefault(): the privileges on an object for which nothing was granted or revoked.
+absl::StatusOr<Array> DefaultPrivileges(const Evaluation& in, const std::string& kind,
+                                        int64_t role) {
+  struct Privileges {
+    absl::string_view kind, of_owner, of_public;
+  };
+  constexpr Privileges kDefaults[] = {
+      {"c", "", ""},   {"r", "arwdDxt", ""}, {"s", "rwU", ""}, {"d", "CTc", "Tc"}, {"f", "X", "X"},
+      {"l", "U", "U"}, {"L", "rw", ""},      {"n", "UC", ""},  {"p", "sA", ""},    {"t", "C", ""},
+      {"F", "U", ""},  {"S", "U", ""},       {"T", "U", "U"},
+  };
+  const std::string owner = QuoteIdentifier(UserOfId(in, role));
+  for (const Privileges& known : kDefaults) {
+    if (known.kind != kind) continue;
+    Array items;
+    if (!known.of_public.empty())
+      items.elements.emplace_back(absl::StrCat("=", known.of_public, "/", owner));
+    if (!known.of_owner.empty())
+      items.elements.emplace_back(absl::StrCat(owner, "=", known.of_owner, "/", owner));
+    return items;
+  }
+  return SqlError(sqlstate::kInvalidParameter, absl::StrCat("unrecognized object type: ", kind));
+}
+
+// Returns 0 for the empty name, which stands for PUBLIC.
+absl::StatusOr<int64_t> RoleOfAclItem(const Evaluation& in, absl::string_view quoted) {
+  if (quoted.empty()) return 0;
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(quoted));
+  RETURN_IF_ERROR(RequireRole(name.back(), *in.session));
+  if (name.back() == in.session->user()) return kOwnerOid;
+  return in.session->roles_and_comments()->role_oids.at(name.back());
+}
+
+// Implements aclexplode(): a row for each privilege of items such as "ada=r*w/ben".
+absl::StatusOr<Array> ExplodeAcl(const Function& self, const Evaluation& in, const Array& acl) {
+  constexpr std::pair<char, const char*> kPrivileges[] = {
+      {'a', "INSERT"},   {'r', "SELECT"},      {'w', "UPDATE"},    {'d', "DELETE"},
+      {'D', "TRUNCATE"}, {'x', "REFERENCES"},  {'t', "TRIGGER"},   {'X', "EXECUTE"},
+      {'U', "USAGE"},    {'C', "CREATE"},      {'T', "TEMPORARY"}, {'c', "CONNECT"},
+      {'s', "SET"},      {'A', "ALTER SYSTEM"}};
+  Array rows;
+  for (const Datum& element : acl.elements) {
+    const std::string item = element.is_null() ? "" : element.text();
+    size_t equals = 0;
+    for (bool quoted = false; equals < item.size() && (quoted || item[equals] != '='); ++equals) {
+      quoted ^= item[equals] == '"';
+    }
+    const size_t slash = item.find('/', equals);
+    if (slash == std::string::npos) {
+      return SqlError(sqlstate::kInvalidText, absl::StrCat("invalid ACL item \"", item, "\""));
+    }
+    ASSIGN_OR_RETURN(const int64_t grantee, RoleOfAclItem(in, item.substr(0, equals)));
+    ASSIGN_OR_RETURN(const int64_t grantor, RoleOfAclItem(in, item.substr(slash + 1)));
+    for (const auto& [letter, privilege] : kPrivileges) {
+      const size_t at = item.find(letter, equals);
+      if (at > slash) continue;
+      rows.elements.emplace_back(
+          Record{ElementTypeOf(self.result),
+                 {Datum(grantor), Datum(grantee), Datum(privilege), Datum(item[at + 1] == '*')}});
+    }
+  }
+  return rows;
+}
+
+std::string EncodingName(int64_t encoding) {
+  constexpr int64_t kUtf8 = 6;
+  return encoding == kUtf8 ? "UTF8" : encoding == 0 ? "SQL_ASCII" : "";
+}
+int64_t EncodingOfName(const std::string& name) {
+  return absl::EqualsIgnoreCase(name, "utf8") || absl::EqualsIgnoreCase(name, "utf-8") ? 6 : -1;
+}
+
+// --- Visibility in the search path ---
+
+std::optional<bool> TableIsVisible(const Evaluation& in, int64_t oid) {
+  const CatalogObject object = ObjectOf(in, oid);
+  if (!IsInPgClass(object)) return std::nullopt;
+  return IsOnSearchPath(in.session->catalog(), object);
+}
+
+std::optional<bool> TypeIsVisible(const Evaluation& in, int64_t oid) {
+  if (FindSignatureType(oid) != nullptr) return true;
+  const std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid));
+  if (!type) return std::nullopt;
+  return IsOnSearchPath(in.session->catalog(), *type);
+}
+
+int64_t OwnTemporarySchema(const Evaluation& in) {
+  const Catalog& catalog = in.session->catalog();
+  const Table* const schema = catalog.FindSchema(catalog.scope().temporary_schema);
+  return schema == nullptr ? 0 : OidOf(*schema);
+}
+
+bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
+  const Table* const schema = ObjectOf(in, oid).table;
+  return schema != nullptr && schema->kind == Table::Kind::kSchema && schema->temporary() &&
+         oid != OwnTemporarySchema(in);
+}
+
+// All functions and operators are in pg_catalog.
+bool IsVisible(int64_t) { return true; }
+
+// --- Functions ---
+
+std::optional<std::string> FunctionArguments(int64_t oid) {
+  const NumberedFunction* const function = FindNumberedFunction(oid);
+  if (function == nullptr) return std::nullopt;
+  return ArgumentsText(*function);
+}
+
+std::optional<std::string> FunctionResult(int64_t oid) {
+  const NumberedFunction* const function = FindNumberedFunction(oid);
+  if (function == nullptr) return std::nullopt;
+  return TypeName(function->result);
+}
+
+absl::StatusOr<Datum> FunctionDefinition(int64_t oid) {
+  const NumberedFunction* const function = FindNumberedFunction(oid);
+  if (function == nullptr) return Datum();
+  if (function->function == nullptr) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("\"", function->name, "\" is an aggregate function"));
+  }
+  return Datum(DefinitionText(*function));
+}
+
+// --- Definitions ---
+
+// Returns the definition of one index column, or of the whole index if `number` is 0.
+std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t oid, int64_t number,
+                                                 bool pretty) {
+  const CatalogObject object = ObjectOf(in, oid);
+  if (object.index == nullptr) return std::nullopt;
+  const Index& index = *object.index;
+  if (number == 0) return ShownIndex(in.session->catalog(), *object.table, index, pretty);
+  const size_t position = static_cast<size_t>(number) - 1;
+  const size_t keys = index.columns.size();
+  if (number < 0 || position >= keys + index.include.size()) return "";
+  const size_t column =
+      position < keys ? index.columns[position].column : index.include[position - keys];
+  return ShownIndexColumn(in.session->catalog(), *object.table, column);
+}
+std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
+  return IndexColumnDefinition(in, oid, 0, /*pretty=*/false);
+}
+
+std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int64_t oid,
+                                                      bool pretty) {
+  const CatalogObject object = ObjectOf(in, oid);
+  const bool is_key = object.index != nullptr && object.index->constraint;
+  if (!is_key && object.check == nullptr && object.foreign_key == nullptr) return std::nullopt;
+  return ShownConstraint(in.session->catalog(), object, pretty);
+}
+std::optional<std::string> ConstraintDefinition(const Evaluation& in, int64_t oid) {
+  return ConstraintDefinitionPretty(in, oid, /*pretty=*/false);
+}
+
+std::optional<std::string> QueryOfView(const Evaluation& in, int64_t oid) {
+  const Table* const view = in.session->catalog().FindTable(TableId(static_cast<uint64_t>(oid)));
+  if (view == nullptr || !view->view) return std::nullopt;
+  return ShownViewQuery(in.session->catalog(), *view->view);
+}
+absl::StatusOr<std::optional<std::string>> QueryOfNamedView(const Evaluation& in,
+                                                            const std::string& name) {
+  ASSIGN_OR_RETURN(const int64_t oid, ReadRegistered(TypeId::kRegclass, name, in));
+  return QueryOfView(in, oid);
+}
+
+// The only rules are those of views, and they have their view's OID.
+std::optional<std::string> RuleDefinition(const Evaluation& in, int64_t oid) {
+  const std::optional<std::string> query = QueryOfView(in, oid);
+  if (!query) return std::nullopt;
+  return absl::StrCat("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ",
+                      NameWithSchema(*ObjectOf(in, oid).table), " DO INSTEAD ", *query);
+}
+
+absl::StatusOr<Datum> SerialSequence(const Evaluation& in, const std::string& relation,
+                                     const std::string& column) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(relation));
+  ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(name, *in.session));
+  const std::optional<size_t> position = found.table->FindColumn(column);
+  if (!position) {
+    return SqlError(
+        sqlstate::kUndefinedColumn,
+        absl::StrCat("column \"", column, "\" of relation \"", name.back(), "\" does not exist"));
+  }
+  const Table* const sequence =
+      in.session->catalog().FindOwnedSequence(found.table->id, found.table->columns[*position].id);
+  return sequence == nullptr ? Datum() : Datum(NameWithSchema(*sequence));
+}
+
+// The system views already hold expressions as text.
+std::string ExpressionText(const std::string& expression) { return expression; }
+
+// `pretty` omits the parentheses around the whole expression.
+std::string ExpressionTextPretty(const std::string& expression, int64_t, bool pretty) {
+  if (!pretty || !expression.starts_with('(') || !expression.ends_with(')')) return expression;
+  const std::string inner = expression.substr(1, expression.size() - 2);
+  // The parentheses of "(a) + (b)" and of "(a, b)" are needed.
+  return syntax::ParseExpression("CASE WHEN true THEN " + inner + " END").ok() ? inner : expression;
+}
+
+// --- Kinds of objects that do not exist ---
+
+Datum Unknown(Arguments) { return Datum(); }
+
+// There are no partitioned tables, so the list of partitions is empty.
+Array NoRelations(int64_t) { return {}; }
+
+// --- Comments ---
+
+Datum CommentOf(const Evaluation& in, ObjectClass kind, int64_t oid, int64_t column = 0) {
+  const RolesAndComments* const stored = in.session->roles_and_comments();
+  if (stored == nullptr) return Datum();
+  const auto found =
+      stored->comments.find({kind, static_cast<uint32_t>(oid), static_cast<uint32_t>(column)});
+  return found == stored->comments.end() ? Datum() : Datum(found->second);
+}
+
+Datum ColumnComment(const Evaluation& in, int64_t table, int64_t column) {
+  return CommentOf(in, ObjectClass::kRelation, table, column);
+}
+
+template <bool kShared>
+Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
+  const Table* const listing = FindSystemView("pg_catalog", catalog);
+  if (listing == nullptr) return Datum();
+  const auto kind = static_cast<ObjectClass>(OidOf(*listing));
+  return IsShared(kind) == kShared ? CommentOf(in, kind, oid) : Datum();
+}
+
+Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
+  for (const ObjectClass kind :
+       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
+        ObjectClass::kExtension}) {
+    Datum comment = CommentOf(in, kind, oid);
+    if (!comment.is_null()) return comment;
+  }
+  return Datum();
+}
+
+// --- Names ---
+
+absl::StatusOr<std::optional<int64_t>> ToRegistered(const Function& self, const Evaluation& in,
+                                                    const std::string& name) {
+  const absl::StatusOr<int64_t> oid = ReadRegistered(self.result.id, name, in);
+  if (!oid.ok()) return std::nullopt;
+  return *oid;
+}
+
+constexpr FunctionEntry kCatalogFunctions[] = {
+    {"format_type(oid, int4) text", Wrap<FormatType>, kStable | kTakesNulls},
+    {"to_regclass(text) regclass", Wrap<ToRegistered>, kStable},
+    {"to_regtype(text) regtype", Wrap<ToRegistered>, kStable},
+    {"to_regproc(text) regproc", Wrap<ToRegistered>, kStable},
+    {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
+    {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
+    {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
+    {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable},
+    {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",
+     Wrap<ExplodeAcl>, kStable},
+    {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
+    {"pg_char_to_encoding(name) int4", Wrap<EncodingOfName>, kStable},
+
+    {"pg_table_is_visible(oid) bool", Wrap<TableIsVisible>, kStable},
+    {"pg_type_is_visible(oid) bool", Wrap<TypeIsVisible>, kStable},
+    {"pg_my_temp_schema() oid", Wrap<OwnTemporarySchema>, kStable},
+    {"pg_is_other_temp_schema(oid) bool", Wrap<IsOtherTemporarySchema>, kStable},
+    {"pg_function_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_collation_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_conversion_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_statistics_obj_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_ts_config_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_ts_dict_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_ts_parser_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_ts_template_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+
+    {"pg_get_expr(text, oid) text", Wrap<ExpressionText>, kStable},
+    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionTextPretty>, kStable},
+    {"pg_get_indexdef(oid) text", Wrap<IndexDefinition>, kStable},
+    {"pg_get_indexdef(oid, int4, bool) text", Wrap<IndexColumnDefinition>, kStable},
+    {"pg_get_constraintdef(oid) text", Wrap<ConstraintDefinition>, kStable},
+    {"pg_get_constraintdef(oid, bool) text", Wrap<ConstraintDefinitionPretty>, kStable},
+    {"pg_get_serial_sequence(text, text) text", Wrap<SerialSequence>, kStable},
+    {"pg_get_viewdef(oid) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, bool) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, int4) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(text) text", Wrap<QueryOfNamedView>, kStable},
+    {"pg_get_viewdef(text, bool) text", Wrap<QueryOfNamedView>, kStable},
+    {"pg_get_ruledef(oid) text", Wrap<RuleDefinition>, kStable},
+    {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
+    {"pg_get_triggerdef(oid) text", Wrap<Unknown>, kStable},
+    {"pg_get_triggerdef(oid, bool) text", Wrap<Unknown>, kStable},
+    {"pg_get_partkeydef(oid) text", Wrap<Unknown>, kStable},
+    {"pg_partition_ancestors(regclass) regclass[]", Wrap<NoRelations>, kStable},
+    {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
+    {"pg_get_function_arguments(oid) text", Wrap<FunctionArguments>, kStable},
+    {"pg_get_function_identity_arguments(oid) text", Wrap<FunctionArguments>, kStable},
+    {"pg_get_function_result(oid) text", Wrap<FunctionResult>, kStable},
+    {"pg_get_functiondef(oid) text", Wrap<FunctionDefinition>, kStable},
+    {"pg_get_function_sqlbody(oid) text", Wrap<Unknown>, kStable},
+    {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
+    {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable},
+    {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable},
+    {"shobj_description(oid, name) text", Wrap<ObjectComment<true>>, kStable},
+    {"col_description(oid, int4) text", Wrap<ColumnComment>, kStable},
+
+    {"pg_tablespace_location(oid) text", Wrap<Unknown>, kStable},
+};
+
+}  // namespace
+
+FunctionEntries CatalogFunctions() { return kCatalogFunctions; }
+
+}  // namespace sql

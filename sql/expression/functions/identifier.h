@@ -1,0 +1,24 @@
+// Quotes identifiers and literals, and splits qualified names.
+#ifndef SQL_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
+#define SQL_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace sql {
+
+// Adds double quotes only if the name needs them.
+std::string QuoteIdentifier(absl::string_view name);
+// Returns a literal like 'it''s', or like E'a\\b' if the text contains backslashes.
+std::string QuoteLiteral(absl::string_view text);
+
+// Splits a name such as `public."Accounts"`, folding unquoted parts to lower case. Fails with 42602
+// for invalid syntax.
+absl::StatusOr<std::vector<std::string>> SplitIdentifiers(absl::string_view text);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_FUNCTIONS_IDENTIFIER_H_

@@ -1,0 +1,197 @@
+#include "sql/expression/functions/object_lookup.h"
+
+#include <optional>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/roles_and_comments.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/error.h"
+#include "sql/types/modifier.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+namespace {
+
+// Built-in types of PostgreSQL 15, by pg_type.typname.
+constexpr absl::string_view kUnsupportedTypes[] = {
+    "aclitem",
+    "box",
+    "cid",
+    "circle",
+    "cstring",
+    "datemultirange",
+    "int4multirange",
+    "int8multirange",
+    "line",
+    "lseg",
+    "macaddr8",
+    "money",
+    "nummultirange",
+    "path",
+    "pg_lsn",
+    "pg_node_tree",
+    "pg_snapshot",
+    "point",
+    "polygon",
+    "refcursor",
+    "regcollation",
+    "regconfig",
+    "regdictionary",
+    "regoper",
+    "regoperator",
+    "regrole",
+    "tid",
+    "tsmultirange",
+    "tsquery",
+    "tstzmultirange",
+    "tsvector",
+    "txid_snapshot",
+    "xid",
+    "xid8",
+    "xml",
+};
+
+absl::Status NoSuchObject(absl::string_view state, absl::string_view kind, absl::string_view name) {
+  return SqlError(state, absl::StrCat(kind, " \"", name, "\" does not exist"));
+}
+
+std::string SchemaPart(const syntax::Name& name) {
+  return name.size() > 1 ? name[name.size() - 2] : "";
+}
+
+}  // namespace
+
+absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& session) {
+  if (name.size() > 3) {
+    return SqlError(
+        sqlstate::kSyntaxError,
+        absl::StrCat("improper relation name (too many dotted names): ", absl::StrJoin(name, ".")));
+  }
+  if (name.size() < 3 || name.front() == session.database()) return absl::OkStatus();
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat("cross-database references are not implemented: \"",
+                               absl::StrJoin(name, "."), "\""));
+}
+
+absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
+                                              const SessionFacts& session) {
+  RETURN_IF_ERROR(CheckQualifiedName(name, session));
+  const std::string schema = SchemaPart(name);
+  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, session.catalog()));
+  if (const Table* const table = session.catalog().FindTable(schema, name.back())) {
+    return CatalogObject{.table = table};
+  }
+  if (const Table* const owner = session.catalog().FindIndexOwner(schema, name.back())) {
+    return CatalogObject{.table = owner, .index = owner->FindIndex(name.back())};
+  }
+  return NoSuchObject(sqlstate::kUndefinedTable, "relation", absl::StrJoin(name, "."));
+}
+
+absl::Status RequireSchema(absl::string_view name, const Catalog& catalog) {
+  if (catalog.HasSchema(std::string(name))) return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
+}
+
+absl::Status RequireSchema(absl::string_view name) {
+  if (OidOfSchema(name) != 0) return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
+}
+
+absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session) {
+  if (name == session.database() || session.catalog().FindDatabase(std::string(name)) != nullptr)
+    return absl::OkStatus();
+  return NoSuchObject(sqlstate::kInvalidDatabase, "database", name);
+}
+
+absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
+  const RolesAndComments* const stored = session.roles_and_comments();
+  if (name == session.user() || (stored != nullptr && stored->role_oids.contains(name))) {
+    return absl::OkStatus();
+  }
+  return NoSuchObject(sqlstate::kUndefinedObject, "role", name);
+}
+
+absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog) {
+  const std::string schema = SchemaPart(name.name);
+  const bool may_be_built_in = schema.empty() || schema == "pg_catalog";
+  const auto find = [&](absl::string_view wanted) -> std::optional<Type> {
+    if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};
+    const Table* const object =
+        catalog != nullptr ? catalog->FindType(schema, std::string(wanted)) : nullptr;
+    return object != nullptr ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+  };
+  absl::string_view element = name.name.back();
+  if (const std::optional<Type> type = find(element)) {
+    if (name.array && type->array && IsDomain(*type))
+      return NotSupported("an array of a domain over an array");
+    return name.array ? ArrayTypeOf(*type) : *type;
+  }
+  if (may_be_built_in && (element == "int2vector" || element == "oidvector")) {
+    if (name.array) return NotSupported(absl::StrCat("an array of ", element));
+    return element == "oidvector" ? kOidVectorType : kInt2VectorType;
+  }
+  // "_int4" is the internal name of int4[].
+  if (absl::ConsumePrefix(&element, "_")) {
+    if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);
+  }
+  if (may_be_built_in && absl::c_linear_search(kUnsupportedTypes, element)) {
+    return NotSupported(absl::StrCat("type ", element));
+  }
+  if (catalog != nullptr && !schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, *catalog));
+  return NoSuchObject(sqlstate::kUndefinedObject, "type", absl::StrJoin(name.name, "."));
+}
+
+bool DefinesType(const Table& object) {
+  return object.is_type() || object.kind == Table::Kind::kStored ||
+         object.kind == Table::Kind::kView;
+}
+
+Type TypeDefinedBy(const Table& object) {
+  if (object.is_type()) return object.type;
+  TypeDefinition row{.oid = OidOf(object),
+                     .array_oid = OidOfArrayType(object),
+                     .schema = object.schema,
+                     .name = object.name};
+  for (const Column& column : object.columns) {
+    if (!column.hidden) row.fields.push_back({column.name, column.type, column.id.value()});
+  }
+  return DefinedType(std::move(row));
+}
+
+std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid) {
+  if (std::optional<Type> built_in = TypeOfOid(oid)) return built_in;
+  if (const Table* const object = catalog.FindTable(TableId(oid))) {
+    return DefinesType(*object) ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+  }
+  for (const auto& object : catalog.database_objects()) {
+    if (DefinesType(*object) && OidOfArrayType(*object) == oid)
+      return ArrayTypeOf(TypeDefinedBy(*object));
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalog) {
+  const absl::StatusOr<syntax::ExpressionPtr> parsed =
+      syntax::ParseExpression(absl::StrCat("CAST(NULL AS ", text, "\n)"));
+  const auto* const cast = parsed.ok() ? std::get_if<syntax::Cast>(&(*parsed)->node) : nullptr;
+  if (cast == nullptr || !std::holds_alternative<syntax::Literal>(cast->operand->node)) {
+    return SqlError(sqlstate::kSyntaxError, absl::StrCat("invalid type name \"", text, "\""));
+  }
+  ASSIGN_OR_RETURN(const Type type, RequireType(cast->type, catalog));
+  RETURN_IF_ERROR(MakeModifier(type.id, cast->type.modifiers).status());
+  return type;
+}
+
+bool NeedsRolesOrComments(absl::string_view function) {
+  return absl::EndsWith(function, "_description") || absl::EndsWith(function, "_privilege") ||
+         absl::StartsWith(function, "acl") || function == "pg_has_role" ||
+         function == "pg_get_userbyid";
+}
+
+}  // namespace sql

@@ -1,0 +1,82 @@
+// Operators of texts: ||, LIKE, ILIKE and regular expressions.
+#include <string>
+
+#include "runtime/status_macros.h"
+#include "sql/expression/casts/casts.h"
+#include "sql/expression/letters.h"
+#include "sql/expression/patterns/like.h"
+#include "sql/expression/patterns/regex.h"
+#include "sql/expression/registry.h"
+#include "sql/expression/wrap.h"
+#include "sql/types/value_limit.h"
+
+namespace sql {
+namespace {
+
+absl::StatusOr<std::string> ConcatenateTexts(const std::string& a, const std::string& b) {
+  std::string result;
+  RETURN_IF_ERROR(AppendLimited(&result, {a, b}));
+  return result;
+}
+absl::StatusOr<std::string> ConcatenateValue(const Function& self, const Evaluation& in,
+                                             const std::string& text, const Datum& value) {
+  return ConcatenateTexts(text, TextOf(self.arguments[1], value, in));
+}
+absl::StatusOr<std::string> ConcatenateToValue(const Function& self, const Evaluation& in,
+                                               const Datum& value, const std::string& text) {
+  return ConcatenateTexts(TextOf(self.arguments[0], value, in), text);
+}
+
+template <bool kWanted, auto kMatches = MatchesLike>
+absl::StatusOr<bool> Like(const std::string& text, const std::string& pattern) {
+  ASSIGN_OR_RETURN(const bool matches, kMatches(text, pattern));
+  return matches == kWanted;
+}
+template <bool kWanted>
+absl::StatusOr<bool> LikeInAnyCase(const std::string& text, const std::string& pattern) {
+  ASSIGN_OR_RETURN(const bool matches, MatchesLike(ToLower(text), ToLower(pattern)));
+  return matches == kWanted;
+}
+template <bool kWanted, bool kAnyCase>
+absl::StatusOr<bool> Matches(const std::string& text, const std::string& pattern) {
+  ASSIGN_OR_RETURN(RegexMatcher matcher, RegexMatcher::Make(text, pattern, kAnyCase ? "i" : ""));
+  ASSIGN_OR_RETURN(const bool matches, matcher.MatchesAnywhere());
+  return matches == kWanted;
+}
+bool BeginsWith(const std::string& text, const std::string& prefix) {
+  return text.compare(0, prefix.size(), prefix) == 0;
+}
+
+constexpr FunctionEntry kTextOperators[] = {
+    {"||(text, text) text", Wrap<ConcatenateTexts>},
+    {"||(bytea, bytea) bytea", Wrap<ConcatenateTexts>},
+    {"||(text, V) text", Wrap<ConcatenateValue>, kStable},
+    {"||(V, text) text", Wrap<ConcatenateToValue>, kStable},
+
+    {"~~(text, text) bool", Wrap<Like<true>>},
+    {"!~~(text, text) bool", Wrap<Like<false>>},
+    {"~~(bpchar, text) bool", Wrap<Like<true>>},
+    {"!~~(bpchar, text) bool", Wrap<Like<false>>},
+    {"~~(bytea, bytea) bool", Wrap<Like<true, MatchesLikeBytes>>},
+    {"!~~(bytea, bytea) bool", Wrap<Like<false, MatchesLikeBytes>>},
+    {"~~*(text, text) bool", Wrap<LikeInAnyCase<true>>},
+    {"!~~*(text, text) bool", Wrap<LikeInAnyCase<false>>},
+    {"~~*(bpchar, text) bool", Wrap<LikeInAnyCase<true>>},
+    {"!~~*(bpchar, text) bool", Wrap<LikeInAnyCase<false>>},
+
+    {"~(text, text) bool", Wrap<Matches<true, false>>},
+    {"!~(text, text) bool", Wrap<Matches<false, false>>},
+    {"~(bpchar, text) bool", Wrap<Matches<true, false>>},
+    {"!~(bpchar, text) bool", Wrap<Matches<false, false>>},
+    {"~*(text, text) bool", Wrap<Matches<true, true>>},
+    {"!~*(text, text) bool", Wrap<Matches<false, true>>},
+    {"~*(bpchar, text) bool", Wrap<Matches<true, true>>},
+    {"!~*(bpchar, text) bool", Wrap<Matches<false, true>>},
+    {"^@(text, text) bool", Wrap<BeginsWith>},
+};
+
+}  // namespace
+
+FunctionEntries TextOperators() { return kTextOperators; }
+
+}  // namespace sql

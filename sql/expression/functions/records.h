@@ -1,0 +1,32 @@
+// Casts between record types. records.cc also implements the Resolver's methods for records and
+// domains.
+#ifndef SQL_EXPRESSION_FUNCTIONS_RECORDS_H_
+#define SQL_EXPRESSION_FUNCTIONS_RECORDS_H_
+
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/expression/expression.h"
+#include "sql/expression/function.h"
+#include "sql/expression/wrap.h"
+
+namespace sql {
+
+// Converts a record, or an array of records, field by field. `to` is not a domain. Fails with
+// 42846.
+absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr& operand,
+                                         const Type& to, CastContext context, int position);
+
+// Builds a call of a function that SQL cannot name. Such a call is never sent to a shard.
+template <auto kFunction, bool kStrict>
+ExpressionPtr InternalCall(const char* name, const Type& type,
+                           std::vector<ExpressionPtr> arguments) {
+  static const auto* const function = new Function{
+      .name = name, .arguments = {}, .result = {}, .evaluate = Wrap<kFunction>, .strict = kStrict};
+  return MakeExpression(type, Call{function, std::move(arguments)});
+}
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_FUNCTIONS_RECORDS_H_

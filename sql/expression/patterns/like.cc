@@ -1,0 +1,114 @@
+#include "sql/expression/patterns/like.h"
+
+#include <algorithm>
+
+#include "absl/strings/match.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/letters.h"
+#include "sql/types/error.h"
+#include "sql/types/value_limit.h"
+
+namespace sql {
+namespace {
+
+template <bool kBytes>
+void RemoveCharacter(absl::string_view* text) {
+  text->remove_prefix(kBytes ? 1 : std::min(text->size(), CharacterBytes((*text)[0])));
+}
+
+template <bool kBytes>
+absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pattern) {
+  // On a mismatch, retry the pattern after the last % one character later in the text. An earlier %
+  // never needs a retry, so matching takes O(text * pattern) steps.
+  absl::string_view pattern_behind_any, text_behind_any;
+  bool has_any = false;
+  for (int64_t steps = MatchingBudget(text); steps > 0; --steps) {
+    if (steps % kStepsPerInterruptCheck == 0) RETURN_IF_ERROR(runtime::CheckInterrupt());
+    if (!pattern.empty() && pattern[0] == '%') {
+      pattern.remove_prefix(1);
+      if (pattern.empty()) return true;
+      has_any = true;
+      pattern_behind_any = pattern;
+      text_behind_any = text;
+      continue;
+    }
+    if (text.empty()) {
+      return pattern.empty();
+    }
+    if (!pattern.empty() && pattern[0] == '_') {
+      pattern.remove_prefix(1);
+      RemoveCharacter<kBytes>(&text);
+      continue;
+    }
+    if (!pattern.empty()) {
+      const bool escaped = pattern[0] == '\\';
+      if (escaped && pattern.size() == 1) {
+        return SqlError("22025", "LIKE pattern must not end with escape character");
+      }
+      if (pattern[escaped] == text[0]) {
+        pattern.remove_prefix(1 + escaped);
+        text.remove_prefix(1);
+        continue;
+      }
+    }
+    if (!has_any) return false;
+    RemoveCharacter<kBytes>(&text_behind_any);
+    if (!absl::StrContains("%_\\", pattern_behind_any[0])) {
+      // Skip to the next occurrence of the literal byte that follows the %.
+      const size_t next = text_behind_any.find(pattern_behind_any[0]);
+      if (next == text_behind_any.npos) return false;
+      text_behind_any.remove_prefix(next);
+    }
+    text = text_behind_any;
+    pattern = pattern_behind_any;
+  }
+  return MatchingBudgetExceeded();
+}
+
+}  // namespace
+
+int64_t MatchingBudget(absl::string_view text) {
+  constexpr int64_t kBaseSteps = 50'000'000, kStepsPerByte = 16;
+  return kBaseSteps + kStepsPerByte * static_cast<int64_t>(text.size());
+}
+
+absl::Status MatchingBudgetExceeded() {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
+                   .message = "pattern is too expensive to match against this text",
+                   .hint = "Simplify the pattern, or apply it to a shorter text."});
+}
+
+absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view pattern) {
+  return MatchWildcards<false>(text, pattern);
+}
+
+absl::StatusOr<bool> MatchesLikeBytes(absl::string_view text, absl::string_view pattern) {
+  return MatchWildcards<true>(text, pattern);
+}
+
+absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_view escape) {
+  if (!escape.empty() && CharacterBytes(escape[0]) != escape.size()) {
+    return SqlError({.sqlstate = "22025",
+                     .message = "invalid escape string",
+                     .hint = "Escape string must be empty or one character."});
+  }
+  if (escape == "\\") return std::string(pattern);
+  std::string result;
+  while (!pattern.empty()) {
+    if (!escape.empty() && pattern.substr(0, escape.size()) == escape) {
+      pattern.remove_prefix(escape.size());
+      result += '\\';
+      if (pattern.empty()) break;
+    } else if (pattern[0] == '\\') {
+      result += '\\';  // Escape a literal backslash.
+    }
+    const size_t bytes = std::min(pattern.size(), CharacterBytes(pattern[0]));
+    RETURN_IF_ERROR(AppendLimited(&result, {pattern.substr(0, bytes)}));
+    pattern.remove_prefix(bytes);
+  }
+  return result;
+}
+
+}  // namespace sql

@@ -1,0 +1,73 @@
+// The syntax tree of a regular expression, and its parser. The syntax and the rules of greediness
+// are those of PostgreSQL's manual, section 9.7.3.
+#ifndef SQL_EXPRESSION_PATTERNS_REGEX_PATTERN_H_
+#define SQL_EXPRESSION_PATTERNS_REGEX_PATTERN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "sql/expression/letters.h"
+
+namespace sql::regex {
+
+struct CharacterSet {
+  std::vector<std::pair<char32_t, char32_t>> ranges = {};
+  // A class paired with false means its complement, as in \W.
+  std::vector<std::pair<CharacterClass, bool>> classes = {};
+  bool negated = false;
+  bool any_case = false;
+
+  bool Contains(char32_t character) const;
+};
+
+// A condition on the two characters around a position.
+enum class Constraint : uint8_t {
+  kTextBegin,
+  kTextEnd,
+  kLineBegin,
+  kLineEnd,
+  kWordBegin,
+  kWordEnd,
+  kWordEdge,
+  kNoWordEdge
+};
+
+enum class Greed : uint8_t { kNone, kLongest, kShortest };
+
+inline constexpr int kUnbounded = -1;
+
+struct Node {
+  enum class Kind : uint8_t { kCharacter, kConstraint, kSequence, kChoice, kRepeat, kCapture };
+
+  Kind kind = Kind::kSequence;
+  std::vector<Node> children = {};
+  CharacterSet characters = {};                    // The characters that a kCharacter node matches.
+  Constraint constraint = Constraint::kTextBegin;  // The condition that a kConstraint node tests.
+  int min = 0;                                     // The minimum count of a kRepeat node.
+  int max = 0;                                     // A kRepeat's maximum count, or kUnbounded.
+  size_t group = 0;                                // The group number of a kCapture node, from 1.
+
+  size_t id = 0;  // Identifies the node in the cache of automata.
+  Greed greed = Greed::kNone;
+  bool mixed = false;     // The subtree has both greedy and non-greedy parts.
+  bool captures = false;  // The subtree has a kCapture.
+  size_t size = 1;        // The number of nodes with all repetitions written out.
+};
+
+struct Pattern {
+  Node root;
+  size_t groups = 0;
+};
+
+// `flags` are the option letters of the regexp functions. Errors: 22023 for an unknown flag, 2201B
+// for an invalid or too complex pattern, 0A000 for back references, lookaround and the names of
+// collating elements.
+absl::StatusOr<Pattern> ParsePattern(absl::string_view pattern, absl::string_view flags);
+
+}  // namespace sql::regex
+
+#endif  // SQL_EXPRESSION_PATTERNS_REGEX_PATTERN_H_

@@ -1,0 +1,151 @@
+#include "sql/expression/resolver/choose.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "sql/expression/function.h"
+#include "sql/expression/type_category.h"
+
+namespace sql {
+namespace {
+
+// Applies the resolution rules in turn to narrow down `left_`, the remaining candidates.
+class Chooser {
+ public:
+  Chooser(absl::Span<const Signature> signatures, absl::Span<const Type> arguments)
+      : signatures_(signatures), arguments_(arguments) {}
+
+  std::optional<size_t> Exact(absl::Span<const Type> arguments) const {
+    for (size_t i = 0; i < signatures_.size(); ++i) {
+      if (EachMatches(signatures_[i], arguments, SameKind)) return i;
+    }
+    return std::nullopt;
+  }
+
+  Choice Best() {
+    for (size_t i = 0; i < signatures_.size(); ++i) {
+      if (Takes(signatures_[i], arguments_)) left_.push_back(i);
+    }
+    if (left_.empty()) return {};
+    if (left_.size() == 1) return Found();
+
+    KeepThoseWithMost([this](size_t argument, const Type& taken) {
+      return !IsUnknown(arguments_[argument]) && SameKind(arguments_[argument], taken);
+    });
+    if (left_.size() == 1) return Found();
+    KeepThoseWithMost([this](size_t argument, const Type& taken) {
+      const Type& given = arguments_[argument];
+      return !IsUnknown(given) && (SameKind(given, taken) ||
+                                   (IsPreferred(taken) && CategoryOf(taken) == CategoryOf(given)));
+    });
+    if (left_.size() == 1) return Found();
+
+    if (std::none_of(arguments_.begin(), arguments_.end(), IsUnknown)) return Ambiguous();
+    KeepByUnknowns();
+    if (left_.size() == 1) return Found();
+    return AssumeKnownType();
+  }
+
+ private:
+  template <typename Matches>
+  static bool EachMatches(const Signature& signature, absl::Span<const Type> arguments,
+                          Matches matches) {
+    if (!signature.Takes(arguments.size())) return false;
+    for (size_t i = 0; i < arguments.size(); ++i) {
+      if (!matches(signature[i], arguments[i])) return false;
+    }
+    return true;
+  }
+  static bool Takes(const Signature& signature, absl::Span<const Type> arguments) {
+    return EachMatches(signature, arguments, [](const Type& taken, const Type& given) {
+      return IsUnknown(taken) || Resolver::CanCast(given, taken, CastContext::kImplicit);
+    });
+  }
+
+  Choice Found() const { return {Choice::Result::kFound, left_.front()}; }
+  static Choice Ambiguous() { return {Choice::Result::kAmbiguous}; }
+
+  // Keeps the candidates with the most arguments that satisfy `matches`.
+  template <typename Matches>
+  void KeepThoseWithMost(Matches matches) {
+    std::vector<size_t> best;
+    int most = 0;
+    for (const size_t candidate : left_) {
+      int count = 0;
+      for (size_t i = 0; i < arguments_.size(); ++i) count += matches(i, signatures_[candidate][i]);
+      if (count > most) best.clear();
+      if (count >= most) best.push_back(candidate);
+      most = std::max(most, count);
+    }
+    left_ = std::move(best);
+  }
+
+  // Selects a type category for each unknown argument: string if any candidate accepts it,
+  // otherwise the category that all candidates agree on. Within it, candidates that accept the
+  // preferred type win.
+  void KeepByUnknowns() {
+    std::vector<size_t> kept = left_;
+    for (size_t i = 0; i < arguments_.size(); ++i) {
+      if (!IsUnknown(arguments_[i])) continue;
+      const auto category_of = [&](size_t candidate) {
+        return CategoryOf(signatures_[candidate][i]);
+      };
+      TypeCategory category = category_of(left_.front());
+      if (std::any_of(left_.begin(), left_.end(), [&](size_t candidate) {
+            return category_of(candidate) == TypeCategory::kString;
+          })) {
+        category = TypeCategory::kString;
+      } else if (std::any_of(left_.begin(), left_.end(), [&](size_t candidate) {
+                   return category_of(candidate) != category;
+                 })) {
+        return;
+      }
+      const bool has_preferred = std::any_of(left_.begin(), left_.end(), [&](size_t candidate) {
+        return category_of(candidate) == category && IsPreferred(signatures_[candidate][i]);
+      });
+      std::erase_if(kept, [&](size_t candidate) {
+        return category_of(candidate) != category ||
+               (has_preferred && !IsPreferred(signatures_[candidate][i]));
+      });
+    }
+    if (!kept.empty()) left_ = std::move(kept);
+  }
+
+  // If all known arguments have the same type, assumes that the unknown arguments have it too.
+  Choice AssumeKnownType() {
+    std::optional<Type> known;
+    for (const Type& argument : arguments_) {
+      if (IsUnknown(argument)) continue;
+      if (known && !SameKind(*known, argument)) return Ambiguous();
+      known = argument;
+    }
+    if (!known) return Ambiguous();
+    const std::vector<Type> assumed(arguments_.size(), *known);
+    std::erase_if(left_, [&](size_t candidate) { return !Takes(signatures_[candidate], assumed); });
+    return left_.size() == 1 ? Found() : Ambiguous();
+  }
+
+  const absl::Span<const Signature> signatures_;
+  const absl::Span<const Type> arguments_;
+  std::vector<size_t> left_;
+};
+
+}  // namespace
+
+Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
+              bool is_operator) {
+  Chooser chooser(signatures, arguments);
+  std::vector<Type> tried(arguments.begin(), arguments.end());
+  if (is_operator && tried.size() == 2) {
+    if (IsUnknown(tried[0])) tried[0] = tried[1];
+    if (IsUnknown(tried[1])) tried[1] = tried[0];
+  }
+  if (const std::optional<size_t> exact = chooser.Exact(tried)) {
+    return {Choice::Result::kFound, *exact};
+  }
+  return chooser.Best();
+}
+
+}  // namespace sql

@@ -1,0 +1,39 @@
+// Overload resolution for functions and operators (PostgreSQL's manual, sections 10.2 and 10.3).
+#ifndef SQL_EXPRESSION_RESOLVER_CHOOSE_H_
+#define SQL_EXPRESSION_RESOLVER_CHOOSE_H_
+
+#include <cstddef>
+
+#include "absl/types/span.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+// The argument types of a candidate. kUnknown accepts any type.
+struct Signature {
+  absl::Span<const Type> arguments;
+  bool variadic = false;  // The last argument may repeat.
+
+  bool Takes(size_t count) const {
+    return count == arguments.size() || (variadic && count > arguments.size());
+  }
+  const Type& operator[](size_t index) const {
+    return index < arguments.size() ? arguments[index] : arguments.back();
+  }
+};
+
+struct Choice {
+  enum class Result { kFound, kNone, kAmbiguous };
+  Result result = Result::kNone;
+  size_t index = 0;  // The index of the chosen signature, if `result` is kFound.
+};
+
+// Picks the best signature among those that accept this number of arguments. Unresolved arguments
+// have the type kUnknown. With `is_operator`, an unknown operand of a binary operator is first
+// assumed to have the other operand's type.
+Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
+              bool is_operator);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_RESOLVER_CHOOSE_H_

@@ -1,0 +1,45 @@
+#include "sql/expression/resolver/missing_functions.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_split.h"
+
+namespace sql {
+namespace {
+
+constexpr char kMissingFunctions[] =
+    // Text search and XML.
+    "array_to_tsvector json_to_tsvector jsonb_to_tsvector phraseto_tsquery plainto_tsquery "
+    "setweight to_tsquery to_tsvector ts_headline ts_rank ts_rank_cd websearch_to_tsquery "
+    "query_to_xml table_to_xml xml_is_well_formed xmlagg xmlcomment xpath xpath_exists "
+    // Geometry and multiranges.
+    "area box center circle line lseg point polygon radius datemultirange int4multirange "
+    "int8multirange multirange nummultirange range_agg range_intersect_agg tsmultirange "
+    "tstzmultirange "
+    // Numbers and strings.
+    "acosd acosh asind asinh atan2d atand atanh cosd cotd setseed sind tand abbrev "
+    "parse_ident timeofday to_ascii unistr "
+    // The extension pgcrypto.
+    "crypt decrypt encrypt gen_random_bytes gen_salt pgp_sym_decrypt pgp_sym_encrypt "
+    // Transaction ids, the write-ahead log and replication.
+    "pg_current_snapshot pg_current_xact_id pg_export_snapshot pg_xact_status txid_current "
+    "txid_current_if_assigned txid_current_snapshot txid_status pg_current_wal_lsn "
+    "pg_last_wal_receive_lsn pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_switch_wal "
+    "pg_create_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
+    // The server and its sessions.
+    "current_query inet_client_addr inet_client_port inet_server_addr inet_server_port "
+    "pg_column_size pg_conf_load_time pg_describe_object pg_listening_channels "
+    "pg_ls_dir pg_notification_queue_usage pg_postmaster_start_time pg_read_file "
+    "pg_relation_filepath pg_reload_conf";
+
+}  // namespace
+
+bool IsMissingFunction(absl::string_view name) {
+  return absl::c_linear_search(absl::StrSplit(kMissingFunctions, ' '), name);
+}
+
+bool IsFunctionOfLevel2(absl::string_view name) {
+  return name == "normalize" || name == "is_normalized" || name == "aclexplode" ||
+         name == "pg_relation_is_updatable" || name == "pg_column_is_updatable";
+}
+
+}  // namespace sql

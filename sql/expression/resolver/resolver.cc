@@ -1,0 +1,457 @@
+// Resolves calls, operators, parameters and casts. Constructs that need a common type are in
+// resolver_common.cc.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/casts/casts.h"
+#include "sql/expression/evaluate.h"
+#include "sql/expression/function.h"
+#include "sql/expression/functions/records.h"
+#include "sql/expression/registry.h"
+#include "sql/expression/resolver/choose.h"
+#include "sql/expression/resolver/missing_functions.h"
+#include "sql/expression/type_category.h"
+#include "sql/types/array_shape.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+namespace {
+
+std::vector<Type> TypesOf(const std::vector<ExpressionPtr>& expressions) {
+  std::vector<Type> types;
+  types.reserve(expressions.size());
+  for (const ExpressionPtr& expression : expressions) types.push_back(expression->type);
+  return types;
+}
+
+std::string JoinKinds(const std::vector<Type>& types) {
+  return absl::StrJoin(types, ", ", [](std::string* out, const Type& type) {
+    absl::StrAppend(out, KindName(type));
+  });
+}
+
+absl::Status FunctionError(Choice::Result result, absl::string_view name,
+                           const std::vector<Type>& types, int position) {
+  const std::string call = absl::StrCat("function ", name, "(", JoinKinds(types), ")");
+  if (result == Choice::Result::kAmbiguous) {
+    return SqlError({.sqlstate = sqlstate::kAmbiguousFunction,
+                     .message = absl::StrCat(call, " is not unique"),
+                     .hint = "Could not choose a best candidate function. You might need to add "
+                             "explicit type casts.",
+                     .position = position});
+  }
+  return SqlError({.sqlstate = sqlstate::kUndefinedFunction,
+                   .message = absl::StrCat(call, " does not exist"),
+                   .hint = "No function matches the given name and argument types. You might need "
+                           "to add explicit type casts.",
+                   .position = position});
+}
+
+absl::Status OperatorError(Choice::Result result, absl::string_view name,
+                           const std::vector<Type>& types, int position) {
+  const std::string call =
+      types.size() == 1 ? absl::StrCat(name, " ", KindName(types[0]))
+                        : absl::StrCat(KindName(types[0]), " ", name, " ", KindName(types[1]));
+  if (result == Choice::Result::kAmbiguous) {
+    return SqlError({.sqlstate = sqlstate::kAmbiguousFunction,
+                     .message = absl::StrCat("operator is not unique: ", call),
+                     .hint = "Could not choose a best candidate operator. You might need to add "
+                             "explicit type casts.",
+                     .position = position});
+  }
+  return SqlError({.sqlstate = sqlstate::kUndefinedFunction,
+                   .message = absl::StrCat("operator does not exist: ", call),
+                   .hint = types.size() == 1
+                               ? "No operator matches the given name and argument type. You might "
+                                 "need to add an explicit type cast."
+                               : "No operator matches the given name and argument types. You might "
+                                 "need to add explicit type casts.",
+                   .position = position});
+}
+
+// Whether a type in a signature stands for any enum or any record, or for arrays of them.
+bool IsGeneric(const Type& type) {
+  return (type.id == TypeId::kEnum || type.id == TypeId::kRecord) && !type.definition;
+}
+
+Type Instantiated(Type type, const DefinitionPtr& definition) {
+  if (IsGeneric(type)) type.definition = definition;
+  return type;
+}
+
+// Returns the definition that the generic types of a signature have in one call. A composite type
+// wins over anonymous records. If those differ from each other, there is none.
+DefinitionPtr GenericDefinition(const Signature& signature,
+                                const std::vector<ExpressionPtr>& arguments) {
+  std::optional<DefinitionPtr> common;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (!IsGeneric(signature[i]) || IsUnknown(arguments[i]->type)) continue;
+    const Type type = PlainTypeOf(arguments[i]->type);
+    if (IdentityOf(type) != 0) return type.definition;
+    common = !common || *common == type.definition ? type.definition : DefinitionPtr();
+  }
+  return common.value_or(DefinitionPtr());
+}
+
+// Whether the arguments for "any enum" name exactly one enum.
+bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
+  std::optional<uint32_t> identity;
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (signature[i].id != TypeId::kEnum) continue;
+    if (identity.value_or(0) == 0) identity = IdentityOf(types[i]);
+    if (!IsUnknown(types[i]) && identity != IdentityOf(types[i])) return false;
+  }
+  return identity != 0U;
+}
+
+template <typename Candidate>
+Choice ChooseAmong(absl::Span<const Candidate* const> candidates, const std::vector<Type>& types,
+                   bool is_operator) {
+  std::vector<Signature> signatures;
+  signatures.reserve(candidates.size());
+  for (const Candidate* const candidate : candidates) {
+    Signature signature{candidate->arguments};
+    if constexpr (std::is_same_v<Candidate, Function>) signature.variadic = candidate->variadic;
+    signatures.push_back(signature);
+  }
+  std::vector<Type> generic = types;
+  for (Type& type : generic) type.definition = {};
+  const Choice choice = Choose(signatures, generic, is_operator);
+  const bool found = choice.result == Choice::Result::kFound;
+  return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
+}
+
+// Converts a literal of unknown type to the type `to`.
+absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Datum& value, Type to,
+                                          int position) {
+  // Keep the modifier for parsing: it gives the unit of the number in interval '5' hour.
+  const Type written = to;
+  to.modifier = -1;
+  if (value.is_null()) return MakeExpression(to, Constant{}, literal->position);
+  if (literal->position >= 0) position = literal->position;
+  if (!to.array && IsText(to.id) && to.id != TypeId::kName) {
+    return MakeExpression(to, Constant{value}, position);
+  }
+  if (!IsFixedText(written, value.text())) {
+    const CastPath& path = FindCast(kTextType, to);
+    if (path.kind != CastPath::Kind::kFunction)
+      return NotSupported(absl::StrCat("a literal of type ", KindName(to)), position);
+    return MakeExpression(to, Call{path.function, {MakeConstant(kTextType, value)}}, position);
+  }
+  absl::StatusOr<Datum> read = FromText(written, value.text(), FormatOptions());
+  if (!read.ok()) return At(position, read.status());
+  return MakeExpression(to, Constant{*std::move(read)}, position);
+}
+
+// Like ReadLiteral(), but reads dates in the order of `dates`.
+absl::StatusOr<ExpressionPtr> ReadOrderedLiteral(const ExpressionPtr& literal, const Datum& value,
+                                                 const Type& to, int position,
+                                                 LiteralDates* dates) {
+  if (value.is_null()) return ReadLiteral(literal, value, to, position);
+  const absl::StatusOr<std::optional<std::string>> iso =
+      WithIsoDates(to, value.text(), dates->order);
+  if (!iso.ok()) return At(literal->position >= 0 ? literal->position : position, iso.status());
+  if (!iso->has_value()) return ReadLiteral(literal, value, to, position);
+  if (dates->order != DateOrder::kMdy) dates->rewritten[literal->position] = **iso;
+  return ReadLiteral(literal, Datum(**iso), to, position);
+}
+
+ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
+  std::vector<ExpressionPtr> arguments = {std::move(operand),
+                                          MakeConstant(kIntegerType, Datum(int64_t{to.modifier})),
+                                          MakeConstant(kBooleanType, Datum(cut))};
+  return MakeExpression(to, Call{ModifierFunction(to), std::move(arguments)});
+}
+
+// Makes the value fit the modifier of `to`, if that has one and the value is not known to fit.
+ExpressionPtr WithModifier(ExpressionPtr operand, const Type& to, bool cut) {
+  if (to.modifier < 0 || operand->type == to) return Relabelled(std::move(operand), to);
+  if (const auto* constant = As<Constant>(operand); constant && constant->value.is_null()) {
+    return Relabelled(std::move(operand), to);
+  }
+  return ModifierCall(std::move(operand), to, cut);
+}
+
+absl::StatusOr<Datum> VectorOfText(const std::string& text, Arguments call) {
+  return FromText(call.result_type(), text, {});
+}
+
+absl::StatusOr<Array> VectorOfArray(const Array& array, Arguments call) {
+  if (ShapeOf(array).size() <= 1 && std::ranges::none_of(array.elements, &Datum::is_null)) {
+    return AsVector(array);
+  }
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("array is not a valid ", TypeName(call.result_type())));
+}
+
+// Converts a value to its output text, for an argument of type `any`.
+ExpressionPtr AsOutput(ExpressionPtr operand) {
+  if (IsUnknown(operand->type) || (IsText(operand->type.id) && !operand->type.array)) {
+    return Relabelled(std::move(operand), kTextType);
+  }
+  const Function* const output = OutputFunction(operand->type);
+  return MakeExpression(kTextType, Call{output, {std::move(operand)}});
+}
+
+ExpressionPtr AsJson(ExpressionPtr operand) {
+  if (IsUnknown(operand->type)) operand = AsOutput(std::move(operand));
+  const Function* const json = JsonFunction(operand->type);
+  return MakeExpression(kTextType, Call{json, {std::move(operand)}});
+}
+
+// Converts to a type that is not a domain. The cast is known to exist.
+ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
+  if (IsVector(to)) {
+    if (!operand->type.array) return InternalCall<VectorOfText, true>("vector", to, {operand});
+    const ExpressionPtr array = Converted(std::move(operand), {to.id, /*array=*/true}, cut);
+    return InternalCall<VectorOfArray, true>("vector", to, {array});
+  }
+  if (!SameKind(operand->type, to)) {
+    const CastPath& path = FindCast(operand->type, to);
+    // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
+    // the operand's index or order for it.
+    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
+      return ModifierCall(std::move(operand), to, cut);
+    if (IsInteger(operand->type.id) && SameKind(to, {TypeId::kBit}))
+      return IntegerAsBits(std::move(operand), to);
+    const Type kind = PlainTypeOf(to);
+    operand = path.kind == CastPath::Kind::kRelabel
+                  ? Relabelled(std::move(operand), kind)
+                  : MakeExpression(kind, Call{path.function, {std::move(operand)}});
+  }
+  return WithModifier(std::move(operand), to, cut);
+}
+
+// Applies the modifier to a literal now, so that an error is reported while binding.
+absl::StatusOr<ExpressionPtr> FittedLiteral(const ExpressionPtr& read, const Type& to, bool cut) {
+  ExpressionPtr fitted = WithModifier(read, to, cut);
+  if (As<Constant>(fitted) || !As<Constant>(read)) return fitted;
+  ASSIGN_OR_RETURN(Datum value, Evaluate(*fitted, Evaluation()));
+  return MakeExpression(to, Constant{std::move(value)}, read->position);
+}
+
+// The parameters of the functions that accept named arguments, with their defaults after "=".
+absl::string_view ParameterListOf(absl::string_view function) {
+  constexpr std::pair<absl::string_view, absl::string_view> kLists[] = {
+      {"make_interval", "years=0 months=0 weeks=0 days=0 hours=0 mins=0 secs=0"},
+      {"make_date", "year month day"},
+      {"make_time", "hour min sec"},
+      {"make_timestamp", "year month mday hour min sec"},
+      {"make_timestamptz", "year month mday hour min sec"},
+      {"jsonb_set", "jsonb_in path replacement create_if_missing=true"},
+      {"jsonb_set_lax",
+       "jsonb_in path replacement create_if_missing=true null_value_treatment=use_json_null"},
+      {"jsonb_insert", "jsonb_in path replacement insert_after=false"},
+  };
+  for (const auto& [name, list] : kLists) {
+    if (name == function) return list;
+  }
+  return absl::StartsWith(function, "jsonb_path_") ? "target path vars={} silent=false" : "";
+}
+
+}  // namespace
+
+ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
+  const auto* const parameter = As<ParameterRef>(expression);
+  if (parameter == nullptr || !IsUnknown(expression->type)) return expression;
+  return Relabelled(std::move(expression), parameters_.types[parameter->index]);
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::Parameter(int number, int position) {
+  constexpr int kNumberMax = 65535;  // The protocol counts parameters in 16 bits.
+  if (number < 1 || number > kNumberMax) {
+    return SqlError(sqlstate::kUndefinedParameter, absl::StrCat("there is no parameter $", number),
+                    position);
+  }
+  const size_t index = static_cast<size_t>(number) - 1;
+  if (index >= parameters_.types.size()) parameters_.types.resize(index + 1);
+  return WithDomainChecks(MakeExpression(parameters_.types[index], ParameterRef{index}, position));
+}
+
+bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
+  if (SameKind(from, to) || IsUnknown(from)) return true;
+  if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
+  const CastPath& path = FindCast(from, to);
+  return path.kind != CastPath::Kind::kNone && path.context <= context;
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
+                                             CastContext context, int position) {
+  const bool cut = context == CastContext::kExplicit;
+  operand = Decided(std::move(operand));
+  if (operand->type == to) return operand;
+  Type base = PlainTypeOf(to);
+  base.modifier = to.modifier;
+  const bool unknown = IsUnknown(operand->type);
+  if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
+    ASSIGN_OR_RETURN(operand,
+                     ReadOrderedLiteral(operand, constant->value, base, position, &dates_));
+    ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
+  } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
+    const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);
+    operand = WithModifier(Relabelled(std::move(operand), type), base, cut);
+  } else {
+    // As in PostgreSQL, a subquery's result of unknown type is text.
+    if (unknown) operand = Relabelled(std::move(operand), kTextType);
+    if (!CanCast(operand->type, to, context)) {
+      return SqlError(
+          sqlstate::kCannotCoerce,
+          absl::StrCat("cannot cast type ", KindName(operand->type), " to ", KindName(to)),
+          position);
+    }
+    if (operand->type.id == TypeId::kRecord && to.id == TypeId::kRecord) {
+      ASSIGN_OR_RETURN(operand, CastRecord(this, operand, base, context, position));
+      if (base == to) return operand;
+    } else {
+      operand = Converted(std::move(operand), base, cut);
+    }
+  }
+  return WithDomainChecks(Relabelled(std::move(operand), to));
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
+                                               std::vector<ExpressionPtr> arguments, int position) {
+  const Signature signature{function->arguments, function->variadic};
+  const DefinitionPtr generic = GenericDefinition(signature, arguments);
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (IsUnknown(signature[i])) {
+      if (IsUnknown(arguments[i]->type)) {
+        ASSIGN_OR_RETURN(arguments[i],
+                         Cast(arguments[i], kTextType, CastContext::kAssignment, position));
+      }
+      arguments[i] = function->takes_json ? AsJson(std::move(arguments[i]))
+                                          : AsOutput(std::move(arguments[i]));
+      continue;
+    }
+    ASSIGN_OR_RETURN(arguments[i],
+                     Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
+                          CastContext::kImplicit, position));
+  }
+  ExpressionPtr call =
+      MakeExpression(Instantiated(function->result, generic), Call{function, std::move(arguments)});
+  // json_populate_record() and its relatives make new field values.
+  if (generic && absl::StrContains(function->name, "_populate_"))
+    return WithDomainChecks(std::move(call));
+  return call;
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
+                                                 std::vector<ExpressionPtr> arguments,
+                                                 int position) {
+  for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
+  if (name == "greatest" || name == "least") {
+    // GREATEST and LEAST cast their arguments to a common type, as CASE does.
+    std::vector<ExpressionPtr*> all;
+    for (ExpressionPtr& argument : arguments) all.push_back(&argument);
+    RETURN_IF_ERROR(Unite(std::move(all), absl::AsciiStrToUpper(name), position).status());
+  }
+  const std::vector<Type> types = TypesOf(arguments);
+  if (name == "pg_typeof" && types.size() == 1 &&
+      (types[0].definition || (IsUnknown(types[0]) && As<Constant>(arguments[0])))) {
+    return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
+  }
+  const absl::Span<const Function* const> candidates = FunctionsNamed(name, false);
+  const Choice choice = ChooseAmong(candidates, types, false);
+  if (choice.result == Choice::Result::kFound) {
+    return CallOf(candidates[choice.index], std::move(arguments), position);
+  }
+  // A call of a type name, such as int4(x), is a cast.
+  if (const std::optional<TypeId> type = FindType(name); type && types.size() == 1) {
+    if (CanCast(types[0], {*type}, CastContext::kExplicit)) {
+      return Cast(std::move(arguments[0]), {*type}, CastContext::kExplicit, position);
+    }
+  }
+  if (candidates.empty() && IsMissingFunction(name)) {
+    return NotSupported(absl::StrCat("function ", name, "()"), position);
+  }
+  return FunctionError(choice.result, name, types, position);
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::MakeNamedCall(absl::string_view name,
+                                                      std::vector<ExpressionPtr> arguments,
+                                                      const std::vector<std::string>& names,
+                                                      int position) {
+  if (names.empty()) return MakeCall(name, std::move(arguments), position);
+  const size_t positional = arguments.size() - names.size();
+  std::vector<ExpressionPtr> ordered;
+  size_t used = 0;
+  for (const absl::string_view parameter :
+       absl::StrSplit(ParameterListOf(name), ' ', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(parameter, '=');
+    const size_t index = ordered.size() < positional
+                             ? ordered.size()
+                             : positional + (absl::c_find(names, parts.first) - names.begin());
+    if (index < arguments.size()) {
+      ordered.push_back(arguments[index]);
+      ++used;
+    } else if (!parts.second.empty()) {
+      ordered.push_back(MakeConstant(kUnknownType, Datum(parts.second)));
+    } else {
+      break;
+    }
+  }
+  if (used < arguments.size())
+    return FunctionError(Choice::Result::kNone, name, TypesOf(arguments), position);
+  return MakeCall(name, std::move(ordered), position);
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
+                                                     std::vector<ExpressionPtr> arguments,
+                                                     int position) {
+  if (arguments.empty() || arguments.size() > 2)
+    return InternalError("an operator has neither one nor two operands");
+  if (name == "!=") name = "<>";
+  for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
+  const std::vector<Type> types = TypesOf(arguments);
+  const absl::Span<const Function* const> candidates = FunctionsNamed(name, true);
+  const Choice choice = ChooseAmong(candidates, types, true);
+  if (choice.result != Choice::Result::kFound) {
+    return OperatorError(choice.result, name, types, position);
+  }
+  return CallOf(candidates[choice.index], std::move(arguments), position);
+}
+
+absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
+    absl::string_view name, std::vector<ExpressionPtr> arguments, int position, bool distinct) {
+  if (!IsAggregate(name)) return AggregateCall();
+  for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
+  const std::vector<Type> types = TypesOf(arguments);
+  std::vector<const Aggregate*> candidates;
+  for (const Aggregate& aggregate : AllAggregates()) {
+    if (aggregate.name == name) candidates.push_back(&aggregate);
+  }
+  const Choice choice = ChooseAmong<Aggregate>(candidates, types, false);
+  if (choice.result != Choice::Result::kFound) {
+    return FunctionError(choice.result, name, types, position);
+  }
+  const Aggregate* const aggregate = candidates[choice.index];
+  const DefinitionPtr generic = GenericDefinition({aggregate->arguments}, arguments);
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const Type& taken = IsUnknown(aggregate->arguments[i]) && IsUnknown(types[i])
+                            ? kTextType
+                            : aggregate->arguments[i];
+    if (IsUnknown(taken)) continue;
+    ASSIGN_OR_RETURN(arguments[i], Cast(std::move(arguments[i]), Instantiated(taken, generic),
+                                        CastContext::kImplicit, position));
+  }
+  if (aggregate->result == kJsonType || aggregate->result == kJsonbType) {
+    // JSON text depends on the session, which an accumulator cannot see.
+    for (const ExpressionPtr& value :
+         std::exchange(arguments, distinct ? arguments : std::vector<ExpressionPtr>())) {
+      arguments.push_back(AsJson(value));
+    }
+  }
+  return AggregateCall{aggregate, std::move(arguments), Instantiated(aggregate->result, generic)};
+}
+
+}  // namespace sql

@@ -1,0 +1,480 @@
+// Binds calls of functions, aggregates and window functions.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/function_signatures.h"
+#include "sql/plan/bind/row_function.h"
+#include "sql/plan/placement.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+constexpr Type kDateType{TypeId::kDate};
+constexpr Type kTimeType{TypeId::kTime};
+constexpr Type kTimestampType{TypeId::kTimestamp};
+
+// A function that requires OVER. If `type` is kUnknown, it returns the first argument's type.
+struct WindowFunction {
+  std::string_view name;
+  size_t arguments_min;
+  size_t arguments_max;
+  Type type;
+  const char* signature;  // The arguments and the result, as the manual shows them.
+};
+constexpr WindowFunction kWindowFunctions[] = {
+    {"row_number", 0, 0, kBigintType, "() int8"},
+    {"rank", 0, 0, kBigintType, "() int8"},
+    {"dense_rank", 0, 0, kBigintType, "() int8"},
+    {"percent_rank", 0, 0, kDoubleType, "() float8"},
+    {"cume_dist", 0, 0, kDoubleType, "() float8"},
+    {"ntile", 1, 1, kIntegerType, "(int4) int4"},
+    {"lag", 1, 3, kUnknownType, "(T, int4?, T?) T"},
+    {"lead", 1, 3, kUnknownType, "(T, int4?, T?) T"},
+    {"first_value", 1, 1, kUnknownType, "(T) T"},
+    {"last_value", 1, 1, kUnknownType, "(T) T"},
+    {"nth_value", 2, 2, kUnknownType, "(T, int4) T"},
+};
+
+const WindowFunction* FindWindowFunction(std::string_view name) {
+  const auto* const found =
+      std::find_if(std::begin(kWindowFunctions), std::end(kWindowFunctions),
+                   [&](const WindowFunction& function) { return function.name == name; });
+  return found == std::end(kWindowFunctions) ? nullptr : found;
+}
+
+absl::Status NotAllowed(const char* what, const char* where, int position) {
+  return SqlError(sqlstate::kGroupingError, absl::StrCat(what, " are not allowed in ", where),
+                  position);
+}
+
+bool Same(const ExpressionPtr& a, const ExpressionPtr& b) {
+  return a == b || (a != nullptr && b != nullptr && Alike(*a, *b));
+}
+bool Same(const SortKey& a, const SortKey& b) {
+  return a.order == b.order && Same(a.expression, b.expression);
+}
+template <typename T>
+bool Same(const std::vector<T>& a, const std::vector<T>& b) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
+                    [](const T& x, const T& y) { return Same(x, y); });
+}
+
+bool SameCall(const AggregateCallPlan& a, const AggregateCallPlan& b) {
+  return a.aggregate == b.aggregate && a.distinct == b.distinct && Same(a.filter, b.filter) &&
+         Same(a.arguments, b.arguments) && Same(a.order, b.order);
+}
+bool SameCall(const WindowCallPlan& a, const WindowCallPlan& b) {
+  return a.function == b.function && Same(a.arguments, b.arguments) &&
+         Same(a.partition_by, b.partition_by) && Same(a.order_by, b.order_by) &&
+         a.frame == b.frame && Same(a.bounds, b.bounds) && Same(a.filter, b.filter);
+}
+
+absl::Status NestedAggregate(int position) {
+  return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
+}
+
+// Adds the three WindowCallPlan::bounds of RANGE `offset` PRECEDING or FOLLOWING.
+absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preceding, int position,
+                           WindowCallPlan* plan) {
+  if (plan->order_by.size() != 1) {
+    return SqlError("42P20",
+                    "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
+                    position);
+  }
+  const auto& [key, order] = plan->order_by[0];
+  const TypeId id = key->type.id;
+  const bool temporal = id == TypeId::kDate || id == TypeId::kTimestamp ||
+                        id == TypeId::kTimestamptz || id == TypeId::kInterval;
+  const Type type = temporal                 ? Type{TypeId::kInterval}
+                    : IsInteger(id)          ? kBigintType
+                    : id == TypeId::kNumeric ? kNumericType
+                                             : kDoubleType;
+  if (key->type.array || (!temporal && !IsNumber(id)) ||
+      VolatilityOf(*key) == Volatility::kVolatile ||
+      !Resolver::CanCast(offset->type, type, CastContext::kImplicit))
+    return NotSupported("RANGE with this offset and ORDER BY column", position);
+  ASSIGN_OR_RETURN(offset, resolver->Cast(offset, type, CastContext::kImplicit, position));
+  // The sum of two integers could overflow.
+  if (IsInteger(id)) {
+    ASSIGN_OR_RETURN(offset,
+                     resolver->Cast(offset, kNumericType, CastContext::kImplicit, position));
+  }
+  ASSIGN_OR_RETURN(
+      const ExpressionPtr moved,
+      resolver->MakeOperator(preceding == order.descending ? "+" : "-", {key, offset}, position));
+  ASSIGN_OR_RETURN(const ExpressionPtr own,
+                   resolver->Cast(key, moved->type, CastContext::kImplicit, position));
+  plan->bounds.insert(plan->bounds.end(), {offset, own, moved});
+  return absl::OkStatus();
+}
+
+absl::Status CheckStar(const syntax::FunctionCall& aggregate, int position) {
+  if (aggregate.star || !aggregate.arguments.empty()) return absl::OkStatus();
+  return SqlError(sqlstate::kWrongObjectType,
+                  absl::StrCat(aggregate.name.back(),
+                               "(*) must be used to call a parameterless aggregate function"),
+                  position);
+}
+
+// Checks that a DISTINCT aggregate sorts only by its arguments. `written` holds the arguments
+// before implicit casts.
+absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const AggregateCallPlan& plan,
+                                const std::vector<ExpressionPtr>& written) {
+  for (size_t i = 0; i < plan.order.size(); ++i) {
+    const auto is_key = [&](const ExpressionPtr& argument) {
+      return Alike(*argument, *plan.order[i].expression);
+    };
+    if (std::any_of(written.begin(), written.end(), is_key) ||
+        std::any_of(plan.arguments.begin(), plan.arguments.end(), is_key))
+      continue;
+    return SqlError(
+        sqlstate::kInvalidColumnReference,
+        "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
+        node.order_by[i].expression->position);
+  }
+  return absl::OkStatus();
+}
+
+// PostgreSQL finds duplicates by sorting, and applications rely on the sorted result of
+// string_agg(DISTINCT ...) and the other aggregates that collect their input.
+void SortDistinctValues(AggregateCallPlan* plan) {
+  if (!plan->aggregate->name.ends_with("_agg")) return;
+  for (size_t i = 0; i < plan->aggregate->arguments.size(); ++i) {
+    const ExpressionPtr& argument = plan->arguments[i];
+    // A sort key is evaluated apart from the argument, which would repeat a volatile call.
+    if (!IsComparable(argument->type) || VolatilityOf(*argument) == Volatility::kVolatile) return;
+    if (As<Constant>(argument) == nullptr) plan->order.push_back({argument, SortOrder()});
+  }
+}
+
+template <typename T>
+void MoveBehind(std::vector<T>* target, std::vector<T> source) {
+  std::move(source.begin(), source.end(), std::back_inserter(*target));
+}
+
+}  // namespace
+
+std::vector<std::string> WindowFunctionSignatures() {
+  std::vector<std::string> signatures;
+  for (const WindowFunction& function : kWindowFunctions) {
+    signatures.push_back(std::string(function.name) + function.signature);
+  }
+  return signatures;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionCall& node,
+                                                         int position) {
+  if (!node.argument_names.empty() &&
+      (node.over != nullptr || IsRowFunction(node.name) || IsAggregate(node.name.back())))
+    return NotSupported("an argument by name in this function", position);
+  if (node.over != nullptr) return BindWindow(node, position);
+
+  if (IsClusterFunction(node.name) && (!clause_.row_functions || !guards_.empty()))
+    return BindClusterCall(node, position);
+  if (IsRowFunction(node.name)) return BindRowFunction(node, position);
+  ASSIGN_OR_RETURN(const std::string name, FunctionName(binding_, node.name, position));
+  if (IsAggregate(name)) return BindAggregate(node, position);
+  if (FindWindowFunction(name) != nullptr) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("window function ", name, " requires an OVER clause"), position);
+  }
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  ASSIGN_OR_RETURN(ExpressionPtr bound,
+                   name == "pg_sleep"
+                       ? MakeSleep(&binding_, std::move(arguments), position)
+                       : binding_.resolver().MakeNamedCall(name, std::move(arguments),
+                                                           node.argument_names, position));
+  const Call* const call = As<Call>(bound);
+  if (call != nullptr && call->function->volatility == Volatility::kVolatile)
+    binding_.CountVolatileCall();
+  return bound;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentValue& node,
+                                                         int position) {
+  Resolver& resolver = binding_.resolver();
+  const std::string& name = node.name;
+  const auto now_as = [&](Type type) -> absl::StatusOr<ExpressionPtr> {
+    type.modifier = node.precision.value_or(-1);
+    ASSIGN_OR_RETURN(ExpressionPtr now, resolver.MakeCall("now", {}, position));
+    return resolver.Cast(std::move(now), type, CastContext::kExplicit, position);
+  };
+  if (name == "current_timestamp") return now_as({TypeId::kTimestamptz});
+  if (name == "localtimestamp") return now_as(kTimestampType);
+  if (name == "current_date") return now_as(kDateType);
+  if (name == "current_time") return now_as({TypeId::kTimetz});
+  if (name == "localtime") return now_as(kTimeType);
+  if (name == "current_catalog") return resolver.MakeCall("current_database", {}, position);
+  if (name == "current_schema") return resolver.MakeCall("current_schema", {}, position);
+  if (name == "session_user") return resolver.MakeCall("session_user", {}, position);
+  return resolver.MakeCall("current_user", {}, position);  // Also for USER and CURRENT_ROLE.
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::FunctionCall& node,
+                                                              int position) {
+  const std::string& name = node.name.back();
+  Found inside{.share_subqueries = node.distinct};
+  ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
+  RETURN_IF_ERROR(CheckStar(node, position));
+  ASSIGN_OR_RETURN(Resolver::AggregateCall call,
+                   binding_.resolver().MakeAggregate(name, arguments, position, node.distinct));
+  AggregateCallPlan plan{.aggregate = call.aggregate,
+                         .arguments = std::move(call.arguments),
+                         .distinct = node.distinct};
+  ASSIGN_OR_RETURN(plan.order, binder.BindOrder(node.order_by));
+  if (node.filter != nullptr) {
+    ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &inside);
+    ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
+  }
+  if (node.distinct) {
+    RETURN_IF_ERROR(CheckDistinctOrder(node, plan, arguments));
+    SortDistinctValues(&plan);
+  }
+  AttributeSet used = AttributesOf(plan.arguments);
+  for (const SortKey& key : plan.order) AddAttributes(*key.expression, &used);
+  if (plan.filter != nullptr) AddAttributes(*plan.filter, &used);
+  ASSIGN_OR_RETURN(ExpressionBinder* const owner,
+                   OwnerOfAggregate(DependenciesOf(inside, std::move(used)), position));
+  return owner->AddAggregate(std::move(plan), call.result, std::move(inside.subqueries), position);
+}
+
+// An aggregate belongs to the innermost query whose columns it uses (PostgreSQL's manual, 4.2.7).
+absl::StatusOr<ExpressionBinder*> ExpressionBinder::OwnerOfAggregate(const AttributeSet& used,
+                                                                     int position) {
+  if (scope_.HasAnyOf(used)) return this;
+  for (const Scope* scope = scope_.outer(); scope != nullptr; scope = scope->outer()) {
+    ExpressionBinder* owner = nullptr;
+    for (ExpressionBinder* const binder : binding_.enclosing()) {
+      if (&binder->scope_ == scope) owner = binder;
+    }
+    if (owner != nullptr && owner->HasAggregateAmong(used)) return NestedAggregate(position);
+    if (!scope->HasAnyOf(used)) continue;
+    if (owner != nullptr) return owner;
+    return NotAllowed("aggregate functions", "FROM clause of their own query level", position);
+  }
+  return this;
+}
+
+bool ExpressionBinder::HasAggregateAmong(const AttributeSet& attributes) const {
+  return std::any_of(found_.aggregates.begin(), found_.aggregates.end(),
+                     [&](const auto& call) { return attributes.Has(call.result); });
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
+    AggregateCallPlan plan, const Type& type, std::vector<logical::Subquery> subqueries,
+    int position) {
+  if (!clause_.aggregates) {
+    if (std::string_view(clause_.name) == "an aggregate") return NestedAggregate(position);
+    return NotAllowed("aggregate functions", clause_.name, position);
+  }
+  MoveBehind(&found_.below_aggregates, std::move(subqueries));
+  for (const logical::Aggregation::Call& other : found_.aggregates) {
+    if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
+  }
+  const Attribute result = binding_.Add(plan.aggregate->name, type);
+  found_.aggregates.push_back({.result = result, .plan = std::move(plan)});
+  return binding_.Ref(result);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::FunctionCall& node,
+                                                           int position) {
+  if (!clause_.windows) {
+    if (std::string_view(clause_.name) == "a window") {
+      return SqlError("42P20", "window function calls cannot be nested", position);
+    }
+    if (std::string_view(clause_.name) == "an aggregate") {
+      return SqlError(sqlstate::kGroupingError,
+                      "aggregate function calls cannot contain window function calls", position);
+    }
+    return SqlError("42P20", absl::StrCat("window functions are not allowed in ", clause_.name),
+                    position);
+  }
+  if (node.distinct) return NotSupported("DISTINCT for window functions", position);
+  if (node.filter != nullptr && !IsAggregate(node.name.back()))
+    return NotSupported("FILTER for non-aggregate window functions", position);
+  if (!node.order_by.empty())
+    return NotSupported("aggregate ORDER BY for window functions", position);
+  WindowCallPlan plan;
+  Type type;
+  ExpressionBinder binder(&binding_, &scope_,
+                          {.name = "a window", .aggregates = clause_.aggregates}, &found_);
+  RETURN_IF_ERROR(binder.BindWindowFunction(node, position, &plan, &type));
+  ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
+  ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
+  for (const ExpressionPtr& key : plan.partition_by)
+    RETURN_IF_ERROR(CheckComparable(*key, "equality"));
+  RETURN_IF_ERROR(BindFrame(*node.over, &plan));
+  if (node.filter != nullptr) {
+    ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &found_);
+    ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
+  }
+  for (const logical::Window::Call& other : found_.windows) {
+    if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
+  }
+  const Attribute result = binding_.Add(node.name.back(), type);
+  found_.windows.push_back({.result = result, .plan = std::move(plan)});
+  return binding_.Ref(result);
+}
+
+absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
+                                         WindowCallPlan* plan) {
+  using Frame = syntax::WindowFrame;
+  const Frame& frame = plan->frame = window.frame;
+  if (frame.unit == Frame::Unit::kGroups && plan->order_by.empty())
+    return SqlError("42P20", "GROUPS mode requires an ORDER BY clause");
+  ExpressionBinder binder(&binding_, &scope_, {.name = "a window frame"}, &found_);
+  for (const auto& [bound, written] : {std::pair(frame.start, window.start_offset.get()),
+                                       std::pair(frame.end, window.end_offset.get())}) {
+    if (written == nullptr) continue;
+    const int position = written->position;
+    ASSIGN_OR_RETURN(const ExpressionPtr offset, binder.Bind(*written));
+    if (scope_.HasAnyOf(DependenciesOf(found_, AttributesOf(*offset)))) {
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      "a frame offset must not contain variables", position);
+    }
+    if (frame.unit == Frame::Unit::kRange) {
+      RETURN_IF_ERROR(AddRangeBound(&binding_.resolver(), offset, bound == Frame::Bound::kPreceding,
+                                    position, plan));
+    } else {
+      ASSIGN_OR_RETURN(
+          plan->bounds.emplace_back(),
+          binding_.resolver().Cast(offset, kBigintType, CastContext::kAssignment, position));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& node, int position,
+                                                  WindowCallPlan* plan, Type* type) {
+  ASSIGN_OR_RETURN(plan->function, FunctionName(binding_, node.name, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  if (IsAggregate(plan->function)) {
+    RETURN_IF_ERROR(CheckStar(node, position));
+    ASSIGN_OR_RETURN(
+        Resolver::AggregateCall call,
+        binding_.resolver().MakeAggregate(plan->function, std::move(arguments), position));
+    plan->aggregate = call.aggregate;
+    plan->arguments = std::move(call.arguments);
+    *type = call.result;
+    return absl::OkStatus();
+  }
+  const WindowFunction* const function = FindWindowFunction(plan->function);
+  if (function == nullptr) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("OVER specified, but ", plan->function,
+                                 " is not a window function nor an aggregate function"),
+                    position);
+  }
+  if (arguments.size() < function->arguments_min || arguments.size() > function->arguments_max) {
+    return SqlError(sqlstate::kUndefinedFunction,
+                    absl::StrCat("function ", plan->function, " does not take ", arguments.size(),
+                                 " arguments"),
+                    position);
+  }
+  *type = function->type;
+  if (function->type == kUnknownType) {
+    // The result has the common type of the value and of the default of lag() and lead().
+    std::vector<ExpressionPtr> values = {arguments[0]};
+    if (arguments.size() == 3) values.push_back(arguments[2]);
+    if (values.size() == 1 && values[0]->type == kUnknownType) {
+      return SqlError(sqlstate::kDatatypeMismatch,
+                      "could not determine polymorphic type because input has type unknown");
+    }
+    *type = binding_.resolver()
+                .CommonType(values, plan->function, position)
+                .value_or(arguments[0]->type);
+  }
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const bool value = i == 2 || (i == 0 && function->type == kUnknownType);
+    if (!Resolver::CanCast(arguments[i]->type, value ? *type : kIntegerType,
+                           CastContext::kImplicit))
+      return NoSuchFunction(plan->function, arguments, position);
+    ASSIGN_OR_RETURN(arguments[i],
+                     binding_.resolver().Cast(arguments[i], value ? *type : kIntegerType,
+                                              CastContext::kImplicit, position));
+  }
+  plan->arguments = std::move(arguments);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindClusterCall(const syntax::FunctionCall& node,
+                                                                int position) {
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  ASSIGN_OR_RETURN(RowFunction call,
+                   ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
+  call.arguments.insert(call.arguments.begin(), MakeConstant(kTextType, Datum(call.function)));
+  binding_.CountVolatileCall();
+  return MakeExpression(kTextType, Call{&ClusterCall(), std::move(call.arguments)});
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::FunctionCall& node,
+                                                                int position) {
+  if (!clause_.row_functions) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    absl::StrCat("set-returning functions are not allowed in ", clause_.name),
+                    position);
+  }
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  ASSIGN_OR_RETURN(RowFunction function,
+                   ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
+  logical::FunctionScan scan{.function = std::move(function.function),
+                             .arguments = std::move(function.arguments),
+                             .with_ordinality = function.with_ordinality,
+                             .columns = {}};
+  // Set-returning functions advance in lockstep, so equal calls can share their columns.
+  const auto same = [&](const logical::FunctionScan& other) {
+    return other.function == scan.function && other.with_ordinality == scan.with_ordinality &&
+           std::equal(other.arguments.begin(), other.arguments.end(), scan.arguments.begin(),
+                      scan.arguments.end(), [](const ExpressionPtr& a, const ExpressionPtr& b) {
+                        return Alike(*a, *b) && VolatilityOf(*a) != Volatility::kVolatile;
+                      });
+  };
+  for (const logical::FunctionScan& other : found_.row_functions) {
+    if (!MayWait(scan.function) && same(other)) {
+      return RowValue(other.columns);
+    }
+  }
+  for (const RowFunction::Column& column : function.columns) {
+    scan.columns.push_back(binding_.Add(column.name, column.type));
+  }
+  found_.row_functions.push_back(std::move(scan));
+  return RowValue(found_.row_functions.back().columns);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound conditional,
+                                                                    const char* name,
+                                                                    int position) const {
+  if (!conditional.ok() || found_.row_functions.empty()) return conditional;
+  const AttributeSet used = DependenciesOf(found_, AttributesOf(**conditional));
+  for (const logical::FunctionScan& function : found_.row_functions) {
+    for (const Attribute column : function.columns) {
+      if (!used.Has(column) || MayWait(function.function)) continue;
+      return SqlError(sqlstate::kFeatureNotSupported,
+                      absl::StrCat("set-returning functions are not allowed in ", name), position);
+    }
+  }
+  return conditional;
+}
+
+// Returns a function's result as one value. Several columns form a record.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::RowValue(const std::vector<Attribute>& columns) {
+  if (columns.size() == 1) return binding_.Ref(columns[0]);
+  std::vector<ExpressionPtr> fields;
+  std::vector<std::string> names;
+  for (const Attribute column : columns) {
+    fields.push_back(binding_.Ref(column));
+    names.emplace_back(binding_.Info(column).name);
+  }
+  return binding_.resolver().MakeRow(std::move(fields), names, -1);
+}
+
+}  // namespace sql

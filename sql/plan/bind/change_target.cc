@@ -1,0 +1,233 @@
+#include "sql/plan/bind/change_target.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/casts/casts.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+namespace {
+
+const syntax::TableName& SourceOf(const syntax::Select& select) {
+  return std::get<syntax::TableName>(select.from[0]->node);
+}
+
+const char* ClauseAgainstWrites(const syntax::Select& select) {
+  if (select.distinct) return "DISTINCT";
+  if (!select.group_by.empty()) return "GROUP BY";
+  if (select.having != nullptr) return "HAVING";
+  if (select.left != nullptr) return "UNION, INTERSECT, or EXCEPT";
+  if (!select.with.empty()) return "WITH";
+  return select.limit != nullptr || select.offset != nullptr ? "LIMIT or OFFSET" : nullptr;
+}
+
+// The arguments are the view's name and the row.
+absl::Status FailCheckOption(const Function&, Arguments arguments, const Evaluation& in, Datum*) {
+  const Record& row = arguments[1].record();
+  std::vector<std::string> values;
+  for (size_t i = 0; i < row.fields.size(); ++i) {
+    values.push_back(row.fields[i].is_null()
+                         ? "null"
+                         : WriteText(FieldsOf(row.type)[i].type, row.fields[i], in));
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kCheckOptionViolation,
+       .message =
+           absl::StrCat("new row violates check option for view \"", arguments[0].text(), "\""),
+       .detail = absl::StrCat("Failing row contains (", absl::StrJoin(values, ", "), ").")});
+}
+
+// Adds the tables that a write to `written` reads or changes through foreign keys.
+void AddRelatedTables(const Catalog& catalog, const Table& written, std::set<TableId>* related) {
+  std::set<TableId> changed;
+  for (std::vector<const Table*> open = {&written}; !open.empty();) {
+    const Table& table = *open.back();
+    open.pop_back();
+    for (const ForeignKey& key : table.foreign_keys) related->insert(key.referenced_table);
+    for (const auto& [child, key] : catalog.ReferencesTo(table.id)) {
+      related->insert(child->id);
+      const bool acts = std::max(key->on_delete, key->on_update) > ForeignKey::Action::kRestrict;
+      if (acts && changed.insert(child->id).second) open.push_back(child);
+    }
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Select& select) {
+  const auto views = [](const char* which, const char* what) {
+    return absl::StrCat("Views ", which, " ", what, " are not automatically updatable.");
+  };
+  if (const char* const clause = ClauseAgainstWrites(select)) return views("containing", clause);
+  ASSIGN_OR_RETURN(const From from, BindFrom(binding, select.from, nullptr, nullptr));
+  Found found;
+  const Clause any{.name = "SELECT", .aggregates = true, .windows = true, .row_functions = true};
+  RETURN_IF_ERROR(BindItems(binding, from.scope, select.items, any, &found).status());
+  if (!found.aggregates.empty()) return views("that return", "aggregate functions");
+  if (!found.windows.empty()) return views("that return", "window functions");
+  if (!found.row_functions.empty()) return views("that return", "set-returning functions");
+  const Table* const source =
+      from.scope.tables().size() == 1 ? from.scope.tables()[0].relation : nullptr;
+  if (source != nullptr && !source->is_materialized_view() &&
+      (source->kind == Table::Kind::kStored || source->kind == Table::Kind::kView))
+    return std::string();
+  return views("that do not select from", "a single table or view");
+}
+
+absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::TableName& name,
+                                                const char* verb, int position) {
+  ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name.name, position));
+  binding->NoteRelation(*named, position);
+  if (named->kind == Table::Kind::kSystemView) {
+    return SqlError(sqlstate::kInsufficientPrivilege,
+                    absl::StrCat("permission denied for view ", named->name), position);
+  }
+  if (named->kind == Table::Kind::kSequence) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("cannot change sequence \"", named->name, "\""));
+  }
+  ChangeTarget target(binding, named, verb);
+  ASSIGN_OR_RETURN(const Table* const table, target.ResolveViews());
+  ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
+  if (table != named) RETURN_IF_ERROR(target.MapColumns());
+  AddRelatedTables(binding->catalog(), *table, &binding->relations());
+  return target;
+}
+
+absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
+  using Option = ViewDefinition::CheckOption;
+  const Binding::InStoredText stored(binding_);
+  const Table* relation = named_;
+  for (bool cascaded = false; relation->kind == Table::Kind::kView;) {
+    ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->ParseView(*relation));
+    ASSIGN_OR_RETURN(const std::string why_not, WhyNotUpdatable(binding_, *query));
+    if (!why_not.empty()) {
+      return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                       .message = absl::StrCat("cannot ", verb_, " view \"", relation->name, "\""),
+                       .detail = why_not});
+    }
+    const Option option = relation->view->check_option;
+    cascaded |= option == Option::kCascaded;
+    views_.insert(views_.begin(), View{relation, query, cascaded || option == Option::kLocal});
+    ASSIGN_OR_RETURN(relation, FindTable(*binding_, SourceOf(*query).name, -1));
+  }
+  return relation;
+}
+
+absl::Status ChangeTarget::MapColumns() {
+  const TableColumns row{.table = &table(), .first = binding_->AddTable(table())};
+  Scope outermost;
+  Found unused;
+  ASSIGN_OR_RETURN(ViewScopes scopes, AddTo(&outermost, {.name = {}}, row.first, &unused));
+  scopes.push_back(std::move(outermost));
+  for (size_t i = 0; i < views_.size(); ++i) {
+    for (const Scope::Column& column : scopes[i + 1].columns()) {
+      const ExpressionPtr value = binding_->Ref(column.attribute);
+      const ColumnRef* const plain = As<ColumnRef>(value);
+      std::optional<size_t>& position = views_[i].columns.emplace_back();
+      if (plain != nullptr && row.Has(plain->slot) &&
+          binding_->Info(plain->slot).type == value->type)
+        position = plain->slot - row.first;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<size_t> ChangeTarget::FindColumn(const std::string& name, int position) const {
+  ASSIGN_OR_RETURN(const size_t column, sql::FindColumn(*named_, name, position));
+  if (views_.empty()) return column;
+  if (const std::optional<size_t> stored = views_.back().columns[column]) return *stored;
+  return SqlError(
+      {.sqlstate = sqlstate::kFeatureNotSupported,
+       .message =
+           absl::StrCat("cannot ", verb_, " column \"", name, "\" of view \"", named_->name, "\""),
+       .detail = "View columns that are not columns of their base relation are not updatable."});
+}
+
+absl::StatusOr<ExpressionPtr> ChangeTarget::DefaultOf(size_t column) const {
+  for (size_t level = views_.size(); level-- > 0;) {
+    const View& view = views_[level];
+    for (size_t i = 0; i < view.columns.size(); ++i) {
+      if (view.columns[i] == column && !view.definition->columns[i].default_text.empty())
+        return sql::DefaultOf(binding_->catalog(), *view.definition, i);
+    }
+  }
+  return sql::DefaultOf(binding_->catalog(), table(), column);
+}
+
+absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
+                                                             const syntax::TableName& name,
+                                                             Attribute first, Found* found) const {
+  const Binding::InStoredText stored(binding_);
+  ViewScopes scopes;
+  const Table* relation = &table();
+  for (const View& view : views_) {
+    Scope& inside = scopes.emplace_back();
+    RETURN_IF_ERROR(AddTableTo(&inside, SourceOf(*view.query), *relation, first, -1));
+    ASSIGN_OR_RETURN(std::vector<Query::Column> columns,
+                     BindItems(binding_, inside, view.query->items, {.name = "SELECT"}, found));
+    RETURN_IF_ERROR(ResolveUnknown(binding_, &columns));
+    relation = view.definition;
+    if (columns.size() < relation->columns.size())
+      return InternalError("a view has more columns than its query");
+    first = binding_->AddTable(*relation);
+    for (size_t i = 0; i < relation->columns.size(); ++i)
+      binding_->Define(first + i, columns[i].value);
+  }
+  RETURN_IF_ERROR(AddTableTo(scope, name, *relation, first, -1));
+  return scopes;
+}
+
+absl::StatusOr<logical::RelationPtr> ChangeTarget::Restrict(const ViewScopes& scopes,
+                                                            logical::RelationPtr rows) const {
+  const Binding::InStoredText stored(binding_);
+  for (size_t i = 0; i < views_.size(); ++i) {
+    const syntax::ExpressionPtr& where = views_[i].query->where;
+    if (where == nullptr) continue;
+    ASSIGN_OR_RETURN(rows, BindWhere(binding_, scopes[i], *where, kWhere, std::move(rows)));
+  }
+  return rows;
+}
+
+absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const ViewScopes& scopes,
+                                                                          Attribute first,
+                                                                          Found* found) const {
+  static const Function kFail{.name = "fail_check_option",
+                              .arguments = {},
+                              .result = kBooleanType,
+                              .evaluate = FailCheckOption,
+                              .volatility = Volatility::kVolatile};
+  const Binding::InStoredText stored(binding_);
+  std::vector<ExpressionPtr> checks;
+  for (size_t i = 0; i < views_.size(); ++i) {
+    const View& view = views_[i];
+    if (!view.checked || view.query->where == nullptr) continue;
+    ExpressionBinder binder(binding_, &scopes[i], kWhere, found);
+    ASSIGN_OR_RETURN(const ExpressionPtr visible, binder.BindCondition(*view.query->where));
+    std::vector<ExpressionPtr> row;
+    for (size_t column = 0; column < table().columns.size(); ++column) {
+      if (!table().columns[column].hidden) row.push_back(binding_->Ref(first + column));
+    }
+    const Call fail{&kFail,
+                    {MakeConstant(kTextType, Datum(view.definition->name)),
+                     MakeRecord(TypeDefinedBy(table()), std::move(row))}};
+    checks.push_back(
+        MakeExpression(kBooleanType, OrExpression{{visible, MakeExpression(kBooleanType, fail)}}));
+  }
+  return checks;
+}
+
+}  // namespace sql

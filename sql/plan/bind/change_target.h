@@ -1,0 +1,75 @@
+// ChangeTarget: the relation that a statement writes, which is a table or a simple view.
+//
+// A write to a view goes to the table below it. The view's columns stand for their expressions on a
+// row of that table, so the statement's clauses can use them on old and new rows alike.
+#ifndef SQL_PLAN_BIND_CHANGE_TARGET_H_
+#define SQL_PLAN_BIND_CHANGE_TARGET_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/plan/table_rules.h"
+
+namespace sql {
+
+// Returns why a view with this query takes no writes, or an empty string if it does.
+absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Select& select);
+
+class ChangeTarget {
+ public:
+  // `verb` is for errors: "insert into", "update" or "delete from". All arguments must outlive the
+  // result.
+  static absl::StatusOr<ChangeTarget> Find(Binding* binding, const syntax::TableName& name,
+                                           const char* verb, int position);
+
+  const Table& named() const { return *named_; }
+  const Table& table() const { return *rules_->table; }
+  const TableRules& rules() const { return *rules_; }
+
+  // Returns the position in table() of a column of named(). Fails with 0A000 if a view computes it.
+  absl::StatusOr<size_t> FindColumn(const std::string& name, int position) const;
+  // Returns the default of a column of table(). The outermost view that has a default wins.
+  absl::StatusOr<ExpressionPtr> DefaultOf(size_t column) const;
+
+  // Makes named() visible in `scope`, for a row of table() whose attributes start at `first`.
+  // `found` receives the subqueries in the views' columns. The result has the scope of each view's
+  // query, for the two functions below.
+  using ViewScopes = std::vector<Scope>;
+  absl::StatusOr<ViewScopes> AddTo(Scope* scope, const syntax::TableName& name, Attribute first,
+                                   Found* found) const;
+  // Keeps the rows that the views show.
+  absl::StatusOr<logical::RelationPtr> Restrict(const ViewScopes& scopes,
+                                                logical::RelationPtr rows) const;
+  // Returns conditions on a new row that hold or else fail with 44000 (WITH CHECK OPTION).
+  absl::StatusOr<std::vector<ExpressionPtr>> BindCheckOptions(const ViewScopes& scopes,
+                                                              Attribute first, Found* found) const;
+
+ private:
+  struct View {
+    const Table* definition = nullptr;
+    const syntax::Select* query = nullptr;
+    bool checked = false;
+    // For each of its columns, the position in table(), unless the column is computed.
+    std::vector<std::optional<size_t>> columns = {};
+  };
+
+  ChangeTarget(Binding* binding, const Table* named, const char* verb)
+      : binding_(binding), named_(named), verb_(verb) {}
+  absl::StatusOr<const Table*> ResolveViews();
+  absl::Status MapColumns();
+
+  Binding* binding_;
+  const Table* named_;
+  const char* verb_;
+  const TableRules* rules_ = nullptr;
+  std::vector<View> views_;  // Innermost first.
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_CHANGE_TARGET_H_

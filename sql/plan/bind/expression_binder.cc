@@ -1,0 +1,482 @@
+#include "sql/plan/bind/expression_binder.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/evaluate.h"
+#include "sql/expression/shared_operands.h"
+#include "sql/plan/bind/type_name.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/stack_depth.h"
+
+namespace sql {
+namespace {
+
+ExpressionPtr Not(ExpressionPtr term) {
+  return MakeExpression(kBooleanType, NotExpression{std::move(term)});
+}
+ExpressionPtr IsNull(ExpressionPtr operand) {
+  return MakeExpression(kBooleanType, IsNullExpression{std::move(operand)});
+}
+bool IsRow(const syntax::Expression& expression) {
+  return std::holds_alternative<syntax::RowOf>(expression.node);
+}
+ExpressionPtr Boolean(bool value) { return MakeConstant(kBooleanType, Datum(value)); }
+
+// Returns `operand` in a form that is safe to repeat: a volatile operand is evaluated once.
+ExpressionPtr Repeatable(const ExpressionPtr& operand, SharedOperands* shared) {
+  return VolatilityOf(*operand) == Volatility::kVolatile ? shared->Share(operand) : operand;
+}
+
+}  // namespace
+
+ExpressionPtr OrFalse(ExpressionPtr expression) {
+  return MakeExpression(kBooleanType, CoalesceExpression{{std::move(expression), Boolean(false)}});
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  RETURN_IF_ERROR(CheckStackDepth());
+  return std::visit([&](const auto& node) { return BindNode(node, expression.position); },
+                    expression.node);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCondition(
+    const syntax::Expression& expression) {
+  ASSIGN_OR_RETURN(ExpressionPtr bound, Bind(expression));
+  const char* const name =
+      clause_.condition_name != nullptr ? clause_.condition_name : clause_.name;
+  return ToCondition(std::move(bound), name, expression.position);
+}
+
+absl::StatusOr<std::vector<SortKey>> ExpressionBinder::BindOrder(
+    const std::vector<syntax::OrderBy>& order) {
+  std::vector<SortKey> keys;
+  for (const syntax::OrderBy& key : order) {
+    ASSIGN_OR_RETURN(ExpressionPtr expression, Bind(*key.expression));
+    RETURN_IF_ERROR(CheckComparable(*expression, "ordering"));
+    keys.push_back({.expression = std::move(expression),
+                    .order = {.descending = key.descending,
+                              .nulls_first = key.nulls_first.value_or(key.descending)}});
+  }
+  return keys;
+}
+
+absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindAll(
+    const syntax::Expressions& expressions) {
+  std::vector<ExpressionPtr> bound;
+  bound.reserve(expressions.size());
+  for (const syntax::ExpressionPtr& expression : expressions) {
+    ASSIGN_OR_RETURN(ExpressionPtr one, Bind(*expression));
+    bound.push_back(std::move(one));
+  }
+  return bound;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::ToCondition(ExpressionPtr expression,
+                                                            const char* of_what, int position) {
+  if (expression->type.id == TypeId::kBoolean && !expression->type.array) return expression;
+  if (expression->type.id != TypeId::kUnknown) {
+    return SqlError(sqlstate::kDatatypeMismatch,
+                    absl::StrCat("argument of ", of_what, " must be type boolean, not type ",
+                                 TypeName(expression->type)),
+                    position);
+  }
+  return binding_.resolver().Cast(std::move(expression), kBooleanType, CastContext::kImplicit,
+                                  position);
+}
+
+absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindConditions(
+    const syntax::Expressions& terms, const char* of_what) {
+  std::vector<ExpressionPtr> bound;
+  bound.reserve(terms.size());
+  for (const syntax::ExpressionPtr& term : terms) {
+    ASSIGN_OR_RETURN(ExpressionPtr one, Bind(*term));
+    ASSIGN_OR_RETURN(one, ToCondition(std::move(one), of_what, term->position));
+    bound.push_back(std::move(one));
+  }
+  return bound;
+}
+
+// --- Values and names ---
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Literal& node,
+                                                         int position) {
+  const auto constant = [&](const Type& type, Datum value) {
+    return MakeExpression(type, Constant{std::move(value)}, position);
+  };
+  switch (node.kind) {
+    case syntax::Literal::Kind::kNull:
+      return constant(kUnknownType, Datum());
+    case syntax::Literal::Kind::kBoolean:
+      return constant(kBooleanType, Datum(node.text == "true"));
+    case syntax::Literal::Kind::kString:
+      return constant(kUnknownType, Datum(node.text));
+    case syntax::Literal::Kind::kInteger:
+    case syntax::Literal::Kind::kNumber: {
+      int64_t integer = 0;
+      if (absl::SimpleAtoi(node.text, &integer)) {
+        const bool small = integer >= INT32_MIN && integer <= INT32_MAX;
+        return constant(small ? kIntegerType : kBigintType, Datum(integer));
+      }
+      absl::StatusOr<Datum> number = FromText(kNumericType, node.text, {});
+      if (!number.ok()) return At(position, number.status());
+      return constant(kNumericType, *std::move(number));
+    }
+    case syntax::Literal::Kind::kBitString:
+      break;
+  }
+  return binding_.resolver().Cast(constant(kUnknownType, Datum(node.text)), {TypeId::kBit},
+                                  CastContext::kImplicit, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnName& node,
+                                                         int position) {
+  const absl::StatusOr<const Scope::Column*> column = scope_.Find(node.name, position);
+  if (!column.ok()) {
+    if (!HasState(column.status(), sqlstate::kUndefinedColumn)) return column.status();
+    if (node.name.size() == 1 && scope_.FindRange(node.name) != nullptr)
+      return BindWholeRow(node.name, position);
+    for (const char* const name : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
+      if (node.name.back() != name) continue;
+      return NotSupported(absl::StrCat("the system column ", name), position);
+    }
+    return column.status();
+  }
+  binding_.NoteColumn(**column, position);
+  const Attribute attribute = (*column)->attribute;
+  const AttributeInfo& info = binding_.Info(attribute);
+  if (info.definition != nullptr) return info.definition;
+  return MakeExpression(info.type, ColumnRef{attribute, std::string(info.name)}, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Parameter& node,
+                                                         int position) {
+  return binding_.resolver().Parameter(node.number, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DefaultValue&,
+                                                         int position) {
+  return SqlError(sqlstate::kSyntaxError, "DEFAULT is not allowed in this context", position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Cast& node, int position) {
+  ASSIGN_OR_RETURN(const Type type, BindType(binding_.catalog(), node.type));
+  return BindAs(*node.operand, type, position);
+}
+
+// A cast of ARRAY[...] applies to each element, so the elements need no common type.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAs(const syntax::Expression& operand,
+                                                       const Type& type, int position) {
+  Resolver& resolver = binding_.resolver();
+  const auto* const array = std::get_if<syntax::ArrayOf>(&operand.node);
+  ExpressionPtr value;
+  if (array == nullptr || !type.array) {
+    ASSIGN_OR_RETURN(value, Bind(operand));
+  } else if (array->elements.empty()) {
+    value = MakeExpression(BaseTypeOf(type), Constant{Datum(Array{})}, position);
+  } else {
+    std::vector<ExpressionPtr> elements;
+    for (const auto& element : array->elements) {
+      ASSIGN_OR_RETURN(elements.emplace_back(),
+                       std::holds_alternative<syntax::ArrayOf>(element->node)
+                           ? BindAs(*element, BaseTypeOf(type), position)
+                           : Bind(*element));
+    }
+    const bool nested = std::ranges::any_of(
+        elements, [](const ExpressionPtr& element) { return element->type.array; });
+    const Type each = nested ? BaseTypeOf(type) : ElementTypeOf(type);
+    for (ExpressionPtr& element : elements) {
+      ASSIGN_OR_RETURN(element, resolver.Cast(element, each, CastContext::kExplicit, position));
+    }
+    ASSIGN_OR_RETURN(value, resolver.MakeArray(std::move(elements), operand.position));
+  }
+  return resolver.Cast(std::move(value), type, CastContext::kExplicit, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& node,
+                                                         int position) {
+  // Text always compares bytewise, so only collations with that order are accepted.
+  const std::string& name = node.collation.back();
+  if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic") {
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("collation \"", name, "\" for encoding \"UTF8\" does not exist"),
+                    position);
+  }
+  return Bind(*node.operand);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayOf& node,
+                                                         int position) {
+  if (node.elements.empty()) {
+    return SqlError({.sqlstate = sqlstate::kIndeterminateType,
+                     .message = "cannot determine type of empty array",
+                     .hint = "Explicitly cast to the desired type, for example ARRAY[]::integer[].",
+                     .position = position});
+  }
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> elements, BindAll(node.elements));
+  return binding_.resolver().MakeArray(std::move(elements), position);
+}
+
+// --- Conditions ---
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::And& node, int) {
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> terms, BindConditions(node.terms, "AND"));
+  return MakeAnd(std::move(terms));
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Or& node, int) {
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> terms, BindConditions(node.terms, "OR"));
+  return MakeExpression(kBooleanType, OrExpression{std::move(terms)});
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Not& node, int) {
+  ASSIGN_OR_RETURN(ExpressionPtr term, Bind(*node.term));
+  ASSIGN_OR_RETURN(term, ToCondition(std::move(term), "NOT", node.term->position));
+  return Not(std::move(term));
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::IsTest& node, int position) {
+  ExpressionPtr test;
+  if (node.kind == syntax::IsTest::Kind::kNull) {
+    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> columns, BindRow(*node.operand));
+    if (!IsRow(*node.operand)) return Resolver::MakeNullTest(columns[0], node.negated);
+    std::vector<ExpressionPtr> terms;
+    // A row IS NULL if all its fields are null, and IS NOT NULL if none is.
+    for (ExpressionPtr& column : columns) {
+      ExpressionPtr term = IsNull(std::move(column));
+      terms.push_back(node.negated ? Not(std::move(term)) : std::move(term));
+    }
+    return MakeAnd(std::move(terms));
+  }
+  ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
+  const char* const what = node.kind == syntax::IsTest::Kind::kTrue    ? "IS TRUE"
+                           : node.kind == syntax::IsTest::Kind::kFalse ? "IS FALSE"
+                                                                       : "IS UNKNOWN";
+  ASSIGN_OR_RETURN(operand, ToCondition(std::move(operand), what, position));
+  if (node.kind == syntax::IsTest::Kind::kUnknown) {
+    test = IsNull(std::move(operand));
+  } else {
+    if (node.kind == syntax::IsTest::Kind::kFalse) operand = Not(std::move(operand));
+    test = OrFalse(std::move(operand));
+  }
+  return node.negated ? Not(std::move(test)) : std::move(test);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctFrom& node,
+                                                         int position) {
+  std::vector<ExpressionPtr> left;
+  std::vector<ExpressionPtr> right;
+  RETURN_IF_ERROR(BindSides(*node.left, *node.right, &left, &right));
+  if (left.size() != right.size())
+    return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
+                    position);
+  SharedOperands shared;
+  std::vector<ExpressionPtr> same;
+  for (size_t i = 0; i < left.size(); ++i) {
+    ASSIGN_OR_RETURN(
+        ExpressionPtr equal,
+        binding_.resolver().MakeOperator(
+            "=", {Repeatable(left[i], &shared), Repeatable(right[i], &shared)}, position));
+    // Resolving may have decided the types of literals and parameters.
+    const Call* const call = As<Call>(equal);
+    const ExpressionPtr a = call != nullptr ? call->arguments[0] : left[i];
+    const ExpressionPtr b = call != nullptr ? call->arguments[1] : right[i];
+    same.push_back(MakeExpression(
+        kBooleanType,
+        CaseExpression{{{IsNull(a), IsNull(b)}, {IsNull(b), Boolean(false)}}, std::move(equal)}));
+  }
+  ExpressionPtr all = shared.Around(MakeAnd(std::move(same)));
+  return node.negated ? std::move(all) : Not(std::move(all));
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& node, int position) {
+  SharedOperands shared;
+  ExpressionPtr operand;
+  if (node.operand != nullptr) {
+    ASSIGN_OR_RETURN(operand, Bind(*node.operand));
+    operand = Repeatable(operand, &shared);
+  }
+  const size_t outer_guards = guards_.size();
+  std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
+  for (const syntax::Case::When& when : node.whens) {
+    ASSIGN_OR_RETURN(ExpressionPtr condition, Bind(*when.condition));
+    if (operand != nullptr) {
+      ASSIGN_OR_RETURN(condition,
+                       binding_.resolver().MakeOperator("=", {operand, std::move(condition)},
+                                                        when.condition->position));
+    } else {
+      ASSIGN_OR_RETURN(condition,
+                       ToCondition(std::move(condition), "CASE/WHEN", when.condition->position));
+    }
+    guards_.push_back(condition);
+    ASSIGN_OR_RETURN(ExpressionPtr result, Bind(*when.result));
+    guards_.back() = Not(OrFalse(condition));
+    whens.emplace_back(std::move(condition), std::move(result));
+  }
+  ExpressionPtr otherwise;
+  if (node.otherwise != nullptr) {
+    ASSIGN_OR_RETURN(otherwise, Bind(*node.otherwise));
+  }
+  guards_.resize(outer_guards);
+  ASSIGN_OR_RETURN(const ExpressionPtr body,
+                   binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position));
+  return WithoutRowFunctions(shared.Around(body), "CASE", position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCoalesce(const syntax::Expressions& terms,
+                                                             int position) {
+  std::vector<ExpressionPtr> values;
+  for (const syntax::ExpressionPtr& term : terms) {
+    ASSIGN_OR_RETURN(values.emplace_back(), Bind(*term));
+    guards_.push_back(IsNull(values.back()));
+  }
+  guards_.resize(guards_.size() - terms.size());
+  return WithoutRowFunctions(binding_.resolver().MakeCoalesce(std::move(values), position),
+                             "COALESCE", position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& node,
+                                                         int position) {
+  using Kind = syntax::Special::Kind;
+  if (node.kind == Kind::kCoalesce) return BindCoalesce(node.arguments, position);
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  if (node.kind != Kind::kNullIf) {
+    return binding_.resolver().MakeCall(node.kind == Kind::kGreatest ? "greatest" : "least",
+                                        std::move(arguments), position);
+  }
+  SharedOperands shared;
+  arguments[0] = Repeatable(arguments[0], &shared);
+  ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
+  // The result has the type used for the comparison: nullif(1, 2.5) is a numeric. The types below
+  // are exceptions, because PostgreSQL compares them with wider types without a cast.
+  const TypeId id = arguments[0]->type.id;
+  const bool stays =
+      id == TypeId::kDate || id == TypeId::kTimestamp || id == TypeId::kReal || id == TypeId::kName;
+  ExpressionPtr value = stays ? arguments[0] : As<Call>(equal)->arguments[0];
+  const Type type = value->type;
+  return shared.Around(MakeExpression(
+      type, CaseExpression{{{std::move(equal), MakeConstant(type, Datum())}}, std::move(value)}));
+}
+
+// --- Comparisons ---
+
+absl::Status CheckComparable(const Expression& value, const char* operation) {
+  if (value.type == kUnknownType || IsComparable(value.type)) return absl::OkStatus();
+  return SqlError(sqlstate::kUndefinedFunction,
+                  absl::StrCat("could not identify an ", operation, " operator for type ",
+                               TypeName(value.type)),
+                  value.position);
+}
+
+absl::Status ExpressionBinder::BindSides(const syntax::Expression& a, const syntax::Expression& b,
+                                         std::vector<ExpressionPtr>* left,
+                                         std::vector<ExpressionPtr>* right) {
+  const auto* const subquery = std::get_if<syntax::Subquery>(&b.node);
+  const bool selected = subquery != nullptr && clause_.subqueries &&
+                        subquery->kind == syntax::Subquery::Kind::kScalar;
+  if (IsRow(a) && (IsRow(b) || selected)) {
+    ASSIGN_OR_RETURN(*left, BindRow(a));
+    ASSIGN_OR_RETURN(*right, selected ? BindRowSubquery(*subquery, b.position) : BindRow(b));
+  } else {
+    ASSIGN_OR_RETURN(left->emplace_back(), Bind(a));
+    ASSIGN_OR_RETURN(right->emplace_back(), Bind(b));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
+                                                        const std::vector<ExpressionPtr>& left,
+                                                        const std::vector<ExpressionPtr>& right,
+                                                        int position) {
+  Resolver& resolver = binding_.resolver();
+  if (left.size() != right.size()) {
+    return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
+                    position);
+  }
+  if (left.empty())
+    return SqlError(sqlstate::kFeatureNotSupported, "cannot compare rows of zero length", position);
+  if (left.size() == 1) return resolver.MakeOperator(name, {left[0], right[0]}, position);
+  if (name == "=" || name == "<>") {
+    std::vector<ExpressionPtr> terms;
+    for (size_t i = 0; i < left.size(); ++i) {
+      ASSIGN_OR_RETURN(ExpressionPtr term,
+                       resolver.MakeOperator(name, {left[i], right[i]}, position));
+      terms.push_back(std::move(term));
+    }
+    return name == "=" ? MakeAnd(std::move(terms))
+                       : MakeExpression(kBooleanType, OrExpression{std::move(terms)});
+  }
+  if (name != "<" && name != "<=" && name != ">" && name != ">=")
+    return NotSupported(absl::StrCat("operator ", name, " between rows"), position);
+  // Rows compare lexicographically: the first unequal pair of columns decides.
+  const std::string strict = name.substr(0, 1);
+  ASSIGN_OR_RETURN(ExpressionPtr decided,
+                   resolver.MakeOperator(name, {left.back(), right.back()}, position));
+  for (size_t i = left.size() - 1; i-- > 0;) {
+    ASSIGN_OR_RETURN(ExpressionPtr here,
+                     resolver.MakeOperator(strict, {left[i], right[i]}, position));
+    ASSIGN_OR_RETURN(ExpressionPtr equal,
+                     resolver.MakeOperator("=", {left[i], right[i]}, position));
+    decided = MakeExpression(
+        kBooleanType,
+        OrExpression{{std::move(here), MakeAnd({std::move(equal), std::move(decided)})}});
+  }
+  // This redundant bound on the first column lets the planner use an index range.
+  ASSIGN_OR_RETURN(ExpressionPtr range,
+                   resolver.MakeOperator(strict + "=", {left[0], right[0]}, position));
+  return MakeAnd({std::move(range), std::move(decided)});
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator& node,
+                                                         int position) {
+  if (node.left == nullptr) {
+    ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.right));
+    return binding_.resolver().MakeOperator(node.name, {std::move(operand)}, position);
+  }
+  if (!IsRow(*node.left) && !IsRow(*node.right)) {
+    ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
+    ASSIGN_OR_RETURN(ExpressionPtr right, Bind(*node.right));
+    return binding_.resolver().MakeOperator(node.name, {std::move(left), std::move(right)},
+                                            position);
+  }
+  std::vector<ExpressionPtr> left;
+  std::vector<ExpressionPtr> right;
+  RETURN_IF_ERROR(BindSides(*node.left, *node.right, &left, &right));
+  return Compare(node.name, left, right, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayComparison& node,
+                                                         int position) {
+  ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
+  ASSIGN_OR_RETURN(ExpressionPtr array, Bind(*node.array));
+  return binding_.resolver().MakeArrayComparison(node.operator_name, node.all, std::move(left),
+                                                 std::move(array), position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::InList& node, int position) {
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> operand, BindRow(*node.operand));
+  ExpressionPtr in;
+  if (operand.size() == 1) {
+    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> values, BindAll(node.values));
+    ASSIGN_OR_RETURN(
+        in, binding_.resolver().MakeIn(std::move(operand[0]), std::move(values), position));
+  } else {
+    std::vector<ExpressionPtr> terms;
+    for (const syntax::ExpressionPtr& value : node.values) {
+      ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> row, BindRow(*value));
+      ASSIGN_OR_RETURN(ExpressionPtr term, Compare("=", operand, row, position));
+      terms.push_back(std::move(term));
+    }
+    in = MakeExpression(kBooleanType, OrExpression{std::move(terms)});
+  }
+  return node.negated ? Not(std::move(in)) : std::move(in);
+}
+
+}  // namespace sql

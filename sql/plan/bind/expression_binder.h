@@ -1,0 +1,176 @@
+// ExpressionBinder: resolves the names, types and functions of a parsed expression.
+//
+// Subqueries, aggregates, window calls and set-returning functions cannot be evaluated on a single
+// row. The binder collects them in a Found and replaces each with an attribute. The caller then
+// places them in the logical tree.
+#ifndef SQL_PLAN_BIND_EXPRESSION_BINDER_H_
+#define SQL_PLAN_BIND_EXPRESSION_BINDER_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/expression/expression.h"
+#include "sql/plan/bind/scope.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/logical.h"
+#include "sql/syntax/expression.h"
+
+namespace sql {
+
+struct Query;  // Defined in query_binder.h.
+
+// The clause that contains an expression, and the constructs that it allows.
+struct Clause {
+  const char* name;  // For errors such as "aggregate functions are not allowed in WHERE".
+  // For errors such as "argument of WHERE must be type boolean". If null, `name` is used.
+  const char* condition_name = nullptr;
+  bool aggregates = false;
+  bool windows = false;
+  bool row_functions = false;  // Set-returning functions, such as generate_series().
+  bool subqueries = true;
+};
+
+// The constructs extracted from expressions, which need their own steps in the logical tree.
+struct Found {
+  std::vector<logical::Subquery> subqueries = {};
+  std::vector<logical::Aggregation::Call> aggregates = {};
+  // Subqueries in the arguments of aggregates. They must run before the grouping.
+  std::vector<logical::Subquery> below_aggregates = {};
+  std::vector<logical::Window::Call> windows = {};
+  std::vector<logical::FunctionScan> row_functions = {};
+  // Expressions will be compared with each other, so a subquery that is written twice gets one
+  // attribute.
+  bool share_subqueries = false;
+};
+
+struct NamedValue {
+  std::string_view name;
+  ExpressionPtr value;
+};
+
+class ExpressionBinder {
+ public:
+  // The pointer arguments must outlive this object.
+  ExpressionBinder(Binding* binding, const Scope* scope, Clause clause, Found* found)
+      : binding_(*binding), scope_(*scope), clause_(clause), found_(*found) {}
+
+  absl::StatusOr<ExpressionPtr> Bind(const syntax::Expression& expression);
+  // Binds an expression that must be boolean. Fails with 42804 otherwise.
+  absl::StatusOr<ExpressionPtr> BindCondition(const syntax::Expression& expression);
+  absl::StatusOr<std::vector<SortKey>> BindOrder(const std::vector<syntax::OrderBy>& order);
+
+  // Builds a comparison with the operator `name`, column by column if both sides are rows.
+  absl::StatusOr<ExpressionPtr> Compare(const std::string& name,
+                                        const std::vector<ExpressionPtr>& left,
+                                        const std::vector<ExpressionPtr>& right, int position);
+  // Binds the SELECT of a subquery in this clause.
+  absl::StatusOr<Query> BindInnerQuery(const syntax::Select& select);
+  // Binds a subquery expression whose SELECT is already bound.
+  absl::StatusOr<ExpressionPtr> BindSubquery(const syntax::Subquery& node, Query query,
+                                             int position);
+  // Binds the elements of a ROW(...). Any other expression yields a list of one.
+  absl::StatusOr<std::vector<ExpressionPtr>> BindRow(const syntax::Expression& expression);
+  // Binds a subquery that returns at most one row, and returns the values of its columns.
+  absl::StatusOr<std::vector<ExpressionPtr>> BindRowSubquery(const syntax::Subquery& node,
+                                                             int position);
+  // Binds one item of a select list or of ROW(...). `table.*` and `(record).*` yield several
+  // values.
+  absl::Status BindItem(const syntax::Expression& item, std::vector<NamedValue>* values);
+  // Returns the column value `whole` after SET `part` = `value`, where `part` is like
+  // column[1].name.
+  absl::StatusOr<ExpressionPtr> AssignPart(const ExpressionPtr& whole,
+                                           const syntax::Expression& part, ExpressionPtr value);
+
+ private:
+  using Bound = absl::StatusOr<ExpressionPtr>;
+
+  // Defined in expression_binder.cc.
+  Bound BindNode(const syntax::Literal& node, int position);
+  Bound BindNode(const syntax::ColumnName& node, int position);
+
+  Bound BindNode(const syntax::Parameter& node, int position);
+  Bound BindNode(const syntax::Operator& node, int position);
+  Bound BindNode(const syntax::ArrayComparison& node, int position);
+  Bound BindNode(const syntax::And& node, int position);
+  Bound BindNode(const syntax::Or& node, int position);
+  Bound BindNode(const syntax::Not& node, int position);
+  Bound BindNode(const syntax::IsTest& node, int position);
+  Bound BindNode(const syntax::DistinctFrom& node, int position);
+  Bound BindNode(const syntax::InList& node, int position);
+  Bound BindNode(const syntax::Case& node, int position);
+  Bound BindNode(const syntax::Special& node, int position);
+  Bound BindNode(const syntax::Cast& node, int position);
+  Bound BindNode(const syntax::Collate& node, int position);
+  Bound BindNode(const syntax::ArrayOf& node, int position);
+
+  Bound BindNode(const syntax::DefaultValue& node, int position);
+  // Defined in record_binder.cc.
+  Bound BindNode(const syntax::Star& node, int position);
+  Bound BindNode(const syntax::RowOf& node, int position);
+  Bound BindNode(const syntax::Subscript& node, int position);
+  Bound BindNode(const syntax::Field& node, int position);
+  Bound BindWholeRow(const syntax::Name& table, int position);
+  // Binds consecutive subscripts, and returns the expression that they apply to.
+  absl::StatusOr<const syntax::Expression*> BindSubscripts(const syntax::Subscript& last,
+                                                           std::vector<BoundSubscript>* subscripts);
+  Bound PartOf(const ExpressionPtr& whole, const syntax::Expression& part);
+  // Defined in call_binder.cc.
+  Bound BindNode(const syntax::FunctionCall& node, int position);
+  Bound BindNode(const syntax::CurrentValue& node, int position);
+  // Defined in subquery_binder.cc.
+  Bound BindNode(const syntax::Subquery& node, int position);
+
+  absl::StatusOr<std::vector<ExpressionPtr>> BindAll(const syntax::Expressions& expressions);
+  Bound ToCondition(ExpressionPtr expression, const char* of_what, int position);
+  absl::StatusOr<std::vector<ExpressionPtr>> BindConditions(const syntax::Expressions& terms,
+                                                            const char* of_what);
+
+  Bound BindAs(const syntax::Expression& operand, const Type& type, int position);
+  // Binds the sides of a comparison: field by field if both are row constructors, else as one
+  // value.
+  absl::Status BindSides(const syntax::Expression& a, const syntax::Expression& b,
+                         std::vector<ExpressionPtr>* left, std::vector<ExpressionPtr>* right);
+  Bound BindCoalesce(const syntax::Expressions& terms, int position);
+  Bound BindAggregate(const syntax::FunctionCall& node, int position);
+  // Returns the binder of the query level that owns an aggregate over `used`. Fails with 42803 if
+  // the aggregate is misplaced.
+  absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);
+  bool HasAggregateAmong(const AttributeSet& attributes) const;
+  Bound AddAggregate(AggregateCallPlan plan, const Type& type,
+                     std::vector<logical::Subquery> subqueries, int position);
+  // Fails with 0A000 if CASE or COALESCE contains a set-returning function, which it could not
+  // skip.
+  Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
+  Bound BindWindow(const syntax::FunctionCall& node, int position);
+  absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
+                                  WindowCallPlan* plan, Type* type);
+  absl::Status BindFrame(const syntax::WindowDefinition& window, WindowCallPlan* plan);
+  Bound BindClusterCall(const syntax::FunctionCall& node, int position);
+  Bound BindRowFunction(const syntax::FunctionCall& node, int position);
+  Bound RowValue(const std::vector<Attribute>& columns);
+
+  Bound AddSubquery(SubqueryPlan::Kind kind, logical::RelationPtr query, ExpressionPtr value,
+                    const Type& type, const char* name);
+  Bound CompareWithAny(const syntax::Subquery& node, Query query, int position);
+  Bound CompareRowWithAny(const syntax::Subquery& node, Query query, int position);
+
+  Binding& binding_;
+  const Scope& scope_;
+  const Clause clause_;
+  Found& found_;
+  // The conditions under which the enclosing CASE and COALESCE reach the current expression.
+  std::vector<ExpressionPtr> guards_;
+};
+
+// Returns COALESCE(expression, false).
+ExpressionPtr OrFalse(ExpressionPtr expression);
+
+// Fails with 42883 if the value's type has no "equality" or "ordering" operator, like json.
+absl::Status CheckComparable(const Expression& value, const char* operation);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_EXPRESSION_BINDER_H_

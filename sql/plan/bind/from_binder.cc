@@ -1,0 +1,451 @@
+// Binds the FROM clause: tables, subqueries, functions and joins.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/function_table.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+
+absl::Status TooManyAliases(std::string_view table, size_t columns, size_t aliases, int position) {
+  return SqlError(sqlstate::kInvalidColumnReference,
+                  absl::StrCat("table \"", std::string(table), "\" has ", columns,
+                               " columns available but ", aliases, " columns specified"),
+                  position);
+}
+
+absl::Status MisplacedRecursion(const std::string& name, const char* within, int position) {
+  return SqlError(
+      "42P19",
+      absl::StrCat("recursive reference to query \"", name, "\" must not appear within ", within),
+      position);
+}
+
+// Within a query of WITH RECURSIVE, its own name and those of later queries hide any table.
+absl::Status CheckNotBeingDefined(const CommonTables& with, const std::string& name, int position) {
+  if (with.defining == nullptr) return absl::OkStatus();
+  if (with.defining->name == name) {
+    if (with.defining->select->operation == syntax::Select::SetOperation::kUnion)
+      return MisplacedRecursion(name, "its non-recursive term", position);
+    return SqlError(
+        "42P19",
+        absl::StrCat("recursive query \"", name,
+                     "\" does not have the form non-recursive-term UNION [ALL] recursive-term"),
+        with.defining->position);
+  }
+  for (size_t i = with.visible; i < with.tables->size(); ++i) {
+    if ((*with.tables)[i].name == name)
+      return NotSupported("a reference to a later query of WITH RECURSIVE", position);
+  }
+  return absl::OkStatus();
+}
+
+Scope::TableEntry RangeOf(const syntax::TableName& name, const Table& table) {
+  if (name.alias.empty()) return {.name = table.name, .schema = table.schema, .relation = &table};
+  return {.name = name.alias, .hidden = table.name, .relation = &table};
+}
+
+class FromBinder {
+ public:
+  FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
+
+  // `outer` is the enclosing query's scope. `beside` adds the preceding FROM items, for LATERAL.
+  absl::StatusOr<From> Bind(const syntax::FromItem& item, const Scope* outer, const Scope* beside) {
+    return std::visit(
+        [&](const auto& node) { return BindNode(node, item.position, outer, beside); }, item.node);
+  }
+
+ private:
+  absl::StatusOr<From> BindNode(const syntax::TableName& node, int position, const Scope* outer,
+                                const Scope* beside);
+  absl::StatusOr<From> BindNode(const syntax::SubqueryTable& node, int position, const Scope* outer,
+                                const Scope* beside);
+  absl::StatusOr<From> BindNode(const syntax::FunctionTable& node, int position, const Scope* outer,
+                                const Scope* beside);
+  absl::StatusOr<From> BindNode(const syntax::Join& node, int position, const Scope* outer,
+                                const Scope* beside);
+
+  absl::StatusOr<From> BindWorkingTable(WorkingTable* working, const syntax::TableName& node,
+                                        int position);
+  absl::StatusOr<From> BindCommonTable(const CommonTables& with, size_t index,
+                                       const syntax::TableName& node, int position);
+  absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
+                                 const std::vector<std::string>& aliases,
+                                 const std::vector<std::string>& more_aliases, int position);
+  static absl::Status AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
+                                    int position, RelationPtr* left, RelationPtr* right);
+  absl::StatusOr<std::vector<std::string>> SharedColumns(const syntax::Join& node, const From& left,
+                                                         const From& right, int position);
+  absl::Status MergeColumns(const std::vector<std::string>& names, JoinKind kind, const Scope& left,
+                            const Scope& right, int position, Scope* both,
+                            std::vector<ExpressionPtr>* conditions,
+                            std::vector<logical::Computed>* merged);
+
+  Binding& binding_;
+  const CommonTables* const with_;
+};
+
+// --- Tables and queries ---
+
+absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int position, const Scope*,
+                                          const Scope*) {
+  if (node.name.size() == 1) {
+    const char* within = nullptr;
+    for (const CommonTables* with = with_; with != nullptr; with = with->outer) {
+      if (within == nullptr) within = with->no_recursion_within;
+      if (with->working != nullptr && with->working->name == node.name[0]) {
+        if (within != nullptr) return MisplacedRecursion(node.name[0], within, position);
+        return BindWorkingTable(with->working, node, position);
+      }
+      RETURN_IF_ERROR(CheckNotBeingDefined(*with, node.name[0], position));
+      for (size_t i = with->visible; i-- > 0;) {
+        if ((*with->tables)[i].name == node.name[0])
+          return BindCommonTable(*with, i, node, position);
+      }
+    }
+  }
+  ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node.name, position));
+  binding_.NoteRelation(*table, position);
+  if (table->kind == Table::Kind::kView) {
+    ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, *table, position));
+    return NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases, {}, position);
+  }
+  const Attribute first = binding_.AddTable(*table);
+  From from;
+  RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
+  from.relation = logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first)});
+  return from;
+}
+
+absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
+                                                  const syntax::TableName& node, int position) {
+  ++working->uses;
+  if (node.column_aliases.size() > working->columns.size()) {
+    return TooManyAliases(node.alias, working->columns.size(), node.column_aliases.size(),
+                          position);
+  }
+  From from;
+  from.scope.AddTable(
+      {.name = node.alias.empty() ? working->name : node.alias, .working_table = true});
+  logical::WorkingTable rows{.table = working->number, .columns = {}};
+  for (size_t i = 0; i < working->columns.size(); ++i) {
+    const std::string_view name = i < node.column_aliases.size()
+                                      ? std::string_view(node.column_aliases[i])
+                                      : working->columns[i].name;
+    rows.columns.push_back(binding_.Add(name, working->columns[i].type));
+    from.scope.AddColumn(name, rows.columns.back());
+  }
+  from.relation = logical::Make(std::move(rows));
+  return from;
+}
+
+absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_t index,
+                                                 const syntax::TableName& node, int position) {
+  const syntax::CommonTable& table = (*with.tables)[index];
+  ASSIGN_OR_RETURN(Query query, BindCommonQuery(&binding_, with, index, position));
+  return NameQuery(std::move(query), {.name = node.alias.empty() ? table.name : node.alias},
+                   node.column_aliases, table.column_aliases, position);
+}
+
+absl::StatusOr<From> FromBinder::BindNode(const syntax::SubqueryTable& node, int position,
+                                          const Scope* outer, const Scope* beside) {
+  ASSIGN_OR_RETURN(Query query,
+                   BindQuery(&binding_, *node.select, node.lateral ? beside : outer, with_));
+  return NameQuery(std::move(query), {.name = node.alias}, node.column_aliases, {}, position);
+}
+
+absl::StatusOr<From> FromBinder::NameQuery(Query query, const Scope::TableEntry& range,
+                                           const std::vector<std::string>& aliases,
+                                           const std::vector<std::string>& more_aliases,
+                                           int position) {
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  if (std::max(aliases.size(), more_aliases.size()) > query.columns.size()) {
+    return TooManyAliases(range.name, query.columns.size(),
+                          std::max(aliases.size(), more_aliases.size()), position);
+  }
+  From from;
+  from.scope.AddTable(range);
+  std::vector<logical::Computed> computed;
+  for (size_t i = 0; i < query.columns.size(); ++i) {
+    const Query::Column& column = query.columns[i];
+    const std::string_view column_name = i < aliases.size() ? std::string_view(aliases[i])
+                                         : i < more_aliases.size()
+                                             ? std::string_view(more_aliases[i])
+                                             : column.name;
+    const ColumnId id = range.relation != nullptr ? range.relation->columns[i].id : ColumnId();
+    const ColumnRef* const ref = As<ColumnRef>(column.value);
+    // A column that the subquery passes through keeps its attribute, unless it is an outer
+    // reference.
+    if (ref != nullptr && query.relation->attributes.Has(ref->slot) &&
+        binding_.Info(ref->slot).type == column.value->type) {
+      from.scope.AddColumn(column_name, ref->slot, /*in_star=*/true, id);
+      continue;
+    }
+    const Attribute attribute = binding_.Add(column_name, column.value->type);
+    computed.push_back({.attribute = attribute, .value = column.value});
+    from.scope.AddColumn(column_name, attribute, /*in_star=*/true, id);
+  }
+  from.relation = std::move(query.relation);
+  if (!computed.empty()) {
+    from.relation = logical::Make(
+        logical::Extend{.input = std::move(from.relation), .columns = std::move(computed)});
+  }
+  return from;
+}
+
+// --- Functions ---
+
+absl::StatusOr<From> FromBinder::BindNode(const syntax::FunctionTable& node, int position,
+                                          const Scope*, const Scope* beside) {
+  const Scope nothing(nullptr, with_);
+  Scope::TableEntry range{.name = node.alias};
+  ASSIGN_OR_RETURN(Query query, BindFunctionTable(&binding_, beside != nullptr ? *beside : nothing,
+                                                  node, &range));
+  return NameQuery(std::move(query), range, node.column_aliases, {}, position);
+}
+
+// --- Joins ---
+
+// Gives the nullable side of an outer join an attribute that tells whether its row is present.
+void MarkPresence(Binding* binding, From* side) {
+  for (const Scope::Column& column : side->scope.columns()) {
+    if (IsNeverNull(*side->relation, *binding->Ref(column.attribute)))
+      return side->scope.SetPresence(column.attribute);
+  }
+  const Attribute presence = binding->Add("present", kBooleanType);
+  side->scope.SetPresence(presence);
+  side->relation = logical::Make(
+      logical::Extend{.input = std::move(side->relation),
+                      .columns = {{presence, MakeConstant(kBooleanType, Datum(true))}}});
+}
+
+// The right side of a RIGHT or FULL JOIN has rows without a left row, so it cannot refer to one.
+absl::Status CheckNotLateral(const From& left, const From& right, int position) {
+  const AttributeSet wanted = OuterAttributesOf(*right.relation);
+  if (!wanted.HasAnyOf(left.relation->attributes)) return absl::OkStatus();
+  std::string table = "unnamed_join";
+  for (const Scope::Column& column : left.scope.columns()) {
+    if (column.table != Scope::kNoTable && wanted.Has(column.attribute))
+      table = left.scope.tables()[column.table].name;
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kInvalidColumnReference,
+       .message = absl::StrCat("invalid reference to FROM-clause entry for table \"", table, "\""),
+       .detail = "The combining JOIN type must be INNER or LEFT for a LATERAL reference.",
+       .position = position});
+}
+
+JoinKind KindOf(syntax::Join::Kind kind) {
+  switch (kind) {
+    case syntax::Join::Kind::kLeft:
+      return JoinKind::kLeft;
+    case syntax::Join::Kind::kRight:
+      return JoinKind::kRight;
+    case syntax::Join::Kind::kFull:
+      return JoinKind::kFull;
+    case syntax::Join::Kind::kInner:
+    case syntax::Join::Kind::kCross:
+      break;
+  }
+  return JoinKind::kInner;
+}
+
+absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position,
+                                          const Scope* outer, const Scope* beside) {
+  const JoinKind kind = KindOf(node.kind);
+  const bool left_nullable = kind == JoinKind::kRight || kind == JoinKind::kFull;
+  const bool right_nullable = kind == JoinKind::kLeft || kind == JoinKind::kFull;
+  const CommonTables nullable{.outer = with_, .no_recursion_within = "an outer join"};
+  FromBinder of_nullable(&binding_, &nullable);
+  ASSIGN_OR_RETURN(From left,
+                   (left_nullable ? of_nullable : *this).Bind(*node.left, outer, beside));
+  Scope beside_right(beside, with_);
+  RETURN_IF_ERROR(beside_right.Append(left.scope, position));
+  ASSIGN_OR_RETURN(From right,
+                   (right_nullable ? of_nullable : *this).Bind(*node.right, outer, &beside_right));
+  if (left_nullable) RETURN_IF_ERROR(CheckNotLateral(left, right, node.right->position));
+
+  if (left_nullable) MarkPresence(&binding_, &left);
+  if (right_nullable) MarkPresence(&binding_, &right);
+  Scope both(outer, with_);
+  RETURN_IF_ERROR(both.Append(left.scope, position));
+  RETURN_IF_ERROR(both.Append(right.scope, position));
+  std::vector<ExpressionPtr> conditions;
+  std::vector<logical::Computed> merged;
+  ASSIGN_OR_RETURN(const std::vector<std::string> shared,
+                   SharedColumns(node, left, right, position));
+  RETURN_IF_ERROR(
+      MergeColumns(shared, kind, left.scope, right.scope, position, &both, &conditions, &merged));
+  if (node.on != nullptr && kind != JoinKind::kInner) {
+    Found found;
+    ExpressionBinder binder(&binding_, &both, kJoinConditions, &found);
+    ASSIGN_OR_RETURN(ExpressionPtr on, binder.BindCondition(*node.on));
+    conditions.push_back(std::move(on));
+    RETURN_IF_ERROR(AddSubqueries(std::move(found.subqueries), kind, node.on->position,
+                                  &left.relation, &right.relation));
+  }
+  From from;
+  if (kind == JoinKind::kInner) {
+    from.relation =
+        Filter(Combine(std::move(left.relation), std::move(right.relation)), std::move(conditions));
+    if (node.on != nullptr) {
+      ASSIGN_OR_RETURN(from.relation, BindWhere(&binding_, both, *node.on, kJoinConditions,
+                                                std::move(from.relation)));
+    }
+  } else {
+    from.relation = logical::Make(logical::PairJoin{.kind = kind,
+                                                    .left = std::move(left.relation),
+                                                    .right = std::move(right.relation),
+                                                    .conditions = std::move(conditions)});
+  }
+  if (!merged.empty()) {
+    from.relation = logical::Make(
+        logical::Extend{.input = std::move(from.relation), .columns = std::move(merged)});
+  }
+  from.scope = std::move(both);
+  if (node.alias.empty()) return from;
+  Query all{.relation = std::move(from.relation), .columns = {}};
+  for (const Scope::Column& column : from.scope.columns()) {
+    if (!column.in_star) continue;
+    binding_.NoteColumn(column, -1);
+    all.columns.push_back({column.name, binding_.Ref(column.attribute)});
+  }
+  return NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position);
+}
+
+// Attaches each subquery of ON to the join input that it refers to. If it refers to both, it goes
+// to the nullable side, which then runs once per row of the other side.
+absl::Status FromBinder::AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
+                                       int position, RelationPtr* left, RelationPtr* right) {
+  for (logical::Subquery& subquery : subqueries) {
+    // A guard could make the subquery depend on both sides.
+    subquery.guard = nullptr;
+    const AttributeSet wanted = OuterAttributesOf(subquery);
+    const bool of_left = wanted.HasAnyOf((*left)->attributes);
+    const bool of_both = of_left && wanted.HasAnyOf((*right)->attributes);
+    if (of_both && kind == JoinKind::kFull)
+      return NotSupported("a subquery in ON of a FULL JOIN that refers to both sides", position);
+    RelationPtr* const side = (of_both ? kind == JoinKind::kRight : of_left) ? left : right;
+    std::vector<logical::Subquery> one;
+    one.push_back(std::move(subquery));
+    *side = JoinSubqueries(std::move(*side), std::move(one));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> FromBinder::SharedColumns(const syntax::Join& node,
+                                                                   const From& left,
+                                                                   const From& right,
+                                                                   int position) {
+  if (!node.natural) return node.using_columns;
+  std::vector<std::string> shared;
+  for (const Scope::Column& column : left.scope.columns()) {
+    if (!column.in_star) continue;
+    ASSIGN_OR_RETURN(const Scope::Column* const other, right.scope.FindHere(column.name, position));
+    if (other != nullptr) shared.emplace_back(column.name);
+  }
+  return shared;
+}
+
+absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, JoinKind kind,
+                                      const Scope& left, const Scope& right, int position,
+                                      Scope* both, std::vector<ExpressionPtr>* conditions,
+                                      std::vector<logical::Computed>* merged) {
+  size_t place = 0;
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(const Scope::Column* const a, left.FindHere(name, position));
+    ASSIGN_OR_RETURN(const Scope::Column* const b, right.FindHere(name, position));
+    if (a == nullptr || b == nullptr) {
+      return SqlError(
+          sqlstate::kUndefinedColumn,
+          absl::StrCat("column \"", name, "\" specified in USING clause does not exist in ",
+                       a != nullptr ? "right" : "left", " table"),
+          position);
+    }
+    if (std::count(names.begin(), names.end(), name) > 1) {
+      return SqlError(
+          sqlstate::kDuplicateColumn,
+          absl::StrCat("column name \"", name, "\" appears more than once in USING clause"));
+    }
+    binding_.NoteColumn(*a, -1);
+    binding_.NoteColumn(*b, -1);
+    const ExpressionPtr in_left = binding_.Ref(a->attribute);
+    const ExpressionPtr in_right = binding_.Ref(b->attribute);
+    ASSIGN_OR_RETURN(ExpressionPtr equal,
+                     binding_.resolver().MakeOperator("=", {in_left, in_right}, position));
+    conditions->push_back(std::move(equal));
+    // The merged column has the common type of both.
+    ASSIGN_OR_RETURN(const ExpressionPtr either,
+                     binding_.resolver().MakeCoalesce({in_left, in_right}, position));
+    const bool of_right = kind == JoinKind::kRight ||
+                          (kind == JoinKind::kInner && !SameKind(in_left->type, either->type));
+    const std::string_view kept = binding_.Keep(name);
+    Attribute one = (of_right ? b : a)->attribute;
+    if (kind == JoinKind::kFull || !SameKind(binding_.Info(one).type, either->type)) {
+      one = binding_.Add(kept, either->type);
+      merged->push_back(
+          {.attribute = one,
+           .value = kind == JoinKind::kFull ? either : PartsOf(*either)[of_right ? 1 : 0]});
+    }
+    both->Merge(kept, one, a->attribute, b->attribute, place++);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Name& name,
+                                       int position) {
+  const std::string_view schema = name.size() > 1 ? name[name.size() - 2] : std::string_view();
+  const Table* const table = binding.catalog().FindTable(schema, name.back());
+  if (table != nullptr && table->kind == Table::Kind::kComposite) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("\"", table->name, "\" is a composite type"), position);
+  }
+  if (table != nullptr) return table;
+  return SqlError(sqlstate::kUndefinedTable,
+                  absl::StrCat("relation \"", std::string(schema), schema.empty() ? "" : ".",
+                               name.back(), "\" does not exist"),
+                  position);
+}
+
+absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,
+                        Attribute first, int position) {
+  scope->AddTable(RangeOf(name, table));
+  size_t visible = 0;
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    const Column& column = table.columns[i];
+    if (column.is_index_expression()) continue;
+    const bool renamed = !column.hidden && visible < name.column_aliases.size();
+    scope->AddColumn(renamed ? std::string_view(name.column_aliases[visible]) : column.name,
+                     first + i, !column.hidden, column.id);
+    visible += column.hidden ? 0 : 1;
+  }
+  if (name.column_aliases.size() > visible)
+    return TooManyAliases(name.alias, visible, name.column_aliases.size(), position);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromItemPtr>& items,
+                              const Scope* outer, const CommonTables* with) {
+  FromBinder binder(binding, with);
+  From from{.relation = nullptr, .scope = Scope(outer, with)};
+  for (const syntax::FromItemPtr& item : items) {
+    ASSIGN_OR_RETURN(From next, binder.Bind(*item, outer, &from.scope));
+    RETURN_IF_ERROR(from.scope.Append(next.scope, item->position));
+    from.relation = from.relation == nullptr
+                        ? std::move(next.relation)
+                        : Combine(std::move(from.relation), std::move(next.relation));
+  }
+  if (from.relation == nullptr) from.relation = logical::OneRow();
+  return from;
+}
+
+}  // namespace sql

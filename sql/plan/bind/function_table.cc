@@ -1,0 +1,116 @@
+#include "sql/plan/bind/function_table.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/row_function.h"
+#include "sql/plan/bind/type_name.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+namespace {
+
+// A function that returns no set is described by an empty name and its call as the only argument.
+absl::StatusOr<RowFunction> BindTableCall(Binding* binding, ExpressionBinder* binder,
+                                          const syntax::Expression& written) {
+  const auto& call = std::get<syntax::FunctionCall>(written.node);
+  if (call.over != nullptr || !call.argument_names.empty() || !IsRowFunction(call.name)) {
+    ASSIGN_OR_RETURN(const ExpressionPtr value, binder->Bind(written));
+    return RowFunction{
+        .function = {}, .arguments = {value}, .columns = {{call.name.back(), value->type}}};
+  }
+  RETURN_IF_ERROR(CheckPlainCall(call, written.position));
+  std::vector<ExpressionPtr> arguments;
+  for (const syntax::ExpressionPtr& argument : call.arguments) {
+    ASSIGN_OR_RETURN(arguments.emplace_back(), binder->Bind(*argument));
+  }
+  return ResolveRowFunction(binding, call.name, std::move(arguments), written.position);
+}
+
+// Gives a function that returns `record` the fields of its column definition list.
+absl::Status DefineRecord(const Catalog& catalog, const syntax::FunctionTable& node,
+                          RowFunction* function) {
+  Type& type = function->columns[0].type;
+  const bool record = type.id == TypeId::kRecord && !type.array;
+  const auto mismatch = [&](const char* rule) {
+    return SqlError(
+        sqlstate::kSyntaxError,
+        absl::StrCat("a column definition list is ", rule, " for functions returning \"record\""),
+        node.call->position);
+  };
+  if (node.column_types.empty())
+    return record && !type.definition ? mismatch("required") : absl::OkStatus();
+  if (!record || IdentityOf(type) != 0 || function->columns.size() > 1)
+    return mismatch("only allowed");
+  std::vector<RecordField> fields;
+  for (size_t i = 0; i < node.column_types.size(); ++i) {
+    ASSIGN_OR_RETURN(Type field, BindType(catalog, node.column_types[i]));
+    fields.push_back({.name = node.column_aliases[i], .type = std::move(field)});
+  }
+  if (type.definition && !std::ranges::equal(FieldsOf(type), fields, SameKind, &RecordField::type,
+                                             &RecordField::type)) {
+    return SqlError(sqlstate::kDatatypeMismatch,
+                    "function return row and query-specified return row do not match");
+  }
+  type = AnonymousRecordType(std::move(fields));
+  ExpressionPtr& call = function->arguments[0];
+  call = Relabelled(call, call->type.array ? ArrayTypeOf(type) : type);
+  return absl::OkStatus();
+}
+
+logical::RelationPtr RowsOfCall(RowFunction function, std::vector<Attribute> columns) {
+  if (!function.function.empty()) {
+    return logical::Make(logical::FunctionScan{.function = std::move(function.function),
+                                               .arguments = std::move(function.arguments),
+                                               .with_ordinality = function.with_ordinality,
+                                               .columns = std::move(columns)});
+  }
+  if (function.with_ordinality)
+    function.arguments.push_back(MakeConstant(kBigintType, Datum(int64_t{1})));
+  return logical::Make(
+      logical::Values{.rows = {std::move(function.arguments)}, .columns = std::move(columns)});
+}
+
+}  // namespace
+
+absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
+                                        const syntax::FunctionTable& node,
+                                        Scope::TableEntry* range) {
+  Found found;
+  ExpressionBinder binder(binding, &scope, {.name = "functions in FROM"}, &found);
+  ASSIGN_OR_RETURN(RowFunction function, BindTableCall(binding, &binder, *node.call));
+  RETURN_IF_ERROR(DefineRecord(binding->catalog(), node, &function));
+  if (range->name.empty())
+    range->name = std::get<syntax::FunctionCall>(node.call->node).name.back();
+  if (function.columns.size() == 1 && !function.named_columns)
+    function.columns[0].name = range->name;
+  if (node.with_ordinality) {
+    function.with_ordinality = true;
+    function.columns.push_back({.name = "ordinality", .type = kBigintType});
+  }
+  Query query;
+  std::vector<Attribute> columns;
+  for (const auto& [name, type] : function.columns) {
+    const size_t place = query.columns.size();
+    columns.push_back(
+        binding->Add(place < node.column_aliases.size() ? node.column_aliases[place] : name, type));
+    const ExpressionPtr value = binding->Ref(columns.back());
+    if (type.id != TypeId::kRecord || type.array) {
+      query.columns.push_back({name, value});
+      range->scalar = function.columns.size() == 1;
+      continue;
+    }
+    for (size_t i = 0; i < FieldsOf(type).size(); ++i)
+      query.columns.push_back({binding->Keep(FieldsOf(type)[i].name), MakeFieldAt(value, i)});
+  }
+  query.relation = JoinSubqueries(RowsOfCall(std::move(function), std::move(columns)),
+                                  std::move(found.subqueries));
+  return query;
+}
+
+}  // namespace sql

@@ -1,0 +1,109 @@
+#include "sql/plan/bind/grouping.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+// Returns the position of a reference to `attribute` in the statement text, or -1.
+int PositionOf(const ExpressionPtr& expression, Attribute attribute) {
+  if (const auto* column = As<ColumnRef>(expression))
+    return column->slot == attribute ? expression->position : -1;
+  for (const ExpressionPtr& part : PartsOf(*expression)) {
+    const int position = PositionOf(part, attribute);
+    if (position >= 0) return position;
+  }
+  return -1;
+}
+
+std::string NameOf(const AttributeInfo& info) {
+  return info.table == nullptr ? std::string(info.name)
+                               : absl::StrCat(info.table->name, ".", std::string(info.name));
+}
+
+}  // namespace
+
+void Grouping::AddGroup(const ExpressionPtr& expression) {
+  const bool known = std::any_of(groups_.begin(), groups_.end(), [&](const auto& group) {
+    return AlikeButForType(*group.value, *expression);
+  });
+  if (known) return;
+  const ColumnRef* const column = As<ColumnRef>(expression);
+  // A column of an outer query is treated as a computed key.
+  const bool own = column != nullptr && input_.attributes.Has(column->slot);
+  if (own) columns_.Add(column->slot);
+  groups_.push_back({.attribute = own ? column->slot : binding_.Add("group", expression->type),
+                     .value = expression});
+}
+
+bool Grouping::IsGrouped(Attribute attribute) {
+  if (columns_.Has(attribute)) return true;
+  if (const auto derived = derived_.find(attribute); derived != derived_.end()) {
+    bool determined = true;
+    derived->second.ForEach([&](Attribute source) {
+      determined &= !input_.attributes.Has(source) || IsGrouped(source);
+    });
+    if (determined) AddGroup(binding_.Ref(attribute));
+    return determined;
+  }
+  const AttributeInfo& info = binding_.Info(attribute);
+  if (info.table == nullptr || info.table->indexes.empty()) return false;
+  const Attribute first = attribute - info.column;
+  const auto& key = info.table->primary().columns;
+  const bool depends = std::all_of(key.begin(), key.end(), [&](const IndexColumn& column) {
+    return columns_.Has(first + column.column);
+  });
+  // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
+  if (depends) AddGroup(binding_.Ref(attribute));
+  return depends;
+}
+
+absl::Status Grouping::Regroup(ExpressionPtr* expression) {
+  if (*expression == nullptr) return absl::OkStatus();
+  *expression = Rewrite(*expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    for (const logical::Computed& group : groups_) {
+      if (As<ColumnRef>(group.value) == nullptr && AlikeButForType(*group.value, *part))
+        return Relabelled(binding_.Ref(group.attribute), part->type);
+    }
+    return nullptr;
+  });
+  absl::Status status;
+  AttributesOf(**expression).ForEach([&](Attribute attribute) {
+    if (!status.ok() || !input_.attributes.Has(attribute) || IsGrouped(attribute)) return;
+    status = SqlError(sqlstate::kGroupingError,
+                      absl::StrCat("column \"", NameOf(binding_.Info(attribute)),
+                                   "\" must appear in the GROUP BY clause or be used in an "
+                                   "aggregate function"),
+                      PositionOf(*expression, attribute));
+  });
+  return status;
+}
+
+absl::Status Grouping::Regroup(std::vector<ExpressionPtr>* expressions) {
+  for (ExpressionPtr& expression : *expressions) RETURN_IF_ERROR(Regroup(&expression));
+  return absl::OkStatus();
+}
+
+absl::Status Grouping::Regroup(std::vector<SortKey>* keys) {
+  for (SortKey& key : *keys) RETURN_IF_ERROR(Regroup(&key.expression));
+  return absl::OkStatus();
+}
+
+absl::Status Grouping::Check(const logical::Subquery& subquery) {
+  absl::Status status;
+  OuterAttributesOf(subquery).ForEach([&](Attribute attribute) {
+    if (!status.ok() || !input_.attributes.Has(attribute) || IsGrouped(attribute)) return;
+    status = SqlError(sqlstate::kGroupingError,
+                      absl::StrCat("subquery uses ungrouped column \"",
+                                   NameOf(binding_.Info(attribute)), "\" from outer query"));
+  });
+  return status;
+}
+
+}  // namespace sql

@@ -1,0 +1,50 @@
+// Grouping: collects the GROUP BY keys, and checks and rewrites the expressions that use groups.
+#ifndef SQL_PLAN_BIND_GROUPING_H_
+#define SQL_PLAN_BIND_GROUPING_H_
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/logical.h"
+
+namespace sql {
+
+class Grouping {
+ public:
+  // For the result of each subquery that runs below the grouping, the attributes that it refers to.
+  using Derived = std::map<Attribute, AttributeSet>;
+
+  // `input` supplies the rows to group. Both it and `binding` must outlive this object.
+  Grouping(Binding* binding, const logical::Relation* input, Derived derived)
+      : binding_(*binding), input_(*input), derived_(std::move(derived)) {}
+
+  void AddGroup(const ExpressionPtr& expression);
+
+  // Rewrites an expression on input rows as one on groups. Fails with 42803 on an ungrouped column.
+  absl::Status Regroup(ExpressionPtr* expression);
+  absl::Status Regroup(std::vector<ExpressionPtr>* expressions);
+  absl::Status Regroup(std::vector<SortKey>* keys);
+  // Checks that a subquery refers only to grouped columns of the input.
+  absl::Status Check(const logical::Subquery& subquery);
+
+  // Call after the last Regroup() and Check(), which may add keys.
+  std::vector<logical::Computed> TakeGroups() { return std::move(groups_); }
+
+ private:
+  // Whether the column is constant within a group, because it or its table's primary key is
+  // grouped.
+  bool IsGrouped(Attribute attribute);
+
+  Binding& binding_;
+  const logical::Relation& input_;
+  const Derived derived_;
+  std::vector<logical::Computed> groups_;
+  AttributeSet columns_;  // The grouping keys that are plain columns.
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_GROUPING_H_

@@ -1,0 +1,256 @@
+#include "sql/plan/bind/query_binder.h"
+
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/select_binder.h"
+#include "sql/types/error.h"
+#include "sql/types/stack_depth.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+using SetOperation = syntax::Select::SetOperation;
+
+const char* NameOf(SetOperation operation) {
+  switch (operation) {
+    case SetOperation::kIntersect:
+      return "INTERSECT";
+    case SetOperation::kExcept:
+      return "EXCEPT";
+    case SetOperation::kUnion:
+    case SetOperation::kNone:
+      break;
+  }
+  return "UNION";
+}
+
+// Flattens nested UNIONs into one list, from left to right. INTERSECT and EXCEPT keep two inputs.
+void CollectInputs(const syntax::Select& select, const syntax::Select& root,
+                   std::vector<const syntax::Select*>* inputs) {
+  const bool same = select.operation == root.operation && select.all == root.all &&
+                    (&select == &root || (select.operation == SetOperation::kUnion &&
+                                          select.with.empty() && select.order_by.empty() &&
+                                          select.limit == nullptr && select.offset == nullptr));
+  if (!same) {
+    inputs->push_back(&select);
+    return;
+  }
+  CollectInputs(*select.left, root, inputs);
+  inputs->push_back(select.right.get());
+}
+
+// Casts column `place` of all inputs to the type that they have in common.
+absl::StatusOr<Type> UnifyColumn(Binding* binding, std::vector<Query>* inputs, size_t place,
+                                 const char* of_what, int position) {
+  std::vector<ExpressionPtr> values;
+  for (const Query& input : *inputs) values.push_back(input.columns[place].value);
+  ASSIGN_OR_RETURN(const Type type, binding->resolver().CommonType(values, of_what, position));
+  for (size_t i = 0; i < values.size(); ++i) {
+    ASSIGN_OR_RETURN(
+        (*inputs)[i].columns[place].value,
+        binding->resolver().Cast(std::move(values[i]), type, CastContext::kImplicit, position));
+  }
+  return type;
+}
+
+absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& select,
+                                       const Scope* outer, const CommonTables* with) {
+  const char* const name = NameOf(select.operation);
+  std::vector<const syntax::Select*> written;
+  CollectInputs(select, select, &written);
+  std::vector<Query> inputs;
+  for (const syntax::Select* input : written) {
+    const bool may_recurse =
+        select.operation == SetOperation::kUnion ||
+        (!select.all && (select.operation == SetOperation::kIntersect || inputs.empty()));
+    const CommonTables within{.outer = with, .no_recursion_within = name};
+    ASSIGN_OR_RETURN(Query query, BindQuery(binding, *input, outer, may_recurse ? with : &within));
+    if (!inputs.empty() && query.columns.size() != inputs.front().columns.size()) {
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat("each ", name, " query must have the same number of columns"),
+                      input->position);
+    }
+    inputs.push_back(std::move(query));
+  }
+  logical::SetOperation operation{.kind = select.operation == SetOperation::kUnion
+                                              ? logical::SetOperation::Kind::kUnionAll
+                                          : select.operation == SetOperation::kIntersect
+                                              ? logical::SetOperation::Kind::kIntersect
+                                              : logical::SetOperation::Kind::kExcept,
+                                  .all = select.all,
+                                  .inputs = {},
+                                  .columns = {}};
+  Query query;
+  for (size_t i = 0; i < inputs.front().columns.size(); ++i) {
+    ASSIGN_OR_RETURN(const Type type,
+                     UnifyColumn(binding, &inputs, i, name, written.back()->position));
+    const std::string_view column = inputs.front().columns[i].name;
+    operation.columns.push_back(binding->Add(column, type));
+    query.columns.push_back({.name = column, .value = binding->Ref(operation.columns.back())});
+    if (select.operation != SetOperation::kUnion || !select.all)
+      RETURN_IF_ERROR(CheckComparable(*query.columns.back().value, "equality"));
+  }
+  for (Query& input : inputs) {
+    logical::SetOperation::Input one{.relation = std::move(input.relation), .values = {}};
+    for (Query::Column& column : input.columns) one.values.push_back(std::move(column.value));
+    operation.inputs.push_back(std::move(one));
+  }
+  query.relation = logical::Make(std::move(operation));
+  if (select.operation == SetOperation::kUnion && !select.all) {
+    logical::Distinct distinct{.input = std::move(query.relation), .keys = {}};
+    for (const Query::Column& column : query.columns) distinct.keys.push_back(column.value);
+    query.relation = logical::Make(std::move(distinct));
+  }
+  return query;
+}
+
+absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select, const Scope* outer,
+                                 const CommonTables* with) {
+  const Scope scope(outer, with);
+  Found found;
+  ExpressionBinder binder(binding, &scope, {.name = "VALUES"}, &found);
+  // Treat each row as a query, so that column types are resolved as in a UNION.
+  std::vector<Query> rows;
+  for (const syntax::Expressions& row : select.values) {
+    if (row.size() != select.values.front().size()) {
+      return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length",
+                      row.empty() ? select.position : row.front()->position);
+    }
+    Query query;
+    for (const syntax::ExpressionPtr& value : row) {
+      ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*value));
+      query.columns.push_back({.name = {}, .value = std::move(bound)});
+    }
+    rows.push_back(std::move(query));
+  }
+  logical::Values values;
+  Query query;
+  for (size_t i = 0; i < rows.front().columns.size(); ++i) {
+    ASSIGN_OR_RETURN(const Type type, UnifyColumn(binding, &rows, i, "VALUES", select.position));
+    const std::string_view name = binding->Keep(absl::StrCat("column", i + 1));
+    values.columns.push_back(binding->Add(name, type));
+    query.columns.push_back({.name = name, .value = binding->Ref(values.columns.back())});
+  }
+  for (Query& row : rows) {
+    std::vector<ExpressionPtr> one;
+    for (Query::Column& column : row.columns) one.push_back(std::move(column.value));
+    values.rows.push_back(std::move(one));
+  }
+  query.relation = JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
+  return query;
+}
+
+// Binds the ORDER BY of a set operation or VALUES, which may name only output columns.
+absl::Status SortByColumns(const syntax::Select& select, Query* query) {
+  if (select.order_by.empty()) return absl::OkStatus();
+  logical::Sort sort{.input = nullptr, .keys = {}};
+  for (const syntax::OrderBy& order : select.order_by) {
+    ASSIGN_OR_RETURN(const std::optional<size_t> column,
+                     FindOutputColumn(query->columns, *order.expression, "ORDER BY"));
+    if (!column.has_value()) {
+      return SqlError(
+          {.sqlstate = sqlstate::kFeatureNotSupported,
+           .message = "invalid UNION/INTERSECT/EXCEPT ORDER BY clause",
+           .detail = "Only result column names can be used, not expressions or functions.",
+           .hint = "Add the expression/function to every SELECT, or move the UNION into a "
+                   "FROM clause.",
+           .position = order.expression->position});
+    }
+    sort.keys.push_back({.expression = query->columns[*column].value,
+                         .order = {.descending = order.descending,
+                                   .nulls_first = order.nulls_first.value_or(order.descending)}});
+  }
+  sort.input = std::move(query->relation);
+  query->relation = logical::Make(std::move(sort));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
+                                const CommonTables* with) {
+  RETURN_IF_ERROR(CheckStackDepth());
+  RETURN_IF_ERROR(binding->CountQuery());
+  RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
+  const CommonTables own{
+      .tables = &select.with, .visible = select.with.size(), .scope = outer, .outer = with};
+  const CommonTables* const in_force = select.with.empty() ? with : &own;
+  if (select.operation == SetOperation::kNone && select.values.empty())
+    return SelectBinder(binding, &select, outer, in_force).Bind();
+  if (select.locking != syntax::Select::Locking::kNone) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    absl::StrCat("FOR UPDATE is not allowed with ",
+                                 select.values.empty() ? "UNION/INTERSECT/EXCEPT" : "VALUES"),
+                    select.position);
+  }
+  ASSIGN_OR_RETURN(Query query, select.values.empty()
+                                    ? BindSetOperation(binding, select, outer, in_force)
+                                    : BindValues(binding, select, outer, in_force));
+  RETURN_IF_ERROR(SortByColumns(select, &query));
+  ASSIGN_OR_RETURN(query.relation,
+                   BindLimit(binding, select, Scope(outer, in_force), std::move(query.relation)));
+  return query;
+}
+
+absl::Status ResolveUnknown(Binding* binding, std::vector<Query::Column>* columns) {
+  for (Query::Column& column : *columns) {
+    if (column.value->type.id != TypeId::kUnknown) continue;
+    const int position = column.value->position;
+    ASSIGN_OR_RETURN(column.value, binding->resolver().Cast(std::move(column.value), kTextType,
+                                                            CastContext::kImplicit, position));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<size_t>> FindOutputColumn(const std::vector<Query::Column>& columns,
+                                                       const syntax::Expression& expression,
+                                                       const char* clause) {
+  const auto* const literal = std::get_if<syntax::Literal>(&expression.node);
+  if (literal != nullptr) {
+    if (literal->kind != syntax::Literal::Kind::kInteger) {
+      return SqlError(sqlstate::kSyntaxError, absl::StrCat("non-integer constant in ", clause),
+                      expression.position);
+    }
+    size_t place = 0;
+    if (!absl::SimpleAtoi(literal->text, &place) || place < 1 || place > columns.size()) {
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      absl::StrCat(clause, " position ", literal->text, " is not in select list"),
+                      expression.position);
+    }
+    return place - 1;
+  }
+  const auto* const name = std::get_if<syntax::ColumnName>(&expression.node);
+  if (name == nullptr || name->name.size() != 1) return std::nullopt;
+  std::optional<size_t> found;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i].name != name->name[0]) continue;
+    if (found.has_value() && !Alike(*columns[*found].value, *columns[i].value)) {
+      return SqlError(sqlstate::kAmbiguousColumn,
+                      absl::StrCat(clause, " \"", name->name[0], "\" is ambiguous"),
+                      expression.position);
+    }
+    if (!found.has_value()) found = i;
+  }
+  return found;
+}
+
+absl::StatusOr<std::vector<Query::Column>> BindItems(Binding* binding, const Scope& scope,
+                                                     const std::vector<syntax::SelectItem>& items,
+                                                     Clause clause, Found* found) {
+  ExpressionBinder binder(binding, &scope, clause, found);
+  std::vector<Query::Column> columns;
+  columns.reserve(items.size());
+  for (const syntax::SelectItem& item : items) {
+    RETURN_IF_ERROR(binder.BindItem(*item.expression, &columns));
+    if (!item.alias.empty() && !columns.empty()) columns.back().name = item.alias;
+  }
+  return columns;
+}
+
+}  // namespace sql

@@ -1,0 +1,161 @@
+// Binds records and the parts of values: ROW(...), whole rows, fields and subscripts.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/plan/bind/column_name.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
+                                        std::vector<NamedValue>* values) {
+  if (const auto* star = std::get_if<syntax::Star>(&item.node)) {
+    ASSIGN_OR_RETURN(const std::vector<Scope::Column> all, scope_.Star(star->table, item.position));
+    binding_.NoteStar(all, item.position);
+    for (const Scope::Column& column : all)
+      values->push_back({column.name, binding_.Ref(column.attribute)});
+    return absl::OkStatus();
+  }
+  const auto* const field = std::get_if<syntax::Field>(&item.node);
+  if (field == nullptr || !field->name.empty()) {
+    ASSIGN_OR_RETURN(ExpressionPtr value, Bind(item));
+    values->push_back({ColumnNameOf(item), std::move(value)});
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const ExpressionPtr record, Bind(*field->row));
+  const Type& type = record->type;
+  if (type.id != TypeId::kRecord || type.array || !type.definition) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("type ", TypeName(type), " is not composite"), item.position);
+  }
+  for (size_t i = 0; i < FieldsOf(type).size(); ++i)
+    values->push_back({binding_.Keep(FieldsOf(type)[i].name), MakeFieldAt(record, i)});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindRow(
+    const syntax::Expression& expression) {
+  std::vector<ExpressionPtr> values;
+  if (const auto* row = std::get_if<syntax::RowOf>(&expression.node)) {
+    std::vector<NamedValue> fields;
+    for (const syntax::ExpressionPtr& item : row->elements)
+      RETURN_IF_ERROR(BindItem(*item, &fields));
+    for (NamedValue& field : fields) values.push_back(std::move(field.value));
+  } else {
+    ASSIGN_OR_RETURN(values.emplace_back(), Bind(expression));
+  }
+  return values;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::RowOf& node, int position) {
+  std::vector<NamedValue> fields;
+  for (const syntax::ExpressionPtr& item : node.elements) RETURN_IF_ERROR(BindItem(*item, &fields));
+  std::vector<ExpressionPtr> values;
+  for (NamedValue& field : fields) values.push_back(std::move(field.value));
+  return binding_.resolver().MakeRow(std::move(values), {}, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Star& node, int position) {
+  if (node.table.empty()) return NotSupported("row expansion via \"*\" here", position);
+  return BindWholeRow(node.table, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const syntax::Name& table,
+                                                             int position) {
+  ASSIGN_OR_RETURN(const std::vector<Scope::Column> columns, scope_.Star(table, position));
+  const Scope::TableEntry& range = *scope_.FindRange(table);
+  std::vector<ExpressionPtr> fields;
+  std::vector<std::string> names;
+  for (const Scope::Column& column : columns) {
+    binding_.NoteColumn(column, -1);
+    fields.push_back(binding_.Ref(column.attribute));
+    names.emplace_back(column.name);
+  }
+  if (range.scalar) return fields.front();
+  ExpressionPtr row;
+  if (range.relation != nullptr && range.relation->kind != Table::Kind::kSystemView) {
+    row = MakeRecord(TypeDefinedBy(*range.relation), std::move(fields));
+  } else {
+    ASSIGN_OR_RETURN(row, binding_.resolver().MakeRow(std::move(fields), names, position));
+  }
+  if (!range.presence.has_value()) return row;
+  // The missing row of an outer join is null, which differs from a row of nulls.
+  const ExpressionPtr missing =
+      MakeExpression(kBooleanType, IsNullExpression{binding_.Ref(*range.presence)});
+  return MakeExpression(row->type,
+                        CaseExpression{{{missing, MakeConstant(row->type, Datum())}}, row});
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& node, int position) {
+  if (node.name.empty()) return NotSupported("row expansion via \"*\" here", position);
+  ASSIGN_OR_RETURN(ExpressionPtr record, Bind(*node.row));
+  return Resolver::MakeField(std::move(record), node.name, position);
+}
+
+absl::StatusOr<const syntax::Expression*> ExpressionBinder::BindSubscripts(
+    const syntax::Subscript& last, std::vector<BoundSubscript>* subscripts) {
+  const syntax::Expression* container = last.array.get();
+  if (last.continues) {
+    ASSIGN_OR_RETURN(container,
+                     BindSubscripts(std::get<syntax::Subscript>(container->node), subscripts));
+  }
+  BoundSubscript subscript{.slice = last.slice};
+  if (last.lower != nullptr) {
+    ASSIGN_OR_RETURN(subscript.lower, Bind(*last.lower));
+  }
+  if (last.index != nullptr) {
+    ASSIGN_OR_RETURN(subscript.upper, Bind(*last.index));
+  }
+  subscripts->push_back(std::move(subscript));
+  return container;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subscript& node,
+                                                         int position) {
+  std::vector<BoundSubscript> subscripts;
+  ASSIGN_OR_RETURN(const syntax::Expression* const written, BindSubscripts(node, &subscripts));
+  ASSIGN_OR_RETURN(ExpressionPtr container, Bind(*written));
+  return binding_.resolver().MakeSubscripts(std::move(container), std::move(subscripts), position);
+}
+
+// Binds `part` with `whole` in place of the column that it starts with.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::PartOf(const ExpressionPtr& whole,
+                                                       const syntax::Expression& part) {
+  if (const auto* field = std::get_if<syntax::Field>(&part.node)) {
+    ASSIGN_OR_RETURN(ExpressionPtr record, PartOf(whole, *field->row));
+    return Resolver::MakeField(std::move(record), field->name, part.position);
+  }
+  const auto* const subscript = std::get_if<syntax::Subscript>(&part.node);
+  if (subscript == nullptr) return whole;
+  std::vector<BoundSubscript> subscripts;
+  ASSIGN_OR_RETURN(const syntax::Expression* const around, BindSubscripts(*subscript, &subscripts));
+  ASSIGN_OR_RETURN(const ExpressionPtr container, PartOf(whole, *around));
+  return binding_.resolver().MakeSubscripts(container, std::move(subscripts), part.position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::AssignPart(const ExpressionPtr& whole,
+                                                           const syntax::Expression& part,
+                                                           ExpressionPtr value) {
+  Resolver& resolver = binding_.resolver();
+  if (const auto* field = std::get_if<syntax::Field>(&part.node)) {
+    ASSIGN_OR_RETURN(const ExpressionPtr record, PartOf(whole, *field->row));
+    ASSIGN_OR_RETURN(value, resolver.AssignField(record, field->name, value, part.position));
+    return AssignPart(whole, *field->row, std::move(value));
+  }
+  const auto* const subscript = std::get_if<syntax::Subscript>(&part.node);
+  if (subscript == nullptr) return value;
+  std::vector<BoundSubscript> subscripts;
+  ASSIGN_OR_RETURN(const syntax::Expression* const around, BindSubscripts(*subscript, &subscripts));
+  ASSIGN_OR_RETURN(const ExpressionPtr container, PartOf(whole, *around));
+  ASSIGN_OR_RETURN(
+      value, resolver.AssignSubscripts(container, std::move(subscripts), value, part.position));
+  return AssignPart(whole, *around, std::move(value));
+}
+
+}  // namespace sql

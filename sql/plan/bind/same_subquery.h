@@ -1,0 +1,15 @@
+// Recognizes a subquery that is written twice, such as in the select list and in GROUP BY.
+#ifndef SQL_PLAN_BIND_SAME_SUBQUERY_H_
+#define SQL_PLAN_BIND_SAME_SUBQUERY_H_
+
+#include "sql/plan/logical.h"
+
+namespace sql {
+
+// Whether both have the same steps and expressions apart from the numbers of their own attributes,
+// and call no volatile function. They then give the same value for every outer row.
+bool SameSubquery(const logical::Subquery& a, const logical::Subquery& b);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_SAME_SUBQUERY_H_

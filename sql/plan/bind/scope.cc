@@ -1,0 +1,211 @@
+#include "sql/plan/bind/scope.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/types/edit_distance.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+absl::Status AmbiguousColumn(std::string_view column, int position) {
+  return SqlError(sqlstate::kAmbiguousColumn,
+                  absl::StrCat("column reference \"", std::string(column), "\" is ambiguous"),
+                  position);
+}
+
+}  // namespace
+
+void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star, ColumnId id) {
+  columns_.push_back({.name = name,
+                      .attribute = attribute,
+                      .table = static_cast<uint32_t>(tables_.size() - 1),
+                      .in_star = in_star,
+                      .range = tables_.back().name,
+                      .relation = tables_.back().relation,
+                      .id = id});
+}
+
+void Scope::SetPresence(Attribute presence) {
+  for (TableEntry& table : tables_) table.presence = table.presence.value_or(presence);
+}
+
+absl::Status Scope::Append(const Scope& other, int position) {
+  const uint32_t tables = static_cast<uint32_t>(tables_.size());
+  for (const TableEntry& table : other.tables_) {
+    const bool taken =
+        std::any_of(tables_.begin(), tables_.begin() + tables, [&](const auto& mine) {
+          return !mine.name.empty() && mine.name == table.name && mine.schema == table.schema;
+        });
+    if (taken) {
+      return SqlError(
+          sqlstate::kDuplicateAlias,
+          absl::StrCat("table name \"", std::string(table.name), "\" specified more than once"),
+          position);
+    }
+    tables_.push_back(table);
+  }
+  for (Column column : other.columns_) {
+    if (column.table != kNoTable) column.table += tables;
+    columns_.push_back(column);
+  }
+  return absl::OkStatus();
+}
+
+void Scope::AppendQualified(const Scope& other) {
+  const uint32_t tables = static_cast<uint32_t>(tables_.size());
+  tables_.insert(tables_.end(), other.tables_.begin(), other.tables_.end());
+  for (Column column : other.columns_) {
+    if (!column.in_star) continue;
+    column.table += tables;
+    column.alone = false;
+    column.in_star = false;
+    columns_.push_back(column);
+  }
+}
+
+void Scope::Merge(std::string_view name, Attribute attribute, Attribute left, Attribute right,
+                  size_t place) {
+  for (Column& column : columns_) {
+    if (column.name == name && (column.attribute == left || column.attribute == right)) {
+      column.alone = false;
+      column.in_star = false;
+    }
+  }
+  columns_.insert(columns_.begin() + static_cast<ptrdiff_t>(place),
+                  {.name = name, .attribute = attribute});
+}
+
+absl::StatusOr<const Scope::Column*> Scope::FindHere(std::string_view column, int position) const {
+  const Column* found = nullptr;
+  for (const Column& candidate : columns_) {
+    if (!candidate.alone || candidate.name != column) continue;
+    if (found != nullptr) return AmbiguousColumn(column, position);
+    found = &candidate;
+  }
+  return found;
+}
+
+bool Scope::HasAnyOf(const AttributeSet& attributes) const {
+  return std::any_of(columns_.begin(), columns_.end(),
+                     [&](const Column& column) { return attributes.Has(column.attribute); });
+}
+
+absl::StatusOr<const Scope::Column*> Scope::Find(const syntax::Name& name, int position) const {
+  if (name.size() > 1) return FindQualified(name, position);
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    ASSIGN_OR_RETURN(const Column* const found, scope->FindHere(name[0], position));
+    if (found != nullptr) return found;
+  }
+  return NoSuchColumn(name[0], position);
+}
+
+absl::StatusOr<const Scope::Column*> Scope::FindQualified(const syntax::Name& name,
+                                                          int position) const {
+  const std::string& column = name.back();
+  const std::string& table = name[name.size() - 2];
+  const std::string_view schema = name.size() > 2 ? name[name.size() - 3] : std::string_view();
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    const std::optional<uint32_t> place = scope->FindTable(schema, table);
+    if (!place.has_value()) continue;
+    const Column* found = nullptr;
+    for (const Column& candidate : scope->columns_) {
+      if (candidate.table != *place || candidate.name != column) continue;
+      if (found != nullptr) return AmbiguousColumn(column, position);
+      found = &candidate;
+    }
+    if (found != nullptr) return found;
+    return SqlError(sqlstate::kUndefinedColumn,
+                    absl::StrCat("column ", table, ".", column, " does not exist"), position);
+  }
+  return NoSuchTable(table, position);
+}
+
+const Scope::TableEntry* Scope::FindRange(const syntax::Name& name) const {
+  const std::string_view schema = name.size() > 1 ? name[name.size() - 2] : std::string_view();
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    if (const auto place = scope->FindTable(schema, name.back())) return &scope->tables_[*place];
+  }
+  return nullptr;
+}
+
+std::optional<uint32_t> Scope::FindTable(std::string_view schema, std::string_view name) const {
+  for (uint32_t i = 0; i < tables_.size(); ++i) {
+    if (tables_[i].name == name && (schema.empty() || tables_[i].schema == schema)) return i;
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<std::vector<Scope::Column>> Scope::Star(const syntax::Name& table,
+                                                       int position) const {
+  std::vector<Column> columns;
+  if (table.empty()) {
+    if (tables_.empty()) {
+      return SqlError(sqlstate::kSyntaxError, "SELECT * with no tables specified is not valid",
+                      position);
+    }
+    std::copy_if(columns_.begin(), columns_.end(), std::back_inserter(columns),
+                 [](const Column& column) { return column.in_star; });
+    return columns;
+  }
+  const std::string_view schema = table.size() > 1 ? table[table.size() - 2] : std::string_view();
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    const std::optional<uint32_t> place = scope->FindTable(schema, table.back());
+    if (!place.has_value()) continue;
+    // table.* includes the table's columns that USING has merged.
+    std::copy_if(scope->columns_.begin(), scope->columns_.end(), std::back_inserter(columns),
+                 [&](const Column& column) {
+                   return column.table == *place && (column.in_star || !column.alone);
+                 });
+    return columns;
+  }
+  return NoSuchTable(table.back(), position);
+}
+
+absl::Status Scope::NoSuchColumn(std::string_view column, int position) const {
+  ErrorReport report{.sqlstate = sqlstate::kUndefinedColumn,
+                     .message = absl::StrCat("column \"", std::string(column), "\" does not exist"),
+                     .position = position};
+  // Like PostgreSQL, suggest a column whose name is similar enough and closer than all others.
+  const size_t most = std::min<size_t>(3, column.size() / 2);
+  size_t nearest = most + 1;
+  const Column* meant = nullptr;
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    for (const Column& candidate : scope->columns_) {
+      if (candidate.table == kNoTable || (!candidate.in_star && candidate.alone)) continue;
+      const size_t distance = EditDistance(column, candidate.name, most);
+      if (distance > most || distance > nearest) continue;
+      meant = distance == nearest ? nullptr : &candidate;
+      nearest = distance;
+      if (meant == nullptr) continue;
+      report.hint = absl::StrCat("Perhaps you meant to reference the column \"",
+                                 std::string(scope->tables_[candidate.table].name), ".",
+                                 std::string(candidate.name), "\".");
+    }
+  }
+  if (meant == nullptr) report.hint.clear();
+  return SqlError(std::move(report));
+}
+
+absl::Status Scope::NoSuchTable(std::string_view table, int position) const {
+  const std::string name(table);
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    for (const TableEntry& entry : scope->tables_) {
+      if (entry.hidden != table) continue;
+      return SqlError({.sqlstate = sqlstate::kUndefinedTable,
+                       .message = absl::StrCat(
+                           "invalid reference to FROM-clause entry for table \"", name, "\""),
+                       .hint = absl::StrCat("Perhaps you meant to reference the table alias \"",
+                                            std::string(entry.name), "\"."),
+                       .position = position});
+    }
+  }
+  return SqlError(sqlstate::kUndefinedTable,
+                  absl::StrCat("missing FROM-clause entry for table \"", name, "\""), position);
+}
+
+}  // namespace sql

@@ -1,0 +1,419 @@
+#include "sql/plan/bind/select_binder.h"
+
+#include <algorithm>
+#include <iterator>
+#include <numeric>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/placement.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+
+// Collects the tables of FROM, including those in its subqueries.
+void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
+  if (auto* scan = logical::As<logical::Scan>(*relation)) {
+    if (scan->table.table->kind == Table::Kind::kStored) scans->push_back(scan);
+  } else if (auto* apply = logical::As<logical::Apply>(*relation)) {
+    CollectScans(&apply->input, scans);
+  } else if (auto* join = logical::As<logical::Join>(*relation)) {
+    for (RelationPtr& input : join->inputs) CollectScans(&input, scans);
+  } else if (auto* pair = logical::As<logical::PairJoin>(*relation)) {
+    CollectScans(&pair->left, scans);
+    CollectScans(&pair->right, scans);
+  } else if (auto* extend = logical::As<logical::Extend>(*relation)) {
+    CollectScans(&extend->input, scans);
+  } else if (auto* sort = logical::As<logical::Sort>(*relation)) {
+    CollectScans(&sort->input, scans);
+  } else if (auto* limit = logical::As<logical::Limit>(*relation)) {
+    CollectScans(&limit->input, scans);
+  } else if (auto* locks = logical::As<logical::LockRows>(*relation)) {
+    if (locks->wait != LockRowsPlan::Wait::kSkip) CollectScans(&locks->input, scans);
+  }
+}
+
+bool IsForUpdate(const syntax::Select& select) {
+  return select.locking >= syntax::Select::Locking::kNoKeyUpdate;
+}
+
+// Returns the lock that the locking clause takes on each row.
+RowLock RowLockOf(const syntax::Select& select, Isolation isolation) {
+  if (isolation != Isolation::kSerializable) {
+    if (select.locking == syntax::Select::Locking::kKeyShare) return RowLock::kExistence;
+    if (select.locking == syntax::Select::Locking::kUpdate) return RowLock::kDelete;
+  }
+  return IsForUpdate(select) ? RowLock::kExclusive : RowLock::kShared;
+}
+
+LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
+  if (select.lock_wait == syntax::Select::LockWait::kWait) return LockRowsPlan::Wait::kWait;
+  return select.lock_wait == syntax::Select::LockWait::kSkip ? LockRowsPlan::Wait::kSkip
+                                                             : LockRowsPlan::Wait::kError;
+}
+
+}  // namespace
+
+absl::StatusOr<Query> SelectBinder::Bind() {
+  ASSIGN_OR_RETURN(From from, BindFrom(&binding_, select_.from, outer_, with_));
+  found_.share_subqueries =
+      select_.distinct || !select_.distinct_on.empty() || !select_.group_by.empty();
+  scope_ = std::move(from.scope);
+  relation_ = std::move(from.relation);
+  ASSIGN_OR_RETURN(
+      columns_,
+      BindItems(&binding_, scope_, select_.items,
+                {.name = "SELECT", .aggregates = true, .windows = true, .row_functions = true},
+                &found_));
+  std::vector<TableColumns> unlocked = LockTables();
+  if (select_.where != nullptr) {
+    ASSIGN_OR_RETURN(relation_,
+                     BindWhere(&binding_, scope_, *select_.where, kWhere, std::move(relation_)));
+  }
+  RETURN_IF_ERROR(BindKeys());
+  RETURN_IF_ERROR(Group());
+  RETURN_IF_ERROR(CheckDistinct());
+  AddWindows();
+  if (!SortsBeforeRowFunctions()) RETURN_IF_ERROR(AddRowFunctions());
+  if (OnlyDistinctRows()) {
+    RETURN_IF_ERROR(ResolveUnknown(&binding_, &columns_));
+    for (const Query::Column& column : columns_)
+      RETURN_IF_ERROR(CheckComparable(*column.value, "equality"));
+    Deduplicate();
+  }
+  if (!order_.empty() || !distinct_on_.empty()) Sort();
+  if (!unlocked.empty()) {
+    relation_ = logical::Make(logical::LockRows{.input = std::move(relation_),
+                                                .tables = std::move(unlocked),
+                                                .lock = RowLockOf(select_, binding_.isolation()),
+                                                .wait = LockWaitOf(select_)});
+  }
+  RETURN_IF_ERROR(AddRowFunctions());
+  ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, scope_, std::move(relation_)));
+  // Subqueries of the select list run only for the rows that remain after LIMIT.
+  relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
+  return Query{.relation = std::move(relation_), .columns = std::move(columns_)};
+}
+
+std::vector<TableColumns> SelectBinder::LockTables() {
+  using Wait = syntax::Select::LockWait;
+  if (select_.locking == syntax::Select::Locking::kNone) return {};
+  binding_.LocksRows();
+  const bool update = IsForUpdate(select_);
+  std::vector<logical::Scan*> scans;
+  CollectScans(&relation_, &scans);
+  std::vector<TableColumns> unlocked;
+  for (logical::Scan* const scan : scans) {
+    // A table that OF does not name is read as in any other query.
+    const auto left_out = [&](const Scope::Column& column) {
+      return scan->table.Has(column.attribute) && column.table != Scope::kNoTable &&
+             std::ranges::count(select_.locked_names, column.range) == 0;
+    };
+    if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
+    if (!relation_->attributes.Has(scan->table.first)) continue;
+    const bool serializable = binding_.isolation() == Isolation::kSerializable;
+    if (!serializable || select_.lock_wait == Wait::kSkip) {
+      if (serializable) scan->lock = RowLock::kNone;
+      unlocked.push_back(scan->table);
+      binding_.CountVolatileCall();  // A second run would find other rows.
+    } else if (select_.lock_wait == Wait::kError) {
+      scan->lock = update ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
+    } else if (update) {
+      scan->lock = RowLock::kExclusive;
+    }
+  }
+  return unlocked;
+}
+
+// --- Keys: output columns by position, name or expression ---
+
+absl::Status SelectBinder::BindKeys() {
+  if (select_.having != nullptr) {
+    ExpressionBinder binder(&binding_, &scope_, {.name = "HAVING", .aggregates = true}, &found_);
+    ASSIGN_OR_RETURN(having_, binder.BindCondition(*select_.having));
+  }
+  for (const syntax::OrderBy& order : select_.order_by) {
+    ASSIGN_OR_RETURN(Key key, BindKey(*order.expression, "ORDER BY"));
+    key.order = {.descending = order.descending,
+                 .nulls_first = order.nulls_first.value_or(order.descending)};
+    RETURN_IF_ERROR(CheckComparable(*ValueOf(key), "ordering"));
+    order_.push_back(std::move(key));
+  }
+  for (const syntax::ExpressionPtr& expression : select_.distinct_on) {
+    ASSIGN_OR_RETURN(Key key, BindKey(*expression, "DISTINCT ON"));
+    RETURN_IF_ERROR(CheckComparable(*ValueOf(key), "equality"));
+    distinct_on_.push_back(std::move(key));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression& expression,
+                                                        const char* clause) {
+  ASSIGN_OR_RETURN(const std::optional<size_t> column,
+                   FindOutputColumn(columns_, expression, clause));
+  if (column.has_value()) return Key{.expression = nullptr, .column = *column};
+  ExpressionBinder binder(
+      &binding_, &scope_,
+      {.name = clause, .aggregates = true, .windows = true, .row_functions = true}, &found_);
+  ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(expression));
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    if (Alike(*columns_[i].value, *bound)) return Key{.expression = nullptr, .column = i};
+  }
+  return Key{.expression = std::move(bound)};
+}
+
+// --- Groups ---
+
+absl::StatusOr<ExpressionPtr> SelectBinder::BindGroup(const syntax::Expression& expression) {
+  // Unlike ORDER BY, GROUP BY prefers an input column to an output column of the same name.
+  const auto* const name = std::get_if<syntax::ColumnName>(&expression.node);
+  bool of_from = false;
+  if (name != nullptr && name->name.size() == 1) {
+    ASSIGN_OR_RETURN(const Scope::Column* const here,
+                     scope_.FindHere(name->name[0], expression.position));
+    of_from = here != nullptr;
+  }
+  if (!of_from) {
+    ASSIGN_OR_RETURN(const std::optional<size_t> column,
+                     FindOutputColumn(columns_, expression, "GROUP BY"));
+    if (column.has_value()) return columns_[*column].value;
+  }
+  ExpressionBinder binder(&binding_, &scope_, {.name = "GROUP BY", .row_functions = true}, &found_);
+  return binder.Bind(expression);
+}
+
+absl::Status SelectBinder::CheckGroup(const Expression& group, int position) const {
+  const AttributeSet used = DependenciesOf(found_, AttributesOf(group));
+  const auto is_used = [&](const auto& call) { return used.Has(call.result); };
+  if (std::any_of(found_.aggregates.begin(), found_.aggregates.end(), is_used))
+    return SqlError(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
+                    position);
+  if (std::any_of(found_.windows.begin(), found_.windows.end(), is_used))
+    return SqlError("42P20", "window functions are not allowed in GROUP BY", position);
+  return absl::OkStatus();
+}
+
+absl::Status SelectBinder::Group() {
+  if (select_.group_by.empty() && having_ == nullptr && found_.aggregates.empty())
+    return absl::OkStatus();
+  for (const Scope::TableEntry& table : scope_.tables()) {
+    if (!table.working_table || found_.aggregates.empty()) continue;
+    return SqlError("42P19",
+                    "aggregate functions are not allowed in a recursive query's recursive term",
+                    select_.position);
+  }
+  std::vector<ExpressionPtr> groups;
+  for (const syntax::ExpressionPtr& expression : select_.group_by) {
+    ASSIGN_OR_RETURN(ExpressionPtr group, BindGroup(*expression));
+    RETURN_IF_ERROR(CheckGroup(*group, expression->position));
+    RETURN_IF_ERROR(CheckComparable(*group, "equality"));
+    groups.push_back(std::move(group));
+  }
+  const AttributeSet below = DependenciesOf(found_, AttributesOf(groups));
+  Grouping::Derived derived;
+  for (const logical::Subquery& subquery : found_.subqueries) {
+    if (below.Has(subquery.result)) derived.emplace(subquery.result, OuterAttributesOf(subquery));
+  }
+  ASSIGN_OR_RETURN(relation_, PlaceRowFunctions(&binding_, std::move(relation_), below, &found_));
+  relation_ = PlaceSubqueries(std::move(relation_), below, &found_);
+  Grouping grouping(&binding_, relation_.get(), std::move(derived));
+  for (const ExpressionPtr& group : groups) grouping.AddGroup(group);
+  RETURN_IF_ERROR(RegroupAll(&grouping));
+  relation_ = JoinSubqueries(std::move(relation_), std::move(found_.below_aggregates));
+  relation_ = logical::Make(logical::Aggregation{.input = std::move(relation_),
+                                                 .groups = grouping.TakeGroups(),
+                                                 .calls = std::move(found_.aggregates)});
+  if (having_ != nullptr) {
+    relation_ = PlaceSubqueries(std::move(relation_), AttributesOf(*having_), &found_);
+    relation_ = Filter(std::move(relation_), {std::move(having_)});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
+  for (Query::Column& column : columns_) RETURN_IF_ERROR(grouping->Regroup(&column.value));
+  RETURN_IF_ERROR(grouping->Regroup(&having_));
+  for (std::vector<Key>* keys : {&order_, &distinct_on_}) {
+    for (Key& key : *keys) RETURN_IF_ERROR(grouping->Regroup(&key.expression));
+  }
+  for (logical::Window::Call& call : found_.windows) {
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.arguments));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.partition_by));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.order_by));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.bounds));
+    RETURN_IF_ERROR(grouping->Regroup(&call.plan.filter));
+  }
+  for (logical::FunctionScan& function : found_.row_functions)
+    RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
+  for (logical::Subquery& subquery : found_.subqueries) {
+    RETURN_IF_ERROR(grouping->Regroup(&subquery.guard));
+    RETURN_IF_ERROR(grouping->Check(subquery));
+  }
+  return absl::OkStatus();
+}
+
+// --- Windows and set-returning functions ---
+
+void SelectBinder::AddWindows() {
+  if (found_.windows.empty()) return;
+  AttributeSet used;
+  for (const logical::Window::Call& call : found_.windows) {
+    used.AddAll(AttributesOf(call.plan.arguments));
+    used.AddAll(AttributesOf(call.plan.partition_by));
+    used.AddAll(AttributesOf(call.plan.bounds));
+    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
+    for (const SortKey& key : call.plan.order_by) AddAttributes(*key.expression, &used);
+  }
+  relation_ = PlaceSubqueries(std::move(relation_), used, &found_);
+  relation_ = logical::Make(
+      logical::Window{.input = std::move(relation_), .calls = std::move(found_.windows)});
+}
+
+absl::Status SelectBinder::AddRowFunctions() {
+  if (found_.row_functions.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(relation_, PlaceRowFunctions(&binding_, std::move(relation_),
+                                                RowFunctionColumns(found_), &found_));
+  return absl::OkStatus();
+}
+
+// As in PostgreSQL, ORDER BY and DISTINCT ON run before set-returning functions unless a key
+// depends on one.
+bool SelectBinder::SortsBeforeRowFunctions() const {
+  return !order_.empty() && !OnlyDistinctRows() &&
+         !DependenciesOf(found_, KeyAttributes()).HasAnyOf(RowFunctionColumns(found_));
+}
+
+AttributeSet SelectBinder::KeyAttributes() const {
+  AttributeSet used;
+  for (const std::vector<Key>* keys : {&order_, &distinct_on_}) {
+    for (const Key& key : *keys) AddAttributes(*ValueOf(key), &used);
+  }
+  return used;
+}
+
+// --- DISTINCT and ORDER BY ---
+
+absl::Status SelectBinder::CheckDistinct() const {
+  if (OnlyDistinctRows()) {
+    for (size_t i = 0; i < order_.size(); ++i) {
+      if (order_[i].expression == nullptr) continue;
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      "for SELECT DISTINCT, ORDER BY expressions must appear in select list",
+                      select_.order_by[i].expression->position);
+    }
+  }
+  std::vector<Key> unsorted = distinct_on_;
+  for (size_t i = 0; i < order_.size() && !unsorted.empty(); ++i) {
+    const auto is_key = [&](const Key& on) { return Alike(*ValueOf(on), *ValueOf(order_[i])); };
+    std::erase_if(unsorted, is_key);
+    if (std::any_of(distinct_on_.begin(), distinct_on_.end(), is_key)) continue;
+    return SqlError(sqlstate::kInvalidColumnReference,
+                    "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
+                    select_.order_by[i].expression->position);
+  }
+  return CheckLocking();
+}
+
+absl::Status SelectBinder::CheckLocking() const {
+  if (select_.locking == syntax::Select::Locking::kNone) return absl::OkStatus();
+  const char* const with = select_.distinct || !distinct_on_.empty() ? "DISTINCT clause"
+                           : !select_.group_by.empty()               ? "GROUP BY clause"
+                           : select_.having != nullptr               ? "HAVING clause"
+                           : logical::As<logical::Aggregation>(relation_) != nullptr
+                               ? "aggregate functions"
+                               : nullptr;
+  if (with == nullptr) return absl::OkStatus();
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat(IsForUpdate(select_) ? "FOR UPDATE" : "FOR SHARE",
+                               " is not allowed with ", with));
+}
+
+void SelectBinder::Compute(const std::vector<size_t>& columns) {
+  AttributeSet used;
+  std::vector<logical::Computed> computed;
+  for (const size_t i : columns) {
+    ExpressionPtr& value = columns_[i].value;
+    AddAttributes(*value, &used);
+    if (As<ColumnRef>(value) != nullptr || IsConstant(value)) continue;
+    const Attribute attribute = binding_.Add(columns_[i].name, value->type);
+    computed.push_back({.attribute = attribute, .value = std::move(value)});
+    value = binding_.Ref(attribute);
+  }
+  relation_ = PlaceSubqueries(std::move(relation_), used, &found_);
+  if (computed.empty()) return;
+  relation_ =
+      logical::Make(logical::Extend{.input = std::move(relation_), .columns = std::move(computed)});
+}
+
+void SelectBinder::Deduplicate() {
+  std::vector<size_t> all(columns_.size());
+  std::iota(all.begin(), all.end(), size_t{0});
+  Compute(all);
+  logical::Distinct distinct{.input = std::move(relation_), .keys = {}};
+  for (const Query::Column& column : columns_) {
+    if (!IsConstant(column.value)) distinct.keys.push_back(column.value);
+  }
+  // If all columns are constant, all rows are duplicates.
+  if (distinct.keys.empty()) distinct.keys.push_back(MakeConstant(kBooleanType, Datum(true)));
+  relation_ = logical::Make(std::move(distinct));
+}
+
+void SelectBinder::Sort() {
+  relation_ = PlaceSubqueries(std::move(relation_), KeyAttributes(), &found_);
+  std::vector<size_t> named;
+  for (const std::vector<Key>* keys : {&order_, &distinct_on_}) {
+    for (const Key& key : *keys) {
+      if (key.expression == nullptr) named.push_back(key.column);
+    }
+  }
+  Compute(named);
+  logical::Sort sort;
+  for (const Key& key : order_) {
+    if (!IsConstant(ValueOf(key))) sort.keys.push_back({ValueOf(key), key.order});
+  }
+  if (!sort.keys.empty()) {
+    sort.input = std::move(relation_);
+    relation_ = logical::Make(std::move(sort));
+  }
+  if (distinct_on_.empty()) return;
+  logical::Distinct distinct{.input = std::move(relation_), .keys = {}};
+  for (const Key& key : distinct_on_) distinct.keys.push_back(ValueOf(key));
+  relation_ = logical::Make(std::move(distinct));
+}
+
+absl::StatusOr<RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
+                                      const Scope& scope, RelationPtr relation) {
+  if (select.limit == nullptr && select.offset == nullptr) return relation;
+  Found found;
+  const auto to_count = [&](const syntax::ExpressionPtr& expression,
+                            const char* name) -> absl::StatusOr<ExpressionPtr> {
+    if (expression == nullptr) return ExpressionPtr();
+    ExpressionBinder binder(binding, &scope, {.name = name}, &found);
+    ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*expression));
+    if (scope.HasAnyOf(DependenciesOf(found, AttributesOf(*bound)))) {
+      return SqlError(sqlstate::kInvalidColumnReference,
+                      absl::StrCat("argument of ", name, " must not contain variables"),
+                      expression->position);
+    }
+    return binding->resolver().Cast(std::move(bound), kBigintType, CastContext::kAssignment,
+                                    expression->position);
+  };
+  ASSIGN_OR_RETURN(ExpressionPtr count, to_count(select.limit, "LIMIT"));
+  ASSIGN_OR_RETURN(ExpressionPtr offset, to_count(select.offset, "OFFSET"));
+  relation = logical::Make(logical::Limit{
+      .input = std::move(relation), .count = std::move(count), .offset = std::move(offset)});
+  if (found.subqueries.empty()) return relation;
+  return logical::Make(
+      logical::PairJoin{.kind = JoinKind::kInner,
+                        .left = ApplySubqueries(logical::OneRow(), std::move(found.subqueries)),
+                        .right = std::move(relation),
+                        .conditions = {}});
+}
+
+}  // namespace sql

@@ -1,0 +1,355 @@
+// Binds subqueries in expressions. EXISTS and IN conjuncts of WHERE become semi or anti joins.
+// Other subqueries become an extra column of the row.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/plan/bind/same_subquery.h"
+#include "sql/plan/conditions.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+
+absl::Status OneColumn(size_t columns, size_t wanted, int position) {
+  if (columns == wanted) return absl::OkStatus();
+  return SqlError(sqlstate::kSyntaxError,
+                  wanted == 1        ? "subquery must return only one column"
+                  : columns > wanted ? "subquery has too many columns"
+                                     : "subquery has too few columns",
+                  position);
+}
+
+absl::Status CheckComparison(const Expression& comparison, int position) {
+  if (SameKind(comparison.type, kBooleanType)) return absl::OkStatus();
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("row comparison operator must yield type boolean, not type ",
+                               TypeName(comparison.type)),
+                  position);
+}
+
+std::vector<ExpressionPtr> ValuesOf(const Query& query) {
+  std::vector<ExpressionPtr> values;
+  for (const Query::Column& column : query.columns) values.push_back(column.value);
+  return values;
+}
+
+// Strips Sort and Distinct steps that do not affect the set of `values`.
+RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>& values) {
+  for (;;) {
+    RelationPtr* input = nullptr;
+    if (auto* sort = logical::As<logical::Sort>(relation)) input = &sort->input;
+    if (auto* distinct = logical::As<logical::Distinct>(relation)) {
+      // DISTINCT ON other columns can remove values, so it must stay.
+      const bool all = std::all_of(values.begin(), values.end(), [&](const ExpressionPtr& value) {
+        return std::any_of(distinct->keys.begin(), distinct->keys.end(),
+                           [&](const ExpressionPtr& key) { return Alike(*key, *value); });
+      });
+      if (all) input = &distinct->input;
+    }
+    if (input == nullptr) return relation;
+    RelationPtr below = std::move(*input);
+    relation = std::move(below);
+  }
+}
+
+// Strips a positive constant LIMIT, which does not affect EXISTS.
+RelationPtr WithoutLimit(RelationPtr relation) {
+  auto* const limit = logical::As<logical::Limit>(relation);
+  if (limit == nullptr || limit->offset != nullptr || limit->count == nullptr) return relation;
+  const Constant* const count = As<Constant>(limit->count);
+  if (count == nullptr || count->value.is_null() || count->value.integer() < 1) return relation;
+  RelationPtr below = std::move(limit->input);
+  return below;
+}
+
+// Removes and returns a filter's conditions that refer to `outer`, for use as join conditions.
+Conditions TakeCorrelated(RelationPtr* relation, const AttributeSet& outer) {
+  Conditions taken;
+  auto* const join = logical::As<logical::Join>(*relation);
+  if (join == nullptr) return taken;
+  Conditions stay;
+  for (ExpressionPtr& condition : join->conditions) {
+    // Split an AND into its terms.
+    Conditions terms;
+    if (const auto* all = As<AndExpression>(condition)) {
+      terms = all->terms;
+    } else {
+      terms.push_back(std::move(condition));
+    }
+    for (ExpressionPtr& term : terms)
+      (AttributesOf(*term).HasAnyOf(outer) ? taken : stay).push_back(std::move(term));
+  }
+  join->conditions = std::move(stay);
+  return taken;
+}
+
+// A term of WHERE that is [NOT] EXISTS (...) or [NOT] ... IN (...).
+struct Membership {
+  const syntax::Subquery* subquery = nullptr;
+  bool negated = false;
+};
+Membership AsMembership(const syntax::Expression& term) {
+  Membership membership;
+  const syntax::Expression* expression = &term;
+  if (const auto* negation = std::get_if<syntax::Not>(&term.node)) {
+    expression = negation->term.get();
+    membership.negated = true;
+  }
+  const auto* const subquery = std::get_if<syntax::Subquery>(&expression->node);
+  if (subquery != nullptr && (subquery->kind == syntax::Subquery::Kind::kExists ||
+                              subquery->kind == syntax::Subquery::Kind::kAny))
+    membership.subquery = subquery;
+  return membership;
+}
+
+class WhereBinder {
+ public:
+  WhereBinder(Binding* binding, const Scope* scope, Clause clause, RelationPtr relation)
+      : relation_(std::move(relation)),
+        given_(relation_->attributes),
+        binder_(binding, scope, clause, &found_) {}
+
+  absl::Status Add(const syntax::Expression& term) {
+    if (const auto* all = std::get_if<syntax::And>(&term.node)) {
+      for (const syntax::ExpressionPtr& part : all->terms) RETURN_IF_ERROR(Add(*part));
+      return absl::OkStatus();
+    }
+    const Membership membership = AsMembership(term);
+    if (membership.subquery != nullptr) return AddMembership(membership, term.position);
+    ASSIGN_OR_RETURN(ExpressionPtr condition, binder_.BindCondition(term));
+    conditions_.push_back(std::move(condition));
+    return absl::OkStatus();
+  }
+
+  RelationPtr Finish() {
+    relation_ = JoinSubqueries(std::move(relation_), std::move(found_.subqueries));
+    relation_ = Filter(std::move(relation_), std::move(conditions_));
+    for (logical::PairJoin& join : joins_) {
+      join.left = std::move(relation_);
+      relation_ = logical::Make(std::move(join));
+    }
+    return std::move(relation_);
+  }
+
+ private:
+  absl::Status AddMembership(const Membership& membership, int position) {
+    const syntax::Subquery& node = *membership.subquery;
+    const bool exists = node.kind == syntax::Subquery::Kind::kExists;
+    ASSIGN_OR_RETURN(Query query, binder_.BindInnerQuery(*node.select));
+    if (exists) query.relation = WithoutLimit(std::move(query.relation));
+    query.relation = WithoutOrder(std::move(query.relation),
+                                  exists ? std::vector<ExpressionPtr>() : ValuesOf(query));
+
+    logical::PairJoin join{.kind = membership.negated ? JoinKind::kAnti : JoinKind::kSemi,
+                           .left = nullptr,
+                           .right = nullptr,
+                           .conditions = TakeCorrelated(&query.relation, given_)};
+    const bool correlated = !join.conditions.empty();
+    // An uncorrelated EXISTS needs no join: it runs once and stops at its first row.
+    bool joins = !OuterAttributesOf(*query.relation).HasAnyOf(given_) && (correlated || !exists);
+    if (joins && !exists) {
+      ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, binder_.BindRow(*node.left));
+      const std::vector<ExpressionPtr> right = ValuesOf(query);
+      RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
+      if (membership.negated && !AreNeverNull(left, *query.relation, right)) {
+        join.kind = JoinKind::kNullAnti;
+        joins = !correlated;
+      }
+      if (joins) {
+        ASSIGN_OR_RETURN(ExpressionPtr equal,
+                         binder_.Compare(node.operator_name, left, right, position));
+        RETURN_IF_ERROR(CheckComparison(*equal, position));
+        join.conditions.push_back(std::move(equal));
+      }
+    }
+    if (joins) {
+      join.right = std::move(query.relation);
+      joins_.push_back(std::move(join));
+      return absl::OkStatus();
+    }
+    query.relation = Filter(std::move(query.relation), std::move(join.conditions));
+    ASSIGN_OR_RETURN(ExpressionPtr condition,
+                     binder_.BindSubquery(node, std::move(query), position));
+    if (membership.negated)
+      condition = MakeExpression(kBooleanType, NotExpression{std::move(condition)});
+    conditions_.push_back(std::move(condition));
+    return absl::OkStatus();
+  }
+
+  bool AreNeverNull(const std::vector<ExpressionPtr>& left, const logical::Relation& query,
+                    const std::vector<ExpressionPtr>& right) const {
+    for (const ExpressionPtr& value : left) {
+      if (!IsNeverNull(*relation_, *value)) return false;
+    }
+    for (const ExpressionPtr& value : right) {
+      if (!IsNeverNull(query, *value)) return false;
+    }
+    return true;
+  }
+
+  RelationPtr relation_;
+  const AttributeSet given_;
+  Found found_;
+  ExpressionBinder binder_;
+  Conditions conditions_;
+  std::vector<logical::PairJoin> joins_;
+};
+
+}  // namespace
+
+absl::StatusOr<RelationPtr> BindWhere(Binding* binding, const Scope& scope,
+                                      const syntax::Expression& where, Clause clause,
+                                      RelationPtr relation) {
+  WhereBinder binder(binding, &scope, clause, std::move(relation));
+  RETURN_IF_ERROR(binder.Add(where));
+  return binder.Finish();
+}
+
+RelationPtr JoinSubqueries(RelationPtr relation, std::vector<logical::Subquery> subqueries) {
+  for (logical::Subquery& subquery : subqueries)
+    relation = Combine(std::move(relation), logical::Make(std::move(subquery)));
+  return relation;
+}
+
+RelationPtr ApplySubqueries(RelationPtr relation, std::vector<logical::Subquery> subqueries) {
+  for (logical::Subquery& subquery : subqueries) {
+    relation = logical::Make(
+        logical::Apply{.input = std::move(relation), .subquery = std::move(subquery)});
+  }
+  return relation;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind kind,
+                                                            RelationPtr query, ExpressionPtr value,
+                                                            const Type& type, const char* name) {
+  const Attribute result = binding_.Add(name, type);
+  logical::Subquery subquery{
+      .kind = kind, .query = std::move(query), .value = std::move(value), .result = result};
+  // A volatile condition cannot be evaluated a second time, so it and the later ones guard nothing.
+  const auto repeatable = std::ranges::find_if(guards_, [](const ExpressionPtr& guard) {
+    return VolatilityOf(*guard) == Volatility::kVolatile;
+  });
+  if (repeatable != guards_.begin()) subquery.guard = MakeAnd({guards_.begin(), repeatable});
+  for (logical::Subquery& other : found_.subqueries) {
+    if (!found_.share_subqueries || !SameSubquery(other, subquery)) continue;
+    if (!other.guard || !subquery.guard || !Alike(*other.guard, *subquery.guard))
+      other.guard = nullptr;
+    return binding_.Ref(other.result);
+  }
+  found_.subqueries.push_back(std::move(subquery));
+  return binding_.Ref(result);
+}
+
+absl::StatusOr<Query> ExpressionBinder::BindInnerQuery(const syntax::Select& select) {
+  const CommonTables with{.outer = scope_.with(), .no_recursion_within = "a subquery"};
+  binding_.enclosing().push_back(this);
+  absl::StatusOr<Query> query = BindQuery(&binding_, select, &scope_, &with);
+  binding_.enclosing().pop_back();
+  return query;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Subquery& node,
+                                                         int position) {
+  if (!clause_.subqueries) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    absl::StrCat("cannot use subquery in ", clause_.name), position);
+  }
+  ASSIGN_OR_RETURN(Query query, BindInnerQuery(*node.select));
+  return BindSubquery(node, std::move(query), position);
+}
+
+absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindRowSubquery(
+    const syntax::Subquery& node, int position) {
+  ASSIGN_OR_RETURN(Query query, BindInnerQuery(*node.select));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  ASSIGN_OR_RETURN(const ExpressionPtr row,
+                   binding_.resolver().MakeRow(ValuesOf(query), {}, position));
+  ASSIGN_OR_RETURN(const ExpressionPtr result,
+                   AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), row,
+                               row->type, "subquery"));
+  std::vector<ExpressionPtr> values;
+  for (size_t i = 0; i < query.columns.size(); ++i) values.push_back(MakeFieldAt(result, i));
+  return values;
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subquery& node,
+                                                             Query query, int position) {
+  if (node.kind == syntax::Subquery::Kind::kAny || node.kind == syntax::Subquery::Kind::kAll)
+    return CompareWithAny(node, std::move(query), position);
+  if (node.kind == syntax::Subquery::Kind::kExists) {
+    return AddSubquery(SubqueryPlan::Kind::kExists, WithoutOrder(std::move(query.relation), {}),
+                       nullptr, kBooleanType, "exists");
+  }
+  RETURN_IF_ERROR(OneColumn(query.columns.size(), 1, position));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  ExpressionPtr value = std::move(query.columns[0].value);
+  Type type = value->type;
+  if (node.kind == syntax::Subquery::Kind::kScalar) {
+    return AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), std::move(value),
+                       type, "subquery");
+  }
+  type = type.array ? BaseTypeOf(type) : ArrayTypeOf(type);
+  return AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation), std::move(value), type,
+                     "array");
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Subquery& node,
+                                                               Query query, int position) {
+  // Rows and arrays cannot be collected in an array.
+  if (std::holds_alternative<syntax::RowOf>(node.left->node) ||
+      (query.columns.size() == 1 && query.columns[0].value->type.array))
+    return CompareRowWithAny(node, std::move(query), position);
+  ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
+  RETURN_IF_ERROR(OneColumn(query.columns.size(), 1, position));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  ExpressionPtr value = query.columns[0].value;
+  const Type type = ArrayTypeOf(value->type);
+  query.relation = WithoutOrder(std::move(query.relation), {value});
+  ASSIGN_OR_RETURN(ExpressionPtr all,
+                   AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation),
+                               std::move(value), type, "array"));
+  return binding_.resolver().MakeArrayComparison(node.operator_name,
+                                                 node.kind == syntax::Subquery::Kind::kAll,
+                                                 std::move(left), std::move(all), position);
+}
+
+// ANY is true if any row's comparison is true. Otherwise it is null if any comparison is null.
+absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::Subquery& node,
+                                                                  Query query, int position) {
+  const bool all = node.kind == syntax::Subquery::Kind::kAll;
+  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, BindRow(*node.left));
+  const std::vector<ExpressionPtr> right = ValuesOf(query);
+  RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
+  ASSIGN_OR_RETURN(ExpressionPtr equal, Compare(node.operator_name, left, right, position));
+  RETURN_IF_ERROR(CheckComparison(*equal, position));
+  // ALL is false if any comparison is false.
+  if (all) equal = MakeExpression(kBooleanType, NotExpression{std::move(equal)});
+  logical::Aggregation any{
+      .input = WithoutOrder(std::move(query.relation), right), .groups = {}, .calls = {}};
+  std::vector<ExpressionPtr> results;
+  for (ExpressionPtr condition : {equal, MakeExpression(kBooleanType, IsNullExpression{equal})}) {
+    ASSIGN_OR_RETURN(
+        Resolver::AggregateCall call,
+        binding_.resolver().MakeAggregate("bool_or", {std::move(condition)}, position));
+    const Attribute result = binding_.Add("bool_or", kBooleanType);
+    any.calls.push_back(
+        {.result = result,
+         .plan = {.aggregate = call.aggregate, .arguments = std::move(call.arguments)}});
+    results.push_back(binding_.Ref(result));
+  }
+  ExpressionPtr value = MakeExpression(
+      kBooleanType, CaseExpression{{{results[0], MakeConstant(kBooleanType, Datum(!all))},
+                                    {results[1], MakeConstant(kBooleanType, Datum())}},
+                                   MakeConstant(kBooleanType, Datum(all))});
+  return AddSubquery(SubqueryPlan::Kind::kScalar, logical::Make(std::move(any)), std::move(value),
+                     kBooleanType, "any");
+}
+
+}  // namespace sql

@@ -1,0 +1,214 @@
+#include "sql/plan/bind/table_expression.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/evaluate.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/plan/definition_binder.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
+                                                  const Table* table, const Type& type,
+                                                  LiteralDates* dates) {
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
+  Binding binding(catalog, {});
+  binding.resolver().dates().order = dates == nullptr ? DateOrder::kMdy : dates->order;
+  Scope scope;
+  Clause clause{.name = "DEFAULT expressions", .subqueries = false};
+  if (table != nullptr) {
+    clause.name = "check constraints";
+    RETURN_IF_ERROR(
+        AddTableTo(&scope, {.name = {table->name}}, *table, binding.AddTable(*table), -1));
+  }
+  Found found;
+  ExpressionBinder binder(&binding, &scope, clause, &found);
+  absl::StatusOr<ExpressionPtr> bound = Guarded([&] { return binder.Bind(*written); });
+  if (table == nullptr && HasState(bound.status(), sqlstate::kUndefinedColumn)) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    "cannot use column reference in DEFAULT expression", written->position);
+  }
+  RETURN_IF_ERROR(bound.status());
+  if (!binding.parameters().types.empty()) {
+    return SqlError(sqlstate::kUndefinedParameter, "there is no parameter $1", written->position);
+  }
+  if (type != kUnknownType || (*bound)->type == kUnknownType) {
+    bound = binding.resolver().Cast(*bound, type == kUnknownType ? kTextType : type,
+                                    CastContext::kAssignment, written->position);
+    RETURN_IF_ERROR(bound.status());
+  }
+  if (dates != nullptr) *dates = binding.resolver().dates();
+  return Fold(*bound);
+}
+
+namespace {
+
+struct BoundTable {
+  std::vector<ExpressionPtr> defaults = {};  // An entry is null until its first use.
+  std::optional<TableRules> rules = {};
+};
+struct BoundTables final : Catalog::Kept {
+  std::map<TableId, BoundTable> tables;
+};
+
+BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
+  if (catalog.kept() == nullptr) catalog.kept() = std::make_unique<BoundTables>();
+  return static_cast<BoundTables&>(*catalog.kept()).tables[table.id];
+}
+
+// A column without a default takes that of its domain.
+std::string DefaultText(const Column& column) {
+  if (!column.default_text.empty()) return column.default_text;
+  for (const Type* type = &column.type; IsDomain(*type); type = &type->definition->base) {
+    if (!type->definition->default_text.empty()) return type->definition->default_text;
+  }
+  return "NULL";
+}
+
+absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table& table,
+                                             size_t position) {
+  const Column& column = table.columns[position];
+  ASSIGN_OR_RETURN(ExpressionPtr value,
+                   BindTableExpression(catalog, column.generated_text, &table, column.type));
+  return ComputedColumn{position, std::move(value)};
+}
+
+absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table) {
+  TableRules rules{.table = &table};
+  for (const Check& check : table.checks) {
+    ASSIGN_OR_RETURN(rules.checks.emplace_back(),
+                     BindTableExpression(catalog, check.text, &table, kBooleanType));
+  }
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    if (!table.columns[i].generated() || table.columns[i].is_index_expression()) continue;
+    ASSIGN_OR_RETURN(rules.generated.emplace_back(), BindGenerated(catalog, table, i));
+  }
+  for (const Index& index : table.indexes) {
+    ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (!key.referencing_side_enabled) continue;
+    ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
+  }
+  for (const Catalog::Reference& from : catalog.ReferencesTo(table.id)) {
+    if (!from.key->referenced_side_enabled) continue;
+    ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
+  }
+  return rules;
+}
+
+}  // namespace
+
+absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column) {
+  const Column& defined = table.columns[column];
+  if (defined.generated() || (defined.default_text.empty() && !IsDomain(defined.type)))
+    return MakeConstant(defined.type, Datum());
+  std::vector<ExpressionPtr>& defaults = BoundOf(catalog, table).defaults;
+  defaults.resize(table.columns.size());
+  if (defaults[column] == nullptr) {
+    ASSIGN_OR_RETURN(defaults[column],
+                     BindTableExpression(catalog, DefaultText(defined), nullptr, defined.type));
+  }
+  return defaults[column];
+}
+
+absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table) {
+  std::optional<TableRules>& kept = BoundOf(catalog, table).rules;
+  if (kept.has_value()) return &*kept;
+  ASSIGN_OR_RETURN(TableRules rules, BindRules(catalog, table));
+  // Another session may have bound them during an interrupt check, and may be using them.
+  if (!kept.has_value()) kept = std::move(rules);
+  return &*kept;
+}
+
+absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
+                                          const Index& index) {
+  IndexRules rules;
+  if (index.partial()) {
+    ASSIGN_OR_RETURN(rules.predicate,
+                     BindTableExpression(catalog, index.predicate_text, &table, kBooleanType));
+    AddAttributes(*rules.predicate, &rules.inputs);
+  }
+  for (const IndexColumn& key : index.columns) {
+    if (!table.columns[key.column].is_index_expression()) continue;
+    ASSIGN_OR_RETURN(rules.expressions.emplace_back(), BindGenerated(catalog, table, key.column));
+    AddAttributes(*rules.expressions.back().value, &rules.inputs);
+  }
+  return rules;
+}
+
+absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
+                                             const ForeignKey& key) {
+  const Table* const parent = catalog.FindTable(key.referenced_table);
+  const Index* const index = parent ? parent->FindUniqueKey(key.referenced_columns) : nullptr;
+  if (index == nullptr) return InternalError("a foreign key references no unique index");
+  BoundReference reference{.definition = &key,
+                           .child = &child,
+                           .parent = parent,
+                           .parent_index = index,
+                           .child_columns = child.PositionsOf(key.columns),
+                           .parent_columns = parent->PositionsOf(key.referenced_columns)};
+  Binding binding(catalog, {});
+  binding.AddTable(child);
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    Type type = PlainTypeOf(parent->columns[reference.parent_columns[i]].type);
+    // All integers have the same key encoding. A value that is too wide simply has no parent.
+    if (IsInteger(type.id)) type.id = TypeId::kBigint;
+    ASSIGN_OR_RETURN(reference.child_key.emplace_back(),
+                     binding.resolver().Cast(binding.Ref(reference.child_columns[i]), type,
+                                             CastContext::kAssignment, -1));
+  }
+  return reference;
+}
+
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
+                                              const ExpressionPtr& value) {
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
+  Binding binding(catalog, {});
+  const Binding::InStoredText stored(&binding);
+  const Attribute attribute = binding.Add("value", value->type);
+  binding.Define(attribute, value);
+  Scope scope;
+  scope.AddTable({.name = {}});
+  scope.AddColumn("value", attribute);
+  Found found;
+  return ExpressionBinder(&binding, &scope, {.name = "CHECK", .subqueries = false}, &found)
+      .BindCondition(*written);
+}
+
+absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,
+                                            ExpressionPtr value, int position) {
+  if (value->type.id != TypeId::kUnknown &&
+      !Resolver::CanCast(value->type, column.type, CastContext::kAssignment)) {
+    return SqlError(
+        {.sqlstate = sqlstate::kDatatypeMismatch,
+         .message = absl::StrCat("column \"", column.name, "\" is of type ", TypeName(column.type),
+                                 " but expression is of type ", TypeName(value->type)),
+         .hint = "You will need to rewrite or cast the expression.",
+         .position = position});
+  }
+  ASSIGN_OR_RETURN(
+      ExpressionPtr cast,
+      binding->resolver().Cast(std::move(value), column.type, CastContext::kAssignment, position));
+  return Fold(cast);
+}
+
+absl::StatusOr<size_t> FindColumn(const Table& table, const std::string& name, int position) {
+  const std::optional<size_t> column = table.FindColumn(name);
+  if (column.has_value() && !table.columns[*column].hidden) return *column;
+  return SqlError(
+      sqlstate::kUndefinedColumn,
+      absl::StrCat("column \"", name, "\" of relation \"", table.name, "\" does not exist"),
+      position);
+}
+
+}  // namespace sql

@@ -1,0 +1,40 @@
+// Binds a table's defaults and rules, which the catalog stores as text. DefaultOf() and RulesOf()
+// cache their results in the Catalog object, so they must run on its loop.
+#ifndef SQL_PLAN_BIND_TABLE_EXPRESSION_H_
+#define SQL_PLAN_BIND_TABLE_EXPRESSION_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/table.h"
+#include "sql/expression/expression.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/table_rules.h"
+
+namespace sql {
+
+// Returns the column's DEFAULT expression, or a NULL constant if it has none.
+absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column);
+absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table);
+
+absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
+                                          const Index& index);
+absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
+                                             const ForeignKey& key);
+// Binds a domain's CHECK, in which VALUE stands for `value`.
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
+                                              const ExpressionPtr& value);
+
+// Casts `value` for assignment to the column. Fails with 42804 if no such cast exists.
+absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,
+                                            ExpressionPtr value, int position);
+// Returns the position of a column that statements may name, or fails with 42703.
+absl::StatusOr<size_t> FindColumn(const Table& table, const std::string& name, int position);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_TABLE_EXPRESSION_H_

@@ -1,0 +1,333 @@
+#include "sql/plan/optimize/access_path.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "sql/plan/estimates.h"
+#include "sql/plan/optimize/implication.h"
+
+namespace sql {
+namespace {
+
+// Conditions that would produce more spans than this become a filter instead.
+constexpr size_t kSpansMax = 10'000;
+
+// The part of an index that the conditions select.
+struct Match {
+  std::vector<KeySpan> spans = {};
+  std::vector<size_t> implied = {};  // Sorted positions of the conditions that the spans imply.
+  size_t prefix = 0;                 // The number of leading columns fixed by equality.
+  size_t single = 0;                 // The number of leading columns fixed to a single value.
+  double points = 1;                 // The estimated number of spans after expanding arrays.
+  bool range = false;
+  double selectivity = 1;
+
+  // Whether this reads less than `other`.
+  bool IsNarrowerThan(const Match& other) const {
+    return prefix != other.prefix ? prefix > other.prefix : range && !other.range;
+  }
+};
+
+// How many values a test allows.
+double LengthOf(const KeyTest& test) {
+  return test.array ? kArrayLength : static_cast<double>(test.values.size());
+}
+
+const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
+                        bool (*fits)(Comparison)) {
+  const KeyTest* found = nullptr;
+  for (const KeyTest& test : tests) {
+    // Prefer the test with the fewest values.
+    if (test.column == column && fits(test.comparison) &&
+        (found == nullptr || LengthOf(test) < LengthOf(*found)))
+      found = &test;
+  }
+  return found;
+}
+
+void Imply(Match* match, const KeyTest& test) {
+  if (test.exact) match->implied.push_back(test.condition);
+}
+
+// Extends each span's prefix by one column, copying the span for each value of the test.
+void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
+  const std::vector<ExpressionPtr>& values = test.values;
+  if (values.size() == 1) {
+    for (KeySpan& span : *spans) {
+      if (test.array) span.arrays.push_back(span.prefix.size());
+      span.prefix.push_back(values[0]);
+    }
+    return;
+  }
+  std::vector<KeySpan> extended;
+  extended.reserve(spans->size() * values.size());
+  for (const KeySpan& span : *spans) {
+    for (const ExpressionPtr& value : values) {
+      extended.push_back(span);
+      extended.back().prefix.push_back(value);
+    }
+  }
+  *spans = std::move(extended);
+}
+
+void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
+  const KeyTest* const low = FindTest(tests, column, [](Comparison comparison) {
+    return comparison == Comparison::kGreater || comparison == Comparison::kGreaterEqual;
+  });
+  const KeyTest* const high = FindTest(tests, column, [](Comparison comparison) {
+    return comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
+  });
+  if (low == nullptr && high == nullptr) return;
+  match->range = true;
+  for (KeySpan& span : match->spans) {
+    if (low != nullptr)
+      span.low = {.value = low->values[0],
+                  .inclusive = low->comparison == Comparison::kGreaterEqual};
+    if (high != nullptr)
+      span.high = {.value = high->values[0],
+                   .inclusive = high->comparison == Comparison::kLessEqual};
+  }
+  for (const KeyTest* test : {low, high}) {
+    if (test == nullptr) continue;
+    match->selectivity *= kRangeSelectivity;
+    Imply(match, *test);
+  }
+}
+
+Match MatchIndex(const Index& index, const std::vector<KeyTest>& tests) {
+  Match match{.spans = {KeySpan{}}};
+  for (const IndexColumn& column : index.columns) {
+    const KeyTest* const equal = FindTest(tests, column.column, [](Comparison comparison) {
+      return comparison == Comparison::kEqual;
+    });
+    if (equal == nullptr || match.spans.size() * equal->values.size() > kSpansMax) {
+      AddRange(tests, column.column, &match);
+      break;
+    }
+    ExtendSpans(&match.spans, *equal);
+    match.points *= LengthOf(*equal);
+    match.selectivity *= std::min(1.0, kEqualSelectivity * LengthOf(*equal));
+    if (match.single == match.prefix && match.points == 1) ++match.single;
+    ++match.prefix;
+    Imply(&match, *equal);
+  }
+  std::sort(match.implied.begin(), match.implied.end());
+  return match;
+}
+
+class PathChooser {
+ public:
+  explicit PathChooser(const AccessRequest& request) : request_(request) {
+    for (size_t i = 0; i < request.conditions.size(); ++i) {
+      AddKeyTests(request.table, request.conditions[i], i, &tests_);
+      read_.AddAll(AttributesOf(*request.conditions[i]));
+      const auto searches = [&](const Index& index) {
+        return index.inverted && InvertedSpanFor(request.table, index, request.conditions[i]);
+      };
+      selectivity_ *= std::ranges::any_of(request.table.table->indexes, searches)
+                          ? kEqualSelectivity
+                          : SelectivityOf(request.conditions[i]);
+    }
+    read_.AddAll(request.wanted);
+  }
+
+  AccessPath Choose() {
+    std::optional<AccessPath> best;
+    for (const Index& index : request_.table.table->indexes) {
+      if (index.partial() && !HasAllRows(index)) continue;
+      if (!index.inverted) AddExpressionTests(index);
+      std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
+      if (path && (!best || path->cost < best->cost)) best = std::move(path);
+    }
+    return *std::move(best);
+  }
+
+ private:
+  // Whether a partial index has an entry for each row that the conditions select.
+  bool HasAllRows(const Index& index) const {
+    const TableColumns& table = request_.table;
+    return table.rules != nullptr &&
+           Implies(MakeAnd(request_.conditions),
+                   OnAttributes(table.rules->Of(index).predicate, table.first));
+  }
+
+  // Treats conditions on the index's expressions as conditions on their hidden columns.
+  void AddExpressionTests(const Index& index) {
+    const TableColumns& table = request_.table;
+    if (table.rules == nullptr) return;
+    for (const ComputedColumn& key : table.rules->Of(index).expressions) {
+      const ExpressionPtr indexed = OnAttributes(key.value, table.first);
+      const auto to_column = [&](const ExpressionPtr& part) {
+        return AlikeButForType(*part, *indexed)
+                   ? MakeColumnRef(part->type, table.first + key.column, {})
+                   : nullptr;
+      };
+      for (size_t i = 0; i < request_.conditions.size(); ++i) {
+        const ExpressionPtr condition = Rewrite(request_.conditions[i], to_column);
+        if (condition != request_.conditions[i]) AddKeyTests(table, condition, i, &tests_);
+      }
+    }
+  }
+
+  // Searches for the first condition that the index can answer. All conditions stay in the filter.
+  std::optional<AccessPath> InvertedPathOf(const Index& index) const {
+    if (request_.for_lookup_join) return std::nullopt;
+    for (const ExpressionPtr& condition : request_.conditions) {
+      std::optional<KeySpan> span = InvertedSpanFor(request_.table, index, condition);
+      if (!span) continue;
+      AccessPath path{.index = &index,
+                      .spans = {*std::move(span)},
+                      .filter = request_.conditions,
+                      .covering = false};
+      path.entries = std::max(1.0, request_.table.rows * kEqualSelectivity);
+      path.rows = std::clamp(request_.table.rows * selectivity_, 1.0, path.entries);
+      path.cost = kLookupCost * (1 + path.entries);
+      if (!request_.order.empty()) {
+        path.cost += kKeepCost * path.rows;
+      } else if (request_.rows_wanted < path.rows) {
+        path.cost *= request_.rows_wanted / path.rows;
+      }
+      return path;
+    }
+    return std::nullopt;
+  }
+
+  AccessPath PathOf(const Index& index) {
+    Match match = MatchIndex(index, tests_);
+    for (size_t i = 0; i < request_.conditions.size(); ++i) {
+      if (As<OrExpression>(request_.conditions[i]) == nullptr) continue;
+      std::optional<Match> branches = MatchBranches(index, i);
+      if (branches.has_value() && branches->IsNarrowerThan(match)) match = *std::move(branches);
+    }
+    // An index is made partial to keep it small.
+    if (index.partial())
+      match.selectivity *=
+          std::min(kPartialIndexShare, SelectivityOf(request_.table.rules->Of(index).predicate));
+    return MakePath(index, std::move(match));
+  }
+
+  // For a condition such as (a = 1 AND b = 2) OR (a = 3 AND b = 4), returns the spans of all
+  // branches. They must be points on the same columns, so that they cannot overlap.
+  std::optional<Match> MatchBranches(const Index& index, size_t condition) {
+    std::optional<Match> all;
+    bool exact = true;
+    for (const ExpressionPtr& branch : As<OrExpression>(request_.conditions[condition])->terms) {
+      // The branch's terms are numbered after the request's conditions.
+      std::vector<KeyTest> tests = tests_;
+      const auto* const terms = As<AndExpression>(branch);
+      const size_t count = terms != nullptr ? terms->terms.size() : 1;
+      const size_t first = request_.conditions.size();
+      for (size_t i = 0; i < count; ++i)
+        AddKeyTests(request_.table, terms != nullptr ? terms->terms[i] : branch, first + i, &tests);
+      Match match = MatchIndex(index, tests);
+      const auto own = std::lower_bound(match.implied.begin(), match.implied.end(), first);
+      exact &= static_cast<size_t>(match.implied.end() - own) == count;
+      match.implied.erase(own, match.implied.end());
+      if (match.prefix == 0 || match.range) return std::nullopt;
+      if (!all.has_value()) {
+        all = std::move(match);
+        continue;
+      }
+      if (match.prefix != all->prefix || match.implied != all->implied ||
+          all->spans.size() + match.spans.size() > kSpansMax)
+        return std::nullopt;
+      all->selectivity += match.selectivity;
+      all->points += match.points;
+      all->single = 0;
+      std::move(match.spans.begin(), match.spans.end(), std::back_inserter(all->spans));
+    }
+    if (all.has_value() && exact) all->implied.push_back(condition);
+    return all;
+  }
+
+  AccessPath MakePath(const Index& index, Match match) {
+    AccessPath path{.index = &index};
+    path.unique = index.unique && match.prefix == index.columns.size();
+    path.covering = Covers(index);
+    path.ordering = OrderingOf(index, match);
+    std::vector<OrderColumn> order = request_.order;
+    if (!order.empty() && !path.ordering.Satisfies(order)) {
+      Ordering turned = path.ordering;
+      for (OrderColumn& column : turned.columns) {
+        column.order.descending = !column.order.descending;
+        column.order.nulls_first = !column.order.nulls_first;
+      }
+      if (turned.Satisfies(order)) {
+        path.backward = true;
+        path.ordering = std::move(turned);
+      }
+    }
+
+    const double entries = path.unique
+                               ? match.points
+                               : std::max(match.points, request_.table.rows * match.selectivity);
+    path.entries = entries;
+    path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
+    path.cost = kLookupCost * match.points + entries * (path.covering ? 1 : kLookupCost);
+    const bool sorted = order.empty() || path.ordering.Satisfies(order);
+    if (!sorted) {
+      path.cost += kKeepCost * path.rows;
+    } else if (request_.rows_wanted < path.rows) {
+      // The scan stops once it has enough rows.
+      path.cost *= request_.rows_wanted / path.rows;
+    }
+
+    for (size_t i = 0; i < request_.conditions.size(); ++i) {
+      if (!std::binary_search(match.implied.begin(), match.implied.end(), i))
+        path.filter.push_back(request_.conditions[i]);
+    }
+    if (match.prefix > 0 || match.range) path.spans = std::move(match.spans);
+    return path;
+  }
+
+  bool Covers(const Index& index) const {
+    const Table& table = *request_.table.table;
+    if (&index == &table.primary()) return true;
+    bool covers = true;
+    read_.ForEach([&](Attribute attribute) {
+      if (!request_.table.Has(attribute)) return;
+      const size_t column = attribute - request_.table.first;
+      const auto is_it = [&](const IndexColumn& other) { return other.column == column; };
+      covers &=
+          std::any_of(index.columns.begin(), index.columns.end(), is_it) ||
+          std::any_of(table.primary().columns.begin(), table.primary().columns.end(), is_it) ||
+          std::find(index.include.begin(), index.include.end(), column) != index.include.end();
+    });
+    return covers;
+  }
+
+  // Entries are in the order of the index's columns, then of the primary key's.
+  Ordering OrderingOf(const Index& index, const Match& match) const {
+    Ordering ordering;
+    const Table& table = *request_.table.table;
+    const auto add = [&](const IndexColumn& column) {
+      ordering.columns.push_back({.attribute = request_.table.first + column.column,
+                                  .order = column.order,
+                                  .not_null = table.columns[column.column].not_null});
+    };
+    for (size_t i = 0; i < index.columns.size(); ++i) {
+      if (i < match.single) {
+        ordering.constants.Add(request_.table.first + index.columns[i].column);
+      } else {
+        add(index.columns[i]);
+      }
+    }
+    if (&index != &table.primary()) {
+      for (const IndexColumn& column : table.primary().columns) add(column);
+    }
+    ordering.total = true;
+    return ordering;
+  }
+
+  const AccessRequest& request_;
+  std::vector<KeyTest> tests_;
+  AttributeSet read_;
+  double selectivity_ = 1;
+};
+
+}  // namespace
+
+AccessPath ChooseAccess(const AccessRequest& request) { return PathChooser(request).Choose(); }
+
+}  // namespace sql

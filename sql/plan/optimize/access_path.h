@@ -1,0 +1,49 @@
+// AccessPath: the index through which a table is read, and the spans to read in it.
+//
+// For each readable index, conditions of the form column = value fix a prefix of its columns, and <
+// and > bound the next column. The remaining conditions become a filter. The cheapest path wins.
+// Ties go to the earlier index, so the primary key is preferred. The costs are in estimates.h.
+#ifndef SQL_PLAN_OPTIMIZE_ACCESS_PATH_H_
+#define SQL_PLAN_OPTIMIZE_ACCESS_PATH_H_
+
+#include <limits>
+#include <vector>
+
+#include "sql/catalog/table.h"
+#include "sql/expression/expression.h"
+#include "sql/plan/attribute.h"
+#include "sql/plan/key_tests.h"
+#include "sql/plan/optimize/ordering.h"
+#include "sql/plan/plan.h"
+
+namespace sql {
+
+struct AccessRequest {
+  TableColumns table;
+  // Conditions on the table. Any other values that they use are known before the scan.
+  std::vector<ExpressionPtr> conditions = {};
+  AttributeSet wanted = {};  // The columns needed besides those in the conditions.
+  // The preferred order, and how many of the first rows the caller needs.
+  std::vector<OrderColumn> order = {};
+  double rows_wanted = std::numeric_limits<double>::infinity();
+  bool for_lookup_join = false;  // A lookup join cannot search an inverted index.
+};
+
+struct AccessPath {
+  const Index* index = nullptr;
+  std::vector<KeySpan> spans = {};         // If empty, the whole index is read.
+  std::vector<ExpressionPtr> filter = {};  // The conditions that the spans do not imply.
+  bool backward = false;
+  bool covering = true;  // The index has all columns that are read.
+  bool unique = false;   // Each span has one row at most.
+  Ordering ordering = {};
+  double entries = 0;  // The estimated number of index entries read.
+  double rows = 0;     // The estimated number of rows that pass the filter.
+  double cost = 0;
+};
+
+AccessPath ChooseAccess(const AccessRequest& request);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_ACCESS_PATH_H_

@@ -1,0 +1,108 @@
+#include "sql/plan/optimize/implication.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "sql/plan/key_tests.h"
+
+namespace sql {
+
+namespace {
+
+// `operand comparison value` for at least one of the non-null `values`.
+struct ConstantTest {
+  ExpressionPtr operand;
+  Comparison comparison = Comparison::kEqual;
+  Type type = kBooleanType;
+  std::vector<Datum> values = {};
+};
+
+std::optional<ConstantTest> TestAgainst(ConstantTest test,
+                                        const std::vector<ExpressionPtr>& values) {
+  for (const ExpressionPtr& value : values) {
+    if (!IsConstant(value) || As<Constant>(value)->value.is_null()) return std::nullopt;
+    test.values.push_back(As<Constant>(value)->value);
+  }
+  return test;
+}
+
+std::optional<ConstantTest> AsConstantTest(const ExpressionPtr& condition) {
+  if (const auto* in = As<InExpression>(condition))
+    return TestAgainst({.operand = in->operand, .type = in->equal->arguments[0]}, in->values);
+  const Call* const call = As<Call>(condition);
+  if (call != nullptr && call->function->comparison != Comparison::kNone) {
+    const size_t side = IsConstant(call->arguments[0]) ? 1 : 0;
+    const Comparison comparison = call->function->comparison;
+    return TestAgainst({.operand = call->arguments[side],
+                        .comparison = side == 0 ? comparison : Mirrored(comparison),
+                        .type = call->function->arguments[0]},
+                       {call->arguments[1 - side]});
+  }
+  const auto* const negation = As<NotExpression>(condition);
+  return ConstantTest{.operand = negation != nullptr ? negation->term : condition,
+                      .values = {Datum(negation == nullptr)}};
+}
+
+// Whether `x known a` implies `x wanted b`, where `order` compares a with b. With a at 0 and b at
+// -2, 0 or 2, the numbers from -3 to 3 represent every possible place of x.
+bool ComparisonImplies(Comparison known, Comparison wanted, int order) {
+  const int b = -2 * std::clamp(order, -1, 1);
+  for (int x = -3; x <= 3; ++x) {
+    if (Satisfies(known, x) && !Satisfies(wanted, x - b)) return false;
+  }
+  return true;
+}
+
+bool TestImplies(const ConstantTest& known, const ConstantTest& wanted) {
+  if (!SameKind(known.type, wanted.type) || !AlikeButForType(*known.operand, *wanted.operand))
+    return false;
+  return std::ranges::all_of(known.values, [&](const Datum& a) {
+    return std::ranges::any_of(wanted.values, [&](const Datum& b) {
+      return ComparisonImplies(known.comparison, wanted.comparison, Compare(known.type, a, b));
+    });
+  });
+}
+
+// Whether `expression` is null whenever `operand` is.
+bool IsStrictIn(const ExpressionPtr& expression, const Expression& operand) {
+  if (AlikeButForType(*expression, operand)) return true;
+  if (const auto* in = As<InExpression>(expression)) return IsStrictIn(in->operand, operand);
+  const Call* const call = As<Call>(expression);
+  return call != nullptr && call->function->strict &&
+         std::ranges::any_of(call->arguments, [&](const ExpressionPtr& argument) {
+           return IsStrictIn(argument, operand);
+         });
+}
+
+}  // namespace
+
+bool Implies(const ExpressionPtr& condition, const ExpressionPtr& predicate) {
+  if (Alike(*condition, *predicate)) return true;
+  const auto follows = [&](const ExpressionPtr& term) { return Implies(condition, term); };
+  const auto suffices = [&](const ExpressionPtr& term) { return Implies(term, predicate); };
+  if (const auto* all = As<AndExpression>(predicate))
+    return std::ranges::all_of(all->terms, follows);
+  if (const auto* any = As<OrExpression>(condition))
+    return std::ranges::all_of(any->terms, suffices);
+  if (const auto* all = As<AndExpression>(condition))
+    return std::ranges::any_of(all->terms, suffices);
+  if (const auto* any = As<OrExpression>(predicate))
+    return std::ranges::any_of(any->terms, follows);
+  if (const auto* negation = As<NotExpression>(predicate)) {
+    if (const auto* is_null = As<IsNullExpression>(negation->term))
+      return IsStrictIn(condition, *is_null->operand);
+  }
+  const std::optional<ConstantTest> known = AsConstantTest(condition);
+  const std::optional<ConstantTest> wanted = AsConstantTest(predicate);
+  return known && wanted && TestImplies(*known, *wanted);
+}
+
+ExpressionPtr OnAttributes(const ExpressionPtr& expression, Attribute first) {
+  return Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const ColumnRef* const column = As<ColumnRef>(part);
+    return column ? MakeColumnRef(part->type, first + column->slot, column->name) : nullptr;
+  });
+}
+
+}  // namespace sql

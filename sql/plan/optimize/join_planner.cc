@@ -1,0 +1,527 @@
+#include "sql/plan/optimize/join_planner.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "sql/plan/estimates.h"
+
+namespace sql {
+namespace {
+
+AttributeSet Common(const AttributeSet& a, const AttributeSet& b) {
+  AttributeSet common;
+  a.ForEach([&](Attribute attribute) {
+    if (b.Has(attribute)) common.Add(attribute);
+  });
+  return common;
+}
+
+AttributeSet SetOf(const Layout& layout) {
+  AttributeSet attributes;
+  for (const Attribute attribute : layout) attributes.Add(attribute);
+  return attributes;
+}
+
+// Joins keep the order of their left rows.
+Ordering OrderingAfter(JoinKind kind, Ordering ordering) {
+  if (kind == JoinKind::kRight || kind == JoinKind::kFull) return {};
+  const bool repeats = kind == JoinKind::kInner || kind == JoinKind::kLeft;
+  ordering.total = ordering.total && !repeats;
+  return ordering;
+}
+
+// Whether a path's spans depend on other tables, and so must be evaluated for each of their rows.
+bool RefersTo(const AccessPath& path, const AttributeSet& others) {
+  const auto refers = [&](const ExpressionPtr& value) {
+    return AttributesOf(*value).HasAnyOf(others);
+  };
+  return std::any_of(path.spans.begin(), path.spans.end(), [&](const KeySpan& span) {
+    return std::any_of(span.prefix.begin(), span.prefix.end(), refers) ||
+           (span.low.has_value() && refers(span.low->value)) ||
+           (span.high.has_value() && refers(span.high->value));
+  });
+}
+
+// Above this LIMIT, choosing the first table for its sort order does not pay off.
+constexpr double kTooManyRows = 10'000;
+
+const logical::Scan* AsStoredTable(const logical::Relation& relation) {
+  const auto* const scan = std::get_if<logical::Scan>(&relation.node);
+  return scan != nullptr && scan->table.table->kind == Table::Kind::kStored ? scan : nullptr;
+}
+
+// A volatile condition that names no table, such as random() < 0.1, runs for each joined row.
+// So does a condition that may wait.
+bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
+  if (Waits(condition)) return true;
+  if (join.inputs.size() == 1 || VolatilityOf(condition) != Volatility::kVolatile) return false;
+  const AttributeSet used = AttributesOf(condition);
+  return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
+    return logical::As<logical::Subquery>(input) == nullptr && input->attributes.HasAnyOf(used);
+  });
+}
+
+bool IsEquality(const ExpressionPtr& condition) {
+  const Call* const call = As<Call>(condition);
+  return call != nullptr && call->function->comparison == Comparison::kEqual;
+}
+
+// If the equalities cover a unique key of a table on either side, each row of the other side
+// matches one row of that table. Returns the size of the largest such table, or 0 if there is none.
+double KeyedTableRows(const Binding& binding, const Conditions& conditions) {
+  AttributeSet equated;
+  for (const ExpressionPtr& condition : conditions) {
+    if (!IsEquality(condition)) continue;
+    for (const ExpressionPtr& side : As<Call>(condition)->arguments) {
+      if (const auto* column = As<ColumnRef>(side)) equated.Add(column->slot);
+    }
+  }
+  double rows = 0;
+  equated.ForEach([&](Attribute attribute) {
+    const AttributeInfo& info = binding.Info(attribute);
+    if (info.table == nullptr) return;
+    const Attribute first = attribute - info.column;
+    const auto is_equated = [&](const IndexColumn& key) { return equated.Has(first + key.column); };
+    for (const Index& index : info.table->indexes) {
+      if (index.unique && !index.partial() && std::ranges::all_of(index.columns, is_equated))
+        rows = std::max(rows, binding.ColumnsOf(*info.table, first).rows);
+    }
+  });
+  return rows;
+}
+
+// If the condition equates `column` with a column of `relation`, returns the latter, or else null.
+const ExpressionPtr* OtherColumn(const ExpressionPtr& condition, Attribute column,
+                                 const logical::Relation& relation) {
+  if (!IsEquality(condition)) return nullptr;
+  const std::vector<ExpressionPtr>& sides = As<Call>(condition)->arguments;
+  for (const size_t side : {0, 1}) {
+    const ColumnRef* const one = As<ColumnRef>(sides[side]);
+    const ColumnRef* const other = As<ColumnRef>(sides[1 - side]);
+    if (one != nullptr && other != nullptr && one->slot == column &&
+        relation.attributes.Has(other->slot))
+      return &sides[1 - side];
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+// --- Inner joins of any number of inputs ---
+
+void JoinPlanner::Collect(const logical::Join& join) {
+  AttributeSet all;
+  for (const logical::RelationPtr& relation : join.inputs) all.AddAll(relation->attributes);
+  for (const logical::RelationPtr& relation : join.inputs) {
+    Input input{.right = {.relation = relation.get(), .scan = AsStoredTable(*relation)}};
+    if (input.right.scan == nullptr && join.inputs.size() > 1)
+      input.outer = Common(OuterAttributesOf(*relation), all);
+    inputs_.push_back(std::move(input));
+  }
+  for (const ExpressionPtr& expression : join.conditions) {
+    if (RunsAfterJoin(*expression, join)) continue;
+    const AttributeSet wanted = Common(AttributesOf(*expression), all);
+    const auto alone = std::find_if(inputs_.begin(), inputs_.end(), [&](const Input& input) {
+      return input.right.relation->attributes.HasAll(wanted);
+    });
+    if (alone != inputs_.end()) {
+      alone->right.conditions.push_back(expression);
+    } else {
+      conditions_.push_back({.expression = expression, .attributes = wanted});
+    }
+  }
+}
+
+Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
+  Collect(join);
+  Conditions last;
+  std::copy_if(join.conditions.begin(), join.conditions.end(), std::back_inserter(last),
+               [&](const ExpressionPtr& condition) { return RunsAfterJoin(*condition, join); });
+  if (last.empty()) return JoinAll(wanted);
+  Wanted below = wanted;
+  below.attributes.AddAll(AttributesOf(last));
+  below.first = nullptr;
+  return planner_.Filter(JoinAll(below), last);
+}
+
+Step JoinPlanner::JoinAll(const Wanted& wanted) {
+  if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
+  for (Input& input : inputs_) {
+    const Right& right = input.right;
+    if (right.scan != nullptr) {
+      input.rows = ChooseAccess({.table = right.scan->table, .conditions = right.conditions}).rows;
+      continue;
+    }
+    input.rows = RowsOf(*right.relation);
+    for (const ExpressionPtr& condition : right.conditions) input.rows *= SelectivityOf(condition);
+    input.rows = std::max(1.0, input.rows);
+  }
+  order_ = wanted.order;
+  Input& first = inputs_[ChooseFirst(wanted)];
+  Wanted below{.attributes = StillWanted(wanted.attributes)};
+  if (GivesOrder(first, wanted)) {
+    below.order = wanted.order;
+    below.rows = wanted.rows;
+  }
+  Step step = Begin(&first, below);
+  for (size_t i = 1; i < inputs_.size(); ++i) {
+    Input& next = inputs_[ChooseNext(step.plan->rows)];
+    step = Add(std::move(step), &next, wanted.attributes);
+  }
+  return step;
+}
+
+bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {
+  return !wanted.order.empty() && input.right.scan != nullptr &&
+         std::all_of(wanted.order.begin(), wanted.order.end(), [&](const OrderColumn& column) {
+           return input.right.relation->attributes.Has(column.attribute);
+         });
+}
+
+size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
+  size_t first = inputs_.size();
+  // With LIMIT, a table that is read in the wanted order can stop early. That gain is lost if
+  // conditions on other tables reject many of its rows.
+  const auto others_drop = [&](const Input& input) {
+    return std::any_of(inputs_.begin(), inputs_.end(), [&](const Input& other) {
+      return &other != &input && !other.right.conditions.empty();
+    });
+  };
+  for (size_t i = 0; i < inputs_.size() && wanted.rows < kTooManyRows; ++i) {
+    const Right& right = inputs_[i].right;
+    if (!GivesOrder(inputs_[i], wanted) || others_drop(inputs_[i])) continue;
+    const AccessPath path = ChooseAccess({.table = right.scan->table,
+                                          .conditions = right.conditions,
+                                          .wanted = wanted.attributes,
+                                          .order = wanted.order,
+                                          .rows_wanted = wanted.rows});
+    if (path.ordering.Satisfies(wanted.order)) return i;
+  }
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (!inputs_[i].outer.empty()) continue;
+    if (first == inputs_.size() || inputs_[i].rows < inputs_[first].rows) first = i;
+  }
+  return first;
+}
+
+size_t JoinPlanner::ChooseNext(double rows) const {
+  size_t next = inputs_.size();
+  std::tuple<bool, bool, double> least;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    const Input& input = inputs_[i];
+    if (input.joined || !joined_.HasAll(input.outer)) continue;
+    if (runtime::Interrupted()) return i;  // The plan will be discarded.
+    const Conditions conditions = ConditionsWith(input);
+    const Way way = FindWay(JoinKind::kInner, rows, input.right, conditions, {});
+    // A join that may multiply the rows waits for those that cannot. A cross product with a table
+    // comes last, even if it looks cheap: an estimate of one left row is often far too low.
+    const bool is_product = conditions.empty() && input.right.scan != nullptr && input.rows >= 2;
+    const std::tuple rank(is_product, way.many_to_many, way.cost + way.rows);
+    if (next != inputs_.size() && rank >= least) continue;
+    next = i;
+    least = rank;
+  }
+  return next;
+}
+
+Step JoinPlanner::Begin(Input* input, const Wanted& wanted) {
+  input->joined = true;
+  joined_.AddAll(input->right.relation->attributes);
+  Conditions conditions = std::move(input->right.conditions);
+  if (const auto* scan = std::get_if<logical::Scan>(&input->right.relation->node))
+    return planner_.Scan(*scan, std::move(conditions), wanted);
+  Wanted below = wanted;
+  if (!conditions.empty()) below.first = nullptr;
+  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
+  return planner_.Filter(planner_.Build(*input->right.relation, below), conditions);
+}
+
+AttributeSet JoinPlanner::StillWanted(const AttributeSet& wanted) const {
+  AttributeSet all = wanted;
+  for (const Condition& condition : conditions_) {
+    if (!condition.used) all.AddAll(condition.attributes);
+  }
+  for (const Input& input : inputs_) {
+    if (!input.joined) all.AddAll(input.outer);
+  }
+  return all;
+}
+
+Conditions JoinPlanner::ConditionsWith(const Input& input) const {
+  AttributeSet there = joined_;
+  there.AddAll(input.right.relation->attributes);
+  Conditions conditions;
+  for (const Condition& condition : conditions_) {
+    if (!condition.used && there.HasAll(condition.attributes))
+      conditions.push_back(condition.expression);
+  }
+  return conditions;
+}
+
+Conditions JoinPlanner::TakeConditions(const AttributeSet& there) {
+  Conditions taken;
+  for (Condition& condition : conditions_) {
+    if (condition.used || !there.HasAll(condition.attributes)) continue;
+    condition.used = true;
+    taken.push_back(condition.expression);
+  }
+  return taken;
+}
+
+Step JoinPlanner::Add(Step left, Input* input, const AttributeSet& wanted) {
+  input->joined = true;
+  const logical::Relation& relation = *input->right.relation;
+  joined_.AddAll(relation.attributes);
+  Conditions conditions = TakeConditions(joined_);
+  const AttributeSet above = StillWanted(wanted);
+  const auto* const subquery = std::get_if<logical::Subquery>(&relation.node);
+  if (subquery == nullptr && input->outer.empty())
+    return Join(JoinKind::kInner, std::move(left), input->right, std::move(conditions), above);
+  MoveBehind(&conditions, std::move(input->right.conditions));
+  if (subquery != nullptr)
+    return planner_.Filter(planner_.Apply(std::move(left), *subquery), conditions);
+  return planner_.LateralJoin(JoinKind::kInner, std::move(left), relation, conditions, above);
+}
+
+// --- Joins of two inputs ---
+
+Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
+  order_ = wanted.order;
+  // A RIGHT join is a LEFT join with its sides swapped.
+  const bool turned = join.kind == JoinKind::kRight;
+  const JoinKind kind = turned ? JoinKind::kLeft : join.kind;
+  const logical::Relation& outer = turned ? *join.right : *join.left;
+  const logical::Relation& inner = turned ? *join.left : *join.right;
+
+  Conditions conditions = join.conditions;
+  Right right{.relation = &inner, .scan = AsStoredTable(inner)};
+  if (const auto* filter = std::get_if<logical::Join>(&inner.node);
+      filter != nullptr && filter->inputs.size() == 1 && AsStoredTable(*filter->inputs[0])) {
+    right = {.relation = filter->inputs[0].get(),
+             .scan = AsStoredTable(*filter->inputs[0]),
+             .conditions = filter->conditions};
+  }
+  const bool lateral =
+      kind == JoinKind::kInner || OuterAttributesOf(inner).HasAnyOf(outer.attributes);
+  if (kind != JoinKind::kFull && kind != JoinKind::kNullAnti && !lateral)
+    MoveBehind(&right.conditions, TakeWithin(&conditions, inner.attributes, outer.attributes));
+
+  AttributeSet above = wanted.attributes;
+  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &above);
+  Wanted below{.attributes = above};
+  if (lateral) below.attributes.AddAll(OuterAttributesOf(inner));
+  const bool of_left = std::all_of(
+      wanted.order.begin(), wanted.order.end(),
+      [&](const OrderColumn& column) { return outer.attributes.Has(column.attribute); });
+  if (kind != JoinKind::kFull && of_left) {
+    below.order = wanted.order;
+    below.rows = wanted.rows;
+    // Each left row yields at least one row, so the limit also applies to the left input.
+    if (kind == JoinKind::kLeft) below.first = wanted.first;
+  }
+  Step left = planner_.Build(outer, below);
+  if (lateral)
+    return planner_.LateralJoin(kind, std::move(left), inner, conditions, wanted.attributes);
+  return Join(kind, std::move(left), right, std::move(conditions), wanted.attributes);
+}
+
+JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Right& right,
+                                      const Conditions& conditions,
+                                      const AttributeSet& wanted) const {
+  Way way;
+  double right_rows = 0;
+  if (right.scan == nullptr) {
+    right_rows = RowsOf(*right.relation);
+    for (const ExpressionPtr& condition : right.conditions) right_rows *= SelectivityOf(condition);
+    way.cost = RowsOf(*right.relation);
+  } else {
+    const AccessPath all = ChooseAccess(
+        {.table = right.scan->table, .conditions = right.conditions, .wanted = wanted});
+    right_rows = all.rows;
+    way.cost = all.cost;
+  }
+  way.cost += right_rows * kKeepCost + left_rows;
+  way.rows = left_rows * std::max(1.0, right_rows);
+  const double keyed = KeyedTableRows(planner_.binding(), conditions);
+  way.many_to_many = keyed == 0 && right_rows > 1 && left_rows > 1;
+  if (keyed > 0 && kind == JoinKind::kInner) {
+    // Selectivities are guesses, and too low an estimate leads to many lookups.
+    constexpr double kKeptMin = 0.1;
+    way.rows = std::max({1.0, kKeptMin * left_rows, way.rows / keyed});
+  } else if (std::any_of(conditions.begin(), conditions.end(), IsEquality)) {
+    way.rows = std::max(left_rows, right_rows);
+  } else {
+    for (const ExpressionPtr& condition : conditions) way.rows *= SelectivityOf(condition);
+    way.cost += left_rows * right_rows;
+  }
+
+  const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
+                        kind == JoinKind::kSemi || kind == JoinKind::kAnti;
+  if (right.scan == nullptr || !possible || conditions.empty()) return way;
+  AccessRequest request{.table = right.scan->table,
+                        .conditions = right.conditions,
+                        .wanted = wanted,
+                        .for_lookup_join = true};
+  AttributeSet others;
+  for (const ExpressionPtr& condition : conditions) {
+    AddAttributes(*condition, &others);
+    request.conditions.push_back(condition);
+  }
+  others.Remove(right.relation->attributes);
+  AccessPath path = ChooseAccess(request);
+  const double cost = left_rows * path.cost;
+  if (!RefersTo(path, others)) return way;
+  way.rows = std::min(way.rows, left_rows * path.rows);
+  if (cost >= way.cost) return way;
+  way.cost = cost;
+  way.many_to_many = false;
+  // Without locks, a row need not match the index entry that led to it.
+  if (right.scan->lock == RowLock::kNone) path.filter = request.conditions;
+  way.lookup = std::move(path);
+  return way;
+}
+
+Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
+                       const AttributeSet& wanted) {
+  Way way = FindWay(kind, left.plan->rows, right, conditions, wanted);
+  if (kind != JoinKind::kInner && kind != JoinKind::kLeft && kind != JoinKind::kFull)
+    way.rows = std::min(way.rows, left.plan->rows);
+  if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, wanted);
+  Wanted below{.attributes = wanted};
+  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
+  if (std::optional<Step> merged = Merge(kind, &left, right, conditions, below))
+    return *std::move(merged);
+  Step other;
+  if (right.scan != nullptr) {
+    other = planner_.Scan(*right.scan, right.conditions, below);
+  } else {
+    for (const ExpressionPtr& condition : right.conditions)
+      AddAttributes(*condition, &below.attributes);
+    other = planner_.Filter(planner_.Build(*right.relation, below), right.conditions);
+  }
+  return HashOrLoop(kind, std::move(left), std::move(other), conditions, way.rows);
+}
+
+Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
+                         const AttributeSet& wanted) {
+  AccessPath path = *way.lookup;
+  // Conditions that the spans do not imply filter either the right row or the joined row.
+  const AttributeSet& own = right.relation->attributes;
+  Conditions both = std::move(path.filter);
+  path.filter = TakeWithin(&both, own, SetOf(left.layout));
+  AttributeSet read = wanted;
+  for (const ExpressionPtr& condition : both) AddAttributes(*condition, &read);
+  const Layout columns = PhysicalPlanner::LayoutOf(right.scan->table, read, path.filter);
+  LookupJoinPlan plan{.kind = kind,
+                      .left = std::move(left.plan),
+                      .right = planner_.MakeScan(*right.scan, path, columns, left.layout)};
+  Layout layout = std::move(left.layout);
+  Layout joined = layout;
+  joined.insert(joined.end(), columns.begin(), columns.end());
+  if (!both.empty()) plan.condition = MakeAnd(planner_.Lower(both, joined));
+  if (kind == JoinKind::kInner || kind == JoinKind::kLeft) layout = std::move(joined);
+  return planner_.MakeStep(std::move(plan), std::move(layout), way.rows,
+                           OrderingAfter(kind, std::move(left.ordering)));
+}
+
+std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& right,
+                                       const Conditions& conditions, const Wanted& wanted) {
+  if (right.scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft))
+    return std::nullopt;
+  // The merge keys are the leading left sort columns that are equated with right columns.
+  MergeJoinPlan merge;
+  merge.kind = kind;
+  Wanted sorted = wanted;
+  Conditions others = conditions;
+  for (const OrderColumn& column : left->ordering.columns) {
+    if (column.order.descending || (column.order.nulls_first && !column.not_null)) break;
+    const auto equal = std::find_if(others.begin(), others.end(), [&](const ExpressionPtr& term) {
+      return OtherColumn(term, column.attribute, *right.relation) != nullptr;
+    });
+    if (equal == others.end()) break;
+    const ExpressionPtr other = *OtherColumn(*equal, column.attribute, *right.relation);
+    sorted.order.push_back({.attribute = As<ColumnRef>(other)->slot});
+    merge.left_keys.push_back(
+        planner_.Lower(planner_.binding().Ref(column.attribute), left->layout));
+    merge.right_keys.push_back(other);
+    others.erase(equal);
+  }
+  if (merge.left_keys.empty()) return std::nullopt;
+  AccessRequest request{
+      .table = right.scan->table, .conditions = right.conditions, .wanted = sorted.attributes};
+  const double cost = ChooseAccess(request).cost;
+  request.order = sorted.order;
+  const AccessPath path = ChooseAccess(request);
+  if (!path.ordering.Satisfies(sorted.order) || path.cost > cost) return std::nullopt;
+
+  Step other = planner_.Scan(*right.scan, right.conditions, sorted);
+  merge.right_keys = planner_.Lower(merge.right_keys, other.layout);
+  const double rows = std::max(left->plan->rows, other.plan->rows);
+  merge.left = std::move(left->plan);
+  merge.right = std::move(other.plan);
+  Layout layout = std::move(left->layout);
+  layout.insert(layout.end(), other.layout.begin(), other.layout.end());
+  if (!others.empty()) merge.condition = MakeAnd(planner_.Lower(others, layout));
+  return planner_.MakeStep(std::move(merge), std::move(layout), rows,
+                           OrderingAfter(kind, std::move(left->ordering)));
+}
+
+Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditions& conditions,
+                             double rows) {
+  // Keep the smaller side in memory, unless the left side's order avoids a sort.
+  const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
+  if (kind == JoinKind::kInner && !ordered && left.plan->rows < right.plan->rows)
+    std::swap(left, right);
+  const AttributeSet in_left = SetOf(left.layout);
+  const AttributeSet in_right = SetOf(right.layout);
+  Layout both = left.layout;
+  both.insert(both.end(), right.layout.begin(), right.layout.end());
+  const bool left_only =
+      kind == JoinKind::kSemi || kind == JoinKind::kAnti || kind == JoinKind::kNullAnti;
+  Layout layout = left_only ? left.layout : both;
+  Ordering ordering = OrderingAfter(kind, std::move(left.ordering));
+
+  HashJoinPlan hash;
+  hash.kind = kind;
+  Conditions others;
+  for (const ExpressionPtr& condition : conditions) {
+    const Call* const call = IsEquality(condition) ? As<Call>(condition) : nullptr;
+    bool is_key = false;
+    for (const size_t side : {0, 1}) {
+      if (call == nullptr || is_key) break;
+      const AttributeSet a = AttributesOf(*call->arguments[side]);
+      const AttributeSet b = AttributesOf(*call->arguments[1 - side]);
+      is_key = a.HasAnyOf(in_left) && !a.HasAnyOf(in_right) && b.HasAnyOf(in_right) &&
+               !b.HasAnyOf(in_left);
+      if (!is_key) continue;
+      hash.left_keys.push_back(planner_.Lower(call->arguments[side], left.layout));
+      hash.right_keys.push_back(planner_.Lower(call->arguments[1 - side], right.layout));
+    }
+    if (!is_key) others.push_back(condition);
+  }
+  // NOT IN must detect a null condition, which a hash join can do only for its keys.
+  if (hash.left_keys.empty() || (kind == JoinKind::kNullAnti && !others.empty())) {
+    NestedLoopPlan loop{.kind = kind, .left = std::move(left.plan), .right = std::move(right.plan)};
+    if (!conditions.empty()) loop.condition = MakeAnd(planner_.Lower(conditions, both));
+    return planner_.MakeStep(std::move(loop), std::move(layout), rows, std::move(ordering));
+  }
+  hash.left = std::move(left.plan);
+  hash.right = std::move(right.plan);
+  if (!others.empty()) hash.condition = MakeAnd(planner_.Lower(others, both));
+  return planner_.MakeStep(std::move(hash), std::move(layout), rows, std::move(ordering));
+}
+
+// --- Entry points from PhysicalPlanner ---
+
+Step PhysicalPlanner::BuildNode(const logical::Join& node, const Wanted& wanted) {
+  return JoinPlanner(this).Build(node, wanted);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::PairJoin& node, const Wanted& wanted) {
+  return JoinPlanner(this).Build(node, wanted);
+}
+
+}  // namespace sql

@@ -1,0 +1,144 @@
+// Plans the step that locks rows after they were read, and its recheck (TX-ROW-LOCKS).
+//
+// READ COMMITTED evaluates a query again for a row that has changed since the snapshot, as
+// PostgreSQL's EvalPlanQual does. The recheck is a copy of the query in which each table of FROM
+// has only the row that it contributed. Subqueries still read the snapshot.
+#include <algorithm>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "sql/plan/optimize/physical_planner.h"
+
+namespace sql {
+namespace {
+
+// Builds the logical tree of a recheck. It runs as a subquery of the changed row.
+class RecheckBuilder {
+ public:
+  explicit RecheckBuilder(const logical::LockRows& node) : changing_(node.input->attributes) {
+    AttributeSet keys;
+    for (const TableColumns& table : node.tables) {
+      locked_.AddRange(table.first, table.table->columns.size());
+      for (const IndexColumn& key : table.table->primary().columns)
+        keys.Add(table.first + key.column);
+    }
+    changing_.Remove(keys);
+  }
+
+  logical::RelationPtr Of(const logical::RelationPtr& relation) const {
+    if (const auto* const subquery = logical::As<logical::Subquery>(relation)) {
+      return Changes(OuterAttributesOf(*subquery)) ? relation : OuterRow(relation->attributes);
+    }
+    if (!relation->attributes.HasAnyOf(locked_)) return OuterRow(relation->attributes);
+    return std::visit([&](const auto& node) { return Of(node, *relation); }, relation->node);
+  }
+
+ private:
+  using Relation = logical::Relation;
+
+  bool Changes(const AttributeSet& used) const { return used.HasAnyOf(changing_); }
+
+  static logical::RelationPtr OuterRow(const AttributeSet& attributes) {
+    logical::Values row{.rows = {{}}, .columns = {}, .repeats_outer_row = true};
+    attributes.ForEach([&](Attribute attribute) { row.columns.push_back(attribute); });
+    return logical::Make(std::move(row));
+  }
+  // Rechecks `input`, and keeps the old values that `step` has added to it.
+  logical::RelationPtr KeepResults(const logical::RelationPtr& input, const Relation& step) const {
+    AttributeSet added = step.attributes;
+    added.Remove(input->attributes);
+    return logical::Make(logical::Join{.inputs = {Of(input), OuterRow(added)}, .conditions = {}});
+  }
+
+  logical::RelationPtr Of(logical::Join node, const Relation&) const {
+    for (logical::RelationPtr& input : node.inputs) input = Of(input);
+    return logical::Make(std::move(node));
+  }
+  logical::RelationPtr Of(logical::PairJoin node, const Relation&) const {
+    node.left = Of(node.left);
+    if (node.kind < JoinKind::kSemi) {
+      node.right = Of(node.right);
+    } else if (!Changes(AttributesOf(node.conditions)) &&
+               !Changes(OuterAttributesOf(*node.right))) {
+      return node.left;
+    }
+    return logical::Make(std::move(node));
+  }
+  logical::RelationPtr Of(logical::Extend node, const Relation&) const {
+    node.input = Of(node.input);
+    return logical::Make(std::move(node));
+  }
+  logical::RelationPtr Of(logical::Apply node, const Relation& step) const {
+    if (!Changes(OuterAttributesOf(node.subquery))) return KeepResults(node.input, step);
+    node.input = Of(node.input);
+    return logical::Make(std::move(node));
+  }
+  logical::RelationPtr Of(const logical::Window& node, const Relation& step) const {
+    return KeepResults(node.input, step);
+  }
+  template <typename Other>
+  logical::RelationPtr Of(const Other& node, const Relation& step) const {
+    // Steps that sort, limit or lock have nothing to do for one row.
+    if constexpr (requires { node.input; }) {
+      return Of(node.input);
+    } else {
+      return OuterRow(step.attributes);
+    }
+  }
+
+  AttributeSet locked_;
+  AttributeSet changing_;  // The attributes that may differ between two versions of the row.
+};
+
+}  // namespace
+
+PlanPtr PhysicalPlanner::BuildRecheck(const logical::LockRows& node, const Layout& layout,
+                                      Frame* frame) {
+  frame_ = frame;
+  const Step recheck = BuildWith(*RecheckBuilder(node).Of(node.input), layout, {});
+  frame_ = frame->around;
+  return recheck.plan;
+}
+
+Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wanted) {
+  LockRowsPlan plan{.input = nullptr, .tables = {}, .lock = node.lock, .wait = node.wait};
+  Layout layout;
+  for (const TableColumns& table : node.tables) {
+    plan.tables.push_back(table.table);
+    for (const Attribute column : RowLayout(*table.table, table.first)) layout.push_back(column);
+  }
+  wanted.attributes.ForEach([&](Attribute attribute) {
+    if (node.input->attributes.Has(attribute) && std::ranges::count(layout, attribute) == 0)
+      layout.push_back(attribute);
+  });
+  Wanted below = wanted;
+  below.first = nullptr;  // Any number of rows may be dropped.
+  for (const Attribute attribute : layout) below.attributes.Add(attribute);
+
+  // An existence lock does not keep the row's values, so the snapshot's version will do.
+  const bool rechecks = binding_.isolation() == Isolation::kReadCommitted &&
+                        node.lock != RowLock::kExistence && !runtime::Interrupted();
+  Frame frame{.around = frame_, .repeated = true};
+  if (rechecks) plan.recheck = BuildRecheck(node, layout, &frame);
+  for (const auto& [attribute, variable] : frame.variables) below.attributes.Add(attribute);
+
+  Step input = StartWith(Build(*node.input, below), layout);
+  // A change of a row that is named by its key alone needs no snapshot: the scan can lock and read
+  // it. That also locks an absent key, which a locking clause is expected not to do.
+  if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
+      scan != nullptr && rechecks && node.for_change && ReadsOneRow(*scan) &&
+      scan->filter == nullptr) {
+    scan->lock = node.lock;
+    scan->hashed = nullptr;
+    return input;
+  }
+  plan.input = input.plan;
+  plan.width = layout.size();
+  if (wanted.order.empty()) plan.limit = Lower(wanted.first, {});
+  plan.arguments = ArgumentsOf(frame, input.layout);
+  // A new version of a row stays at the position of the old one.
+  if (rechecks) input.ordering = {};
+  return MakeStep(std::move(plan), std::move(layout), input.plan->rows, input.ordering);
+}
+
+}  // namespace sql

@@ -1,0 +1,45 @@
+#include "sql/plan/optimize/ordering.h"
+
+namespace sql {
+
+bool Ordering::Satisfies(const std::vector<OrderColumn>& wanted) const {
+  size_t next = 0;
+  AttributeSet seen = constants;
+  for (const OrderColumn& column : wanted) {
+    if (seen.Has(column.attribute)) continue;
+    while (next < columns.size() && seen.Has(columns[next].attribute)) ++next;
+    if (next == columns.size()) return total;
+    const OrderColumn& given = columns[next++];
+    if (given.attribute != column.attribute || given.order.descending != column.order.descending)
+      return false;
+    if (given.order.nulls_first != column.order.nulls_first && !given.not_null) return false;
+    seen.Add(given.attribute);
+  }
+  return true;
+}
+
+bool Ordering::Groups(const AttributeSet& group) const {
+  AttributeSet missing = group;
+  missing.Remove(constants);
+  for (const OrderColumn& column : columns) {
+    if (missing.empty()) return true;
+    if (constants.Has(column.attribute)) continue;
+    if (!missing.Has(column.attribute)) return false;
+    AttributeSet found;
+    found.Add(column.attribute);
+    missing.Remove(found);
+  }
+  return missing.empty() || total;
+}
+
+std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys) {
+  std::vector<OrderColumn> columns;
+  for (const SortKey& key : keys) {
+    const ColumnRef* const column = As<ColumnRef>(key.expression);
+    if (column == nullptr) return {};
+    columns.push_back({.attribute = column->slot, .order = key.order});
+  }
+  return columns;
+}
+
+}  // namespace sql

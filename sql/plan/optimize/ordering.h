@@ -1,0 +1,37 @@
+// Ordering: the sort order that a step's rows are known to have.
+#ifndef SQL_PLAN_OPTIMIZE_ORDERING_H_
+#define SQL_PLAN_OPTIMIZE_ORDERING_H_
+
+#include <vector>
+
+#include "sql/plan/attribute.h"
+#include "sql/plan/plan.h"
+#include "sql/types/datum.h"
+
+namespace sql {
+
+struct OrderColumn {
+  Attribute attribute = 0;
+  SortOrder order = {};
+  bool not_null = false;  // If set, NULLS FIRST and NULLS LAST are equivalent.
+};
+
+struct Ordering {
+  std::vector<OrderColumn> columns = {};
+  // The rows are unique in `columns`, so any further sort keys are satisfied too.
+  bool total = false;
+  // The attributes that have the same value in all rows.
+  AttributeSet constants = {};
+
+  // Whether this ordering implies the order `wanted`.
+  bool Satisfies(const std::vector<OrderColumn>& wanted) const;
+  // Whether rows with equal values of `columns` are adjacent.
+  bool Groups(const AttributeSet& columns) const;
+};
+
+// Returns the columns of `keys`, or an empty list if any key is not a plain column.
+std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_ORDERING_H_

@@ -1,0 +1,502 @@
+#include "sql/plan/optimize/physical_planner.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "sql/plan/estimates.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+namespace {
+
+// Returns the input requirements of a step that preserves the number and order of rows.
+Wanted Below(const Wanted& wanted, const AttributeSet& given) {
+  Wanted below = wanted;
+  const bool possible =
+      std::all_of(wanted.order.begin(), wanted.order.end(),
+                  [&](const OrderColumn& column) { return given.Has(column.attribute); });
+  if (!possible) below = {.attributes = wanted.attributes};
+  return below;
+}
+
+// Returns the input requirements of a step that consumes all rows.
+Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attributes}; }
+
+// min(x) and max(x) need the first row only, if rows come in the order of x.
+std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
+  if (!node.groups.empty() || node.calls.size() != 1) return std::nullopt;
+  const AggregateCallPlan& call = node.calls[0].plan;
+  const bool greatest = call.aggregate->name == "max";
+  if ((!greatest && call.aggregate->name != "min") || call.filter != nullptr) return std::nullopt;
+  const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
+  if (column == nullptr) return std::nullopt;
+  // Nulls sort above all values but max() ignores them, so the column must have no nulls.
+  if (greatest && !IsNeverNull(*node.input, *call.arguments[0])) return std::nullopt;
+  return OrderColumn{.attribute = column->slot,
+                     .order = {.descending = greatest, .nulls_first = greatest}};
+}
+
+// Whether any node can evaluate the expression once its row-independent parts are constants.
+bool RunsAnywhere(const ExpressionPtr& expression) {
+  if (expression == nullptr) return true;
+  if (AttributesOf(*expression).empty()) return VolatilityOf(*expression) != Volatility::kVolatile;
+  const Call* const call = As<Call>(expression);
+  if (call != nullptr && call->function->volatility != Volatility::kImmutable) return false;
+  const std::vector<ExpressionPtr> parts = PartsOf(*expression);
+  return std::all_of(parts.begin(), parts.end(), RunsAnywhere);
+}
+
+// Whether the shards can compute partial aggregates over the scan.
+bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
+  const auto can_be_saved = [](const AggregateCallPlan& call) {
+    return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
+           std::all_of(call.arguments.begin(), call.arguments.end(), RunsAnywhere) &&
+           call.aggregate->make(*call.aggregate)->saved_values() > 0;
+  };
+  return scan.limit == nullptr && RunsAnywhere(scan.filter) &&
+         std::all_of(plan.groups.begin(), plan.groups.end(), RunsAnywhere) &&
+         std::all_of(plan.aggregates.begin(), plan.aggregates.end(), can_be_saved);
+}
+
+// Whether the expression is the literal NULL, possibly inside casts.
+bool IsWrittenNull(const ExpressionPtr& expression) {
+  if (const auto* constant = As<Constant>(expression)) return constant->value.is_null();
+  const Call* const call = As<Call>(expression);
+  return call != nullptr && call->function->is_cast && call->function->strict &&
+         IsWrittenNull(call->arguments[0]);
+}
+
+void AddKeys(const std::vector<SortKey>& keys, AttributeSet* attributes) {
+  for (const SortKey& key : keys) AddAttributes(*key.expression, attributes);
+}
+
+}  // namespace
+
+// --- Expressions ---
+
+ExpressionPtr PhysicalPlanner::VariableFor(Attribute attribute, const Type& type) {
+  if (frame_ == nullptr) {
+    if (mistake_.ok()) {
+      mistake_ = InternalError(absl::StrCat("the planner has lost column \"",
+                                            std::string(binding_.Info(attribute).name), "\""));
+    }
+    return MakeConstant(type, Datum());
+  }
+  for (const auto& [known, variable] : frame_->variables) {
+    if (known == attribute) return MakeExpression(type, VariableRef{variable});
+  }
+  frame_->variables.emplace_back(attribute, binding_.AddVariable());
+  return MakeExpression(type, VariableRef{frame_->variables.back().second});
+}
+
+ExpressionPtr PhysicalPlanner::Lower(const ExpressionPtr& expression, const Layout& layout) {
+  if (expression == nullptr) return nullptr;
+  return Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    // As in PostgreSQL, x * NULL does not evaluate x, which might fail.
+    if (const Call* const call = As<Call>(part);
+        call != nullptr && call->function->strict &&
+        std::any_of(call->arguments.begin(), call->arguments.end(), IsWrittenNull))
+      return MakeConstant(part->type, Datum());
+    const ColumnRef* const column = As<ColumnRef>(part);
+    if (column == nullptr) return nullptr;
+    const auto place = std::find(layout.begin(), layout.end(), column->slot);
+    if (place == layout.end()) return VariableFor(column->slot, part->type);
+    const size_t slot = static_cast<size_t>(place - layout.begin());
+    return slot == column->slot ? part : MakeColumnRef(part->type, slot, column->name);
+  });
+}
+
+std::vector<ExpressionPtr> PhysicalPlanner::Lower(const std::vector<ExpressionPtr>& expressions,
+                                                  const Layout& layout) {
+  std::vector<ExpressionPtr> lowered;
+  lowered.reserve(expressions.size());
+  for (const ExpressionPtr& expression : expressions) lowered.push_back(Lower(expression, layout));
+  return lowered;
+}
+
+std::vector<SortKey> PhysicalPlanner::Lower(const std::vector<SortKey>& keys,
+                                            const Layout& layout) {
+  std::vector<SortKey> lowered;
+  for (const SortKey& key : keys) lowered.push_back({Lower(key.expression, layout), key.order});
+  return lowered;
+}
+
+ExpressionPtr PhysicalPlanner::LowerOn(const ExpressionPtr& expression, Step* input) {
+  if (expression == nullptr || !Waits(*expression)) return Lower(expression, input->layout);
+  Layout layout = input->layout;
+  ProjectPlan project{.input = input->plan, .expressions = {}};
+  for (const Attribute attribute : layout)
+    project.expressions.push_back(Lower(binding_.Ref(attribute), layout));
+  project.expressions.push_back(Lower(expression, layout));
+  layout.push_back(binding_.Add("call", expression->type));
+  *input = MakeStep(std::move(project), layout, input->plan->rows, input->ordering);
+  return Lower(binding_.Ref(layout.back()), layout);
+}
+
+std::vector<ExpressionPtr> PhysicalPlanner::LowerOn(std::vector<ExpressionPtr> expressions,
+                                                    Step* input) {
+  for (ExpressionPtr& expression : expressions) expression = LowerOn(expression, input);
+  return expressions;
+}
+
+std::vector<SortKey> PhysicalPlanner::LowerOn(std::vector<SortKey> keys, Step* input) {
+  for (SortKey& key : keys) key.expression = LowerOn(key.expression, input);
+  return keys;
+}
+
+// --- Steps ---
+
+OutputColumn PhysicalPlanner::OutputOf(Attribute attribute) const {
+  const AttributeInfo& info = binding_.Info(attribute);
+  OutputColumn column{.name = std::string(info.name), .type = info.type};
+  if (info.table != nullptr) {
+    column.table = info.table->id;
+    column.column_number = info.table->columns[info.column].id.value();
+  }
+  return column;
+}
+
+Step PhysicalPlanner::MakeStep(Plan::Node node, Layout layout, double rows, Ordering ordering) {
+  auto plan = std::make_shared<Plan>();
+  plan->node = std::move(node);
+  plan->rows = rows;
+  plan->step = binding_.AddStep();
+  plan->output.reserve(layout.size());
+  for (const Attribute attribute : layout) plan->output.push_back(OutputOf(attribute));
+  return {.plan = std::move(plan), .layout = std::move(layout), .ordering = std::move(ordering)};
+}
+
+Step PhysicalPlanner::Build(const logical::Relation& relation, const Wanted& wanted) {
+  return std::visit([&](const auto& node) { return BuildNode(node, wanted); }, relation.node);
+}
+
+Step PhysicalPlanner::Build(const Query& query) {
+  Wanted wanted;
+  for (const Query::Column& column : query.columns)
+    AddAttributes(*column.value, &wanted.attributes);
+  return Project(Build(*query.relation, wanted), query.columns);
+}
+
+Step PhysicalPlanner::BuildWith(const logical::Relation& relation, const Layout& first_columns,
+                                const AttributeSet& wanted) {
+  Wanted all = AllRows(wanted);
+  for (const Attribute attribute : first_columns) all.attributes.Add(attribute);
+  return StartWith(Build(relation, all), first_columns);
+}
+
+Step PhysicalPlanner::StartWith(Step input, const Layout& first_columns) {
+  if (input.layout.size() >= first_columns.size() &&
+      std::equal(first_columns.begin(), first_columns.end(), input.layout.begin()))
+    return input;
+  Layout layout = first_columns;
+  for (const Attribute attribute : input.layout) {
+    if (std::find(layout.begin(), layout.end(), attribute) == layout.end())
+      layout.push_back(attribute);
+  }
+  ProjectPlan project;
+  for (const Attribute attribute : layout)
+    project.expressions.push_back(Lower(binding_.Ref(attribute), input.layout));
+  const double rows = input.plan->rows;
+  project.input = std::move(input.plan);
+  return MakeStep(std::move(project), std::move(layout), rows, std::move(input.ordering));
+}
+
+Step PhysicalPlanner::Project(Step input, const std::vector<Query::Column>& columns) {
+  const bool as_it_is =
+      std::equal(columns.begin(), columns.end(), input.layout.begin(), input.layout.end(),
+                 [](const Query::Column& column, Attribute attribute) {
+                   const ColumnRef* const ref = As<ColumnRef>(column.value);
+                   return ref != nullptr && ref->slot == attribute;
+                 });
+  if (as_it_is) {
+    input.plan->output = OutputOf(columns);
+    return input;
+  }
+  ProjectPlan project;
+  project.expressions.reserve(columns.size());
+  for (const Query::Column& column : columns)
+    project.expressions.push_back(Lower(column.value, input.layout));
+  const double rows = input.plan->rows;
+  project.input = std::move(input.plan);
+  Step step = MakeStep(std::move(project), {}, rows);
+  step.plan->output = OutputOf(columns);
+  return step;
+}
+
+std::vector<OutputColumn> PhysicalPlanner::OutputOf(
+    const std::vector<Query::Column>& columns) const {
+  std::vector<OutputColumn> output;
+  output.reserve(columns.size());
+  for (const Query::Column& column : columns) {
+    const ColumnRef* const ref = As<ColumnRef>(column.value);
+    // A column that is cast to another type is no longer a column of its table.
+    const bool plain = ref != nullptr && binding_.Info(ref->slot).type == column.value->type;
+    output.push_back(plain ? OutputOf(ref->slot)
+                           : OutputColumn{.name = {}, .type = column.value->type});
+    output.back().name = std::string(column.name);
+  }
+  return output;
+}
+
+Step PhysicalPlanner::Filter(Step input, const std::vector<ExpressionPtr>& conditions) {
+  if (conditions.empty()) return input;
+  double rows = input.plan->rows;
+  for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
+  FilterPlan filter{.input = std::move(input.plan),
+                    .condition = MakeAnd(Lower(conditions, input.layout))};
+  return MakeStep(std::move(filter), std::move(input.layout), std::max(rows, 1.0),
+                  std::move(input.ordering));
+}
+
+// --- Row sources ---
+
+Step PhysicalPlanner::BuildNode(const logical::Values& node, const Wanted& wanted) {
+  ValuesPlan values;
+  if (node.repeats_outer_row) {
+    Layout layout;
+    std::vector<ExpressionPtr>& row = values.rows.emplace_back();
+    for (const Attribute column : node.columns) {
+      if (!wanted.attributes.Has(column)) continue;
+      layout.push_back(column);
+      row.push_back(Lower(binding_.Ref(column), {}));
+    }
+    return MakeStep(std::move(values), std::move(layout), 1);
+  }
+  values.rows.reserve(node.rows.size());
+  for (const auto& row : node.rows) values.rows.push_back(Lower(row, {}));
+  const double rows = static_cast<double>(node.rows.size());
+  return MakeStep(std::move(values), node.columns, rows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Scan& node, const Wanted& wanted) {
+  return Scan(node, {}, wanted);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::FunctionScan& node, const Wanted&) {
+  constexpr double kFunctionRows = 100;
+  FunctionScanPlan scan{.function = node.function,
+                        .arguments = Lower(node.arguments, {}),
+                        .with_ordinality = node.with_ordinality};
+  return MakeStep(std::move(scan), node.columns, kFunctionRows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Subquery& node, const Wanted&) {
+  return Apply(MakeStep(ValuesPlan{.rows = {{}}}, {}, 1), node);
+}
+
+// --- Operators ---
+
+Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wanted) {
+  Wanted below = Below(wanted, node.input->attributes);
+  std::vector<const logical::Computed*> computed;
+  for (const logical::Computed& column : node.columns) {
+    if (!wanted.attributes.Has(column.attribute) && !Waits(*column.value)) continue;
+    computed.push_back(&column);
+    AddAttributes(*column.value, &below.attributes);
+  }
+  Step input = Build(*node.input, below);
+  if (computed.empty()) return input;
+  ProjectPlan project;
+  Layout layout;
+  for (const Attribute attribute : input.layout) {
+    if (!wanted.attributes.Has(attribute)) continue;
+    layout.push_back(attribute);
+    project.expressions.push_back(Lower(binding_.Ref(attribute), input.layout));
+  }
+  for (const logical::Computed* column : computed) {
+    layout.push_back(column->attribute);
+    project.expressions.push_back(Lower(column->value, input.layout));
+  }
+  const double rows = input.plan->rows;
+  project.input = std::move(input.plan);
+  return MakeStep(std::move(project), std::move(layout), rows, std::move(input.ordering));
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& wanted) {
+  AttributeSet used;
+  AttributeSet groups;
+  for (const logical::Computed& group : node.groups) {
+    AddAttributes(*group.value, &used);
+    groups.Add(group.attribute);
+  }
+  std::vector<const logical::Aggregation::Call*> calls;
+  for (const logical::Aggregation::Call& call : node.calls) {
+    if (!wanted.attributes.Has(call.result)) continue;
+    calls.push_back(&call);
+    for (const ExpressionPtr& argument : call.plan.arguments) AddAttributes(*argument, &used);
+    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
+    AddKeys(call.plan.order, &used);
+  }
+  Wanted below = AllRows(used);
+  if (std::all_of(wanted.order.begin(), wanted.order.end(),
+                  [&](const OrderColumn& column) { return groups.Has(column.attribute); }))
+    below.order = wanted.order;
+  if (const std::optional<OrderColumn> extreme = ExtremeOf(node)) {
+    below.order = {*extreme};
+    below.rows = 1;
+    below.first = MakeConstant(kBigintType, Datum(int64_t{1}));
+  }
+  Step input = Build(*node.input, below);
+
+  AggregatePlan aggregate;
+  Layout layout;
+  for (const logical::Computed& group : node.groups) {
+    aggregate.groups.push_back(LowerOn(group.value, &input));
+    layout.push_back(group.attribute);
+  }
+  for (const logical::Aggregation::Call* call : calls) {
+    AggregateCallPlan lowered = call->plan;
+    lowered.arguments = LowerOn(lowered.arguments, &input);
+    lowered.filter = LowerOn(lowered.filter, &input);
+    lowered.order = LowerOn(lowered.order, &input);
+    aggregate.aggregates.push_back(std::move(lowered));
+    layout.push_back(call->result);
+  }
+  aggregate.sorted = !node.groups.empty() && input.ordering.Groups(groups);
+  if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
+      scan != nullptr && input.long_scan && !aggregate.sorted && CanSumAtShards(aggregate, *scan)) {
+    aggregate.at_shards = true;
+    scan->filter_at_shards = scan->filter != nullptr;
+  }
+  const double rows = node.groups.empty() ? 1 : std::max(1.0, input.plan->rows / 10);
+  aggregate.input = std::move(input.plan);
+  Ordering ordering;
+  if (aggregate.sorted) ordering = std::move(input.ordering);
+  return MakeStep(std::move(aggregate), std::move(layout), rows, std::move(ordering));
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wanted) {
+  AttributeSet used = wanted.attributes;
+  for (const logical::Window::Call& call : node.calls) {
+    for (const ExpressionPtr& argument : call.plan.arguments) AddAttributes(*argument, &used);
+    for (const ExpressionPtr& key : call.plan.partition_by) AddAttributes(*key, &used);
+    AddKeys(call.plan.order_by, &used);
+    used.AddAll(AttributesOf(call.plan.bounds));
+    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
+  }
+  Step input = Build(*node.input, AllRows(used));
+  WindowPlan window;
+  for (const logical::Window::Call& call : node.calls) {
+    WindowCallPlan lowered = call.plan;
+    lowered.arguments = LowerOn(lowered.arguments, &input);
+    lowered.partition_by = LowerOn(lowered.partition_by, &input);
+    lowered.order_by = LowerOn(lowered.order_by, &input);
+    lowered.bounds = LowerOn(lowered.bounds, &input);
+    lowered.filter = LowerOn(lowered.filter, &input);
+    window.calls.push_back(std::move(lowered));
+  }
+  Layout layout = input.layout;
+  for (const logical::Window::Call& call : node.calls) layout.push_back(call.result);
+  const double rows = input.plan->rows;
+  window.input = std::move(input.plan);
+  return MakeStep(std::move(window), std::move(layout), rows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wanted) {
+  Wanted below = AllRows(wanted.attributes);
+  below.order = wanted.order;
+  for (const ExpressionPtr& key : node.keys) AddAttributes(*key, &below.attributes);
+  Step input = Build(*node.input, below);
+  const double rows = std::max(1.0, input.plan->rows / 2);
+  std::vector<ExpressionPtr> keys = LowerOn(node.keys, &input);
+  DistinctPlan distinct{.input = std::move(input.plan), .keys = std::move(keys)};
+  return MakeStep(std::move(distinct), std::move(input.layout), rows, std::move(input.ordering));
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted) {
+  const std::vector<OrderColumn> order = ColumnsOf(node.keys);
+  Wanted below = AllRows(wanted.attributes);
+  AddKeys(node.keys, &below.attributes);
+  below.order = order;
+  // The parent's row limit applies here only if this sort satisfies the parent's order.
+  const bool same = wanted.order.empty() || Ordering{.columns = order}.Satisfies(wanted.order);
+  const ExpressionPtr first = same ? wanted.first : nullptr;
+  if (!order.empty() && same) {
+    below.rows = wanted.rows;
+    below.first = first;
+  }
+  Step input = Build(*node.input, below);
+  if (!order.empty() && input.ordering.Satisfies(order)) return input;
+  const double rows = first == nullptr ? input.plan->rows : std::min(input.plan->rows, wanted.rows);
+  std::vector<SortKey> keys = LowerOn(node.keys, &input);
+  SortPlan sort{.input = std::move(input.plan), .keys = std::move(keys), .limit = Lower(first, {})};
+  return MakeStep(std::move(sort), std::move(input.layout), rows, {.columns = order});
+}
+
+// Returns LIMIT plus OFFSET, or null if the sum cannot be expressed at planning time.
+ExpressionPtr PhysicalPlanner::FirstRows(const logical::Limit& limit) {
+  if (limit.count == nullptr || limit.offset == nullptr) return limit.count;
+  const Constant* const count = As<Constant>(limit.count);
+  const Constant* const offset = As<Constant>(limit.offset);
+  if (count == nullptr || offset == nullptr || count->value.is_null()) return nullptr;
+  const int64_t skipped = offset->value.is_null() ? 0 : offset->value.integer();
+  int64_t rows = 0;
+  if (skipped < 0 || count->value.integer() < 0 ||
+      __builtin_add_overflow(count->value.integer(), skipped, &rows))
+    return nullptr;
+  return MakeConstant(kBigintType, Datum(rows));
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted) {
+  Wanted below = AllRows(wanted.attributes);
+  below.first = FirstRows(node);
+  const Constant* const first = below.first == nullptr ? nullptr : As<Constant>(below.first);
+  if (first != nullptr && !first->value.is_null()) {
+    below.rows = std::max(1.0, static_cast<double>(first->value.integer()));
+  } else if (node.count != nullptr) {
+    below.rows = kUnknownLimit;
+  }
+  Step input = Build(*node.input, below);
+  const double rows = std::min(input.plan->rows, below.rows);
+  LimitPlan limit{.input = std::move(input.plan),
+                  .count = Lower(node.count, {}),
+                  .offset = Lower(node.offset, {})};
+  return MakeStep(std::move(limit), std::move(input.layout), rows, std::move(input.ordering));
+}
+
+PlanPtr PhysicalPlanner::BuildInput(const logical::SetOperation::Input& input, Wanted wanted) {
+  std::vector<Query::Column> columns;
+  for (const ExpressionPtr& value : input.values) {
+    AddAttributes(*value, &wanted.attributes);
+    columns.push_back({.name = {}, .value = value});
+  }
+  return Project(Build(*input.relation, wanted), columns).plan;
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Recursion& node, const Wanted&) {
+  RecursionPlan recursion{.first = BuildInput(node.first, {}),
+                          .next = BuildInput(node.next, {}),
+                          .distinct = node.distinct,
+                          .table = node.table};
+  const double rows = recursion.first->rows + recursion.next->rows;
+  return MakeStep(std::move(recursion), node.columns, rows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::WorkingTable& node, const Wanted&) {
+  if (node.query == nullptr) return MakeStep(WorkingTablePlan{node.table}, node.columns, node.rows);
+  return MakeStep(CommonTablePlan{node.table, node.query}, node.columns, node.rows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::SetOperation& node, const Wanted& above) {
+  const bool any_rows = node.kind == logical::SetOperation::Kind::kUnionAll && above.order.empty();
+  std::vector<PlanPtr> inputs;
+  double rows = 0;
+  for (const logical::SetOperation::Input& input : node.inputs) {
+    Wanted wanted;
+    if (any_rows) wanted = {.attributes = {}, .rows = above.rows, .first = above.first};
+    inputs.push_back(BuildInput(input, std::move(wanted)));
+    rows += inputs.back()->rows;
+  }
+  if (node.kind == logical::SetOperation::Kind::kUnionAll)
+    return MakeStep(AppendPlan{std::move(inputs)}, node.columns, rows);
+  SetOperationPlan operation{.left = std::move(inputs[0]),
+                             .right = std::move(inputs[1]),
+                             .except = node.kind == logical::SetOperation::Kind::kExcept,
+                             .all = node.all};
+  return MakeStep(std::move(operation), node.columns, rows / 2);
+}
+
+}  // namespace sql

@@ -1,0 +1,149 @@
+// PhysicalPlanner: turns a logical tree into an executable Plan.
+//
+// Plan nodes are built bottom-up. Each parent passes its requirements down: columns, a preferred
+// order and a row limit. Attributes become positions in rows. A subquery's outer references become
+// variables, which the executor sets for each outer row.
+#ifndef SQL_PLAN_OPTIMIZE_PHYSICAL_PLANNER_H_
+#define SQL_PLAN_OPTIMIZE_PHYSICAL_PLANNER_H_
+
+#include <cstddef>
+#include <limits>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/plan/bind/query_binder.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/logical.h"
+#include "sql/plan/optimize/access_path.h"
+#include "sql/plan/optimize/ordering.h"
+#include "sql/plan/plan.h"
+
+namespace sql {
+
+// The attribute at each position of a row.
+using Layout = std::vector<Attribute>;
+// Returns the layout of a whole row of `table`, whose attributes start at `first`.
+Layout RowLayout(const Table& table, Attribute first);
+
+struct Step {
+  std::shared_ptr<Plan> plan;
+  Layout layout;
+  Ordering ordering = {};
+  // The step is a large scan of a covering index, so work on its rows can be pushed down to the
+  // shards.
+  bool long_scan = false;
+};
+
+struct Wanted {
+  AttributeSet attributes;
+  // The preferred order, which would avoid a sort.
+  std::vector<OrderColumn> order = {};
+  // How many leading rows in that order are needed. `rows` is an estimate; `first` is the exact
+  // count, or null if that is unknown.
+  double rows = std::numeric_limits<double>::infinity();
+  ExpressionPtr first = {};
+};
+
+class PhysicalPlanner {
+ public:
+  explicit PhysicalPlanner(Binding* binding) : binding_(*binding) {}
+  PhysicalPlanner(const PhysicalPlanner&) = delete;
+  PhysicalPlanner& operator=(const PhysicalPlanner&) = delete;
+
+  Step Build(const logical::Relation& relation, const Wanted& wanted);
+  // Builds a step that outputs exactly the query's columns.
+  Step Build(const Query& query);
+  // Builds a step whose rows start with `first_columns`, as UPDATE and DELETE require.
+  Step BuildWith(const logical::Relation& relation, const Layout& first_columns,
+                 const AttributeSet& wanted);
+
+  // Returns any error found during planning. The plan may run only if this is OK.
+  const absl::Status& status() const { return mistake_; }
+
+  // --- Building blocks for JoinPlanner and ChangePlanner ---
+
+  // These replace attributes with positions in `layout`, and outer references with variables.
+  ExpressionPtr Lower(const ExpressionPtr& expression, const Layout& layout);
+  std::vector<ExpressionPtr> Lower(const std::vector<ExpressionPtr>& expressions,
+                                   const Layout& layout);
+  std::vector<SortKey> Lower(const std::vector<SortKey>& keys, const Layout& layout);
+
+  Step MakeStep(Plan::Node node, Layout layout, double rows, Ordering ordering = {});
+  Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
+  Step Project(Step input, const std::vector<Query::Column>& columns);
+  std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;
+  // Plans a scan for the rows that satisfy all conditions.
+  Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted);
+  // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
+  ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
+                    const Layout& outer);
+  // Returns the columns that a scan must read: those in `wanted` and those that the filter uses.
+  static Layout LayoutOf(const TableColumns& table, const AttributeSet& wanted,
+                         const std::vector<ExpressionPtr>& filter);
+
+  Step Apply(Step input, const logical::Subquery& subquery);
+  // Runs `right` for each row of `left`.
+  Step LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
+                   const std::vector<ExpressionPtr>& conditions, const AttributeSet& wanted);
+
+  const Binding& binding() const { return binding_; }
+
+ private:
+  using Arguments = std::vector<SubqueryArgument>;
+  // Maps each outer reference of a subquery to a variable.
+  struct Frame {
+    Frame* around = nullptr;
+    bool repeated = false;  // The subquery may run more than once.
+    std::vector<std::pair<Attribute, size_t>> variables = {};
+  };
+
+  Step BuildNode(const logical::Values& node, const Wanted& wanted);
+  Step BuildNode(const logical::Scan& node, const Wanted& wanted);
+  Step BuildNode(const logical::FunctionScan& node, const Wanted& wanted);
+  Step BuildNode(const logical::Subquery& node, const Wanted& wanted);
+  Step BuildNode(const logical::Join& node, const Wanted& wanted);
+  Step BuildNode(const logical::PairJoin& node, const Wanted& wanted);
+  Step BuildNode(const logical::Extend& node, const Wanted& wanted);
+  Step BuildNode(const logical::Apply& node, const Wanted& wanted);
+  Step BuildNode(const logical::Aggregation& node, const Wanted& wanted);
+  Step BuildNode(const logical::Window& node, const Wanted& wanted);
+  Step BuildNode(const logical::Distinct& node, const Wanted& wanted);
+  Step BuildNode(const logical::Sort& node, const Wanted& wanted);
+  Step BuildNode(const logical::Limit& node, const Wanted& wanted);
+  Step BuildNode(const logical::LockRows& node, const Wanted& wanted);
+  Step BuildNode(const logical::SetOperation& node, const Wanted& wanted);
+  Step BuildNode(const logical::Recursion& node, const Wanted& wanted);
+  Step BuildNode(const logical::WorkingTable& node, const Wanted& wanted);
+  // Plans one input of a set operation. The attributes in `wanted` are derived from `input.values`.
+  PlanPtr BuildInput(const logical::SetOperation::Input& input, Wanted wanted);
+
+  OutputColumn OutputOf(Attribute attribute) const;
+  ExpressionPtr VariableFor(Attribute attribute, const Type& type);
+  // Returns the assignments that set a subquery's variables from an outer row of `layout`.
+  Arguments ArgumentsOf(const Frame& frame, const Layout& layout);
+  ExpressionPtr FirstRows(const logical::Limit& limit);
+  // Lowers an expression for a step that cannot wait. If the expression may wait, a projection on
+  // top of `input` computes it instead. Positions in the input's rows stay valid.
+  ExpressionPtr LowerOn(const ExpressionPtr& expression, Step* input);
+  std::vector<ExpressionPtr> LowerOn(std::vector<ExpressionPtr> expressions, Step* input);
+  std::vector<SortKey> LowerOn(std::vector<SortKey> keys, Step* input);
+  // Gives the scan `step` a HashedScan if that pays off. `cost` is the cost of one run.
+  void AddHashedScan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                     const Wanted& wanted, double cost, Step* step);
+  // Plans LockRowsPlan::recheck, whose rows start with `layout`. `frame` receives what it needs
+  // from the changed row.
+  PlanPtr BuildRecheck(const logical::LockRows& node, const Layout& layout, Frame* frame);
+  Frame FrameFor(const AttributeSet& outer) const;
+  // Reorders the columns of `input` so that its rows start with `first_columns`.
+  Step StartWith(Step input, const Layout& first_columns);
+
+  Binding& binding_;
+  Frame* frame_ = nullptr;  // Null in the outermost query.
+  absl::Status mistake_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_PHYSICAL_PLANNER_H_

@@ -1,0 +1,252 @@
+// Plans table scans and subqueries.
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/estimates.h"
+#include "sql/plan/optimize/physical_planner.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+// --- Tables ---
+
+Layout RowLayout(const Table& table, Attribute first) {
+  Layout layout(table.columns.size());
+  std::iota(layout.begin(), layout.end(), first);
+  return layout;
+}
+
+Layout PhysicalPlanner::LayoutOf(const TableColumns& table, const AttributeSet& wanted,
+                                 const std::vector<ExpressionPtr>& filter) {
+  AttributeSet read = wanted;
+  for (const ExpressionPtr& condition : filter) AddAttributes(*condition, &read);
+  Layout layout;
+  for (size_t i = 0; i < table.table->columns.size(); ++i) {
+    if (read.Has(table.first + i)) layout.push_back(table.first + i);
+  }
+  return layout;
+}
+
+ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& path,
+                                   const Layout& layout, const Layout& outer) {
+  if (const Table& table = *scan.table.table; table.view && !table.view->populated) {
+    mistake_.Update(SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("materialized view \"", table.name, "\" has not been populated"),
+         .hint = "Use the REFRESH MATERIALIZED VIEW command."}));
+  }
+  ScanPlan plan{.table = scan.table.table,
+                .index = path.index,
+                .columns = {},
+                .spans = {},
+                .backward = path.backward,
+                .lock = scan.lock};
+  plan.columns.reserve(layout.size());
+  for (const Attribute attribute : layout) plan.columns.push_back(attribute - scan.table.first);
+  plan.spans.reserve(path.spans.size());
+  const auto lower = [&](const std::optional<KeySpan::Bound>& bound) {
+    std::optional<KeySpan::Bound> lowered = bound;
+    if (bound.has_value()) lowered->value = Lower(bound->value, outer);
+    return lowered;
+  };
+  for (const KeySpan& span : path.spans) {
+    plan.spans.push_back({.prefix = Lower(span.prefix, outer),
+                          .arrays = span.arrays,
+                          .low = lower(span.low),
+                          .high = lower(span.high),
+                          .search = span.search});
+  }
+  if (!path.filter.empty()) plan.filter = MakeAnd(Lower(path.filter, layout));
+  return plan;
+}
+
+Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                           const Wanted& wanted) {
+  const TableColumns& table = scan.table;
+  if (table.table->indexes.empty()) {
+    Layout layout = LayoutOf(table, wanted.attributes, conditions);
+    SystemViewPlan view{.view = table.table, .columns = {}};
+    for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
+    if (frame_ == nullptr || !frame_->repeated || table.table->sequence ||
+        VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
+      return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
+    }
+    // A system view is computed whole, so a correlated subquery keeps its rows from the first run.
+    // Such a scan has no index.
+    double rows = table.rows;
+    for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
+    Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}},
+                         std::move(layout), std::max(1.0, rows));
+    AddHashedScan(scan, std::move(conditions), wanted, /*cost=*/0, &step);
+    return step;
+  }
+  AccessPath path = ChooseAccess({.table = table,
+                                  .conditions = conditions,
+                                  .wanted = wanted.attributes,
+                                  .order = wanted.order,
+                                  .rows_wanted = wanted.rows});
+  // Without locks, a row need not match the index entry that led to it.
+  if (scan.lock == RowLock::kNone) path.filter = conditions;
+  Layout layout = LayoutOf(table, wanted.attributes, path.filter);
+  ScanPlan plan = MakeScan(scan, path, layout, {});
+  const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries;
+  plan.filter_at_shards =
+      is_long && plan.filter != nullptr && IsShared(scan.lock) && 2 * path.rows <= path.entries;
+  double rows = path.rows;
+  if (path.ordering.Satisfies(wanted.order)) {
+    rows = std::min(rows, wanted.rows);
+    plan.limit = Lower(wanted.first, {});
+  }
+  Step step = MakeStep(std::move(plan), std::move(layout), rows, std::move(path.ordering));
+  step.long_scan = is_long;
+  if (frame_ != nullptr && frame_->repeated && IsShared(scan.lock))
+    AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
+  return step;
+}
+
+// --- Subqueries ---
+
+namespace {
+
+// Adds a key and its probe if the condition equates a column in `own` with an outer value.
+void AddHashKey(const ExpressionPtr& condition, const AttributeSet& own, HashedScan* hashed) {
+  const Call* const call = As<Call>(condition);
+  if (call == nullptr || call->function->comparison != Comparison::kEqual) return;
+  for (const size_t side : {0, 1}) {
+    if (!own.HasAll(AttributesOf(*call->arguments[side])) ||
+        own.HasAnyOf(AttributesOf(*call->arguments[1 - side])))
+      continue;
+    hashed->keys.push_back(Relabelled(call->arguments[side], call->function->arguments[0]));
+    hashed->probes.push_back(call->arguments[1 - side]);
+    return;
+  }
+}
+
+}  // namespace
+
+// The switch comes when the single runs have cost as much as reading all rows would. The total is
+// then at most twice that of the better choice, however many outer rows there are.
+void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions conditions,
+                                    const Wanted& wanted, double cost, Step* step) {
+  constexpr double kTestsPerRead = 10;  // Testing a kept row is much cheaper than reading one.
+  constexpr double kLookupsMin = 16;    // A few lookups must not lock a whole table.
+  if (VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) return;
+  AttributeSet own;
+  own.AddRange(scan.table.first, scan.table.table->columns.size());
+  const Conditions correlated = TakeIf(&conditions, [&](const ExpressionPtr& condition) {
+    return !own.HasAll(AttributesOf(*condition));
+  });
+  HashedScan hashed{.number = step->plan->step};
+  for (const ExpressionPtr& condition : correlated) AddHashKey(condition, own, &hashed);
+
+  Wanted read{.attributes = AttributesOf(correlated)};
+  for (const Attribute attribute : step->layout) read.attributes.Add(attribute);
+  if (step->ordering.Satisfies(wanted.order)) read.order = wanted.order;
+  for (const OrderColumn& column : read.order) read.attributes.Add(column.attribute);
+  if (!std::ranges::all_of(read.order,
+                           [&](const OrderColumn& column) { return own.Has(column.attribute); }))
+    return;
+  if (!scan.table.table->indexes.empty()) {
+    const AccessPath path =
+        ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
+    double tests = path.rows;
+    for (size_t i = 0; i < hashed.keys.size(); ++i) tests *= kEqualSelectivity;
+    const bool only_keys = !correlated.empty() && hashed.keys.size() == correlated.size();
+    if (!only_keys && tests > kTestsPerRead * (kRoundTripCost + cost)) return;
+    hashed.after_runs = static_cast<size_t>(
+        cost >= path.cost ? 1
+                          : std::max(kLookupsMin, kKeepCost * path.cost / (kRoundTripCost + cost)));
+  }
+
+  Frame* const frame = std::exchange(frame_, nullptr);
+  Step all = StartWith(Scan(scan, std::move(conditions), read), step->layout);
+  frame_ = frame;
+  if (!all.ordering.Satisfies(read.order)) {
+    SortPlan sort{.input = all.plan, .keys = {}};
+    for (const OrderColumn& column : read.order)
+      sort.keys.push_back({Lower(binding_.Ref(column.attribute), all.layout), column.order});
+    all = MakeStep(std::move(sort), all.layout, all.plan->rows);
+  }
+  hashed.all = all.plan;
+  hashed.keys = Lower(hashed.keys, all.layout);
+  hashed.probes = Lower(hashed.probes, {});
+  hashed.condition = MakeAnd(Lower(correlated, all.layout));
+  std::get<ScanPlan>(step->plan->node).hashed = std::make_shared<HashedScan>(std::move(hashed));
+  step->ordering = {.columns = read.order};
+  step->long_scan = false;
+}
+
+PhysicalPlanner::Frame PhysicalPlanner::FrameFor(const AttributeSet& outer) const {
+  return {.around = frame_, .repeated = !outer.empty() || (frame_ != nullptr && frame_->repeated)};
+}
+
+PhysicalPlanner::Arguments PhysicalPlanner::ArgumentsOf(const Frame& frame, const Layout& layout) {
+  Arguments arguments;
+  for (const auto& [attribute, variable] : frame.variables) {
+    arguments.push_back({.variable = variable, .value = Lower(binding_.Ref(attribute), layout)});
+  }
+  return arguments;
+}
+
+Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
+  Frame frame = FrameFor(OuterAttributesOf(*subquery.query));
+  frame_ = &frame;
+  Wanted wanted;
+  std::vector<Query::Column> columns;
+  if (subquery.value != nullptr) {
+    AddAttributes(*subquery.value, &wanted.attributes);
+    columns.push_back({.name = binding_.Info(subquery.result).name, .value = subquery.value});
+  }
+  if (subquery.kind == SubqueryPlan::Kind::kExists) wanted.rows = 1;
+  Step query = Build(*subquery.query, wanted);
+  if (subquery.value != nullptr) query = Project(std::move(query), columns);
+  frame_ = frame.around;
+
+  const double rows = input.plan->rows;
+  SubqueryPlan plan{.kind = subquery.kind,
+                    .input = std::move(input.plan),
+                    .subquery = std::move(query.plan),
+                    .arguments = ArgumentsOf(frame, input.layout),
+                    .guard = Lower(subquery.guard, input.layout)};
+  input.layout.push_back(subquery.result);
+  return MakeStep(std::move(plan), std::move(input.layout), rows, std::move(input.ordering));
+}
+
+Step PhysicalPlanner::BuildNode(const logical::Apply& node, const Wanted& wanted) {
+  if (!wanted.attributes.Has(node.subquery.result)) return Build(*node.input, wanted);
+  Wanted below = wanted;
+  const auto ours = [&](const OrderColumn& column) {
+    return column.attribute == node.subquery.result;
+  };
+  if (std::any_of(wanted.order.begin(), wanted.order.end(), ours))
+    below = {.attributes = wanted.attributes};
+  below.attributes.AddAll(OuterAttributesOf(node.subquery));
+  return Apply(Build(*node.input, below), node.subquery);
+}
+
+Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
+                                  const std::vector<ExpressionPtr>& conditions,
+                                  const AttributeSet& wanted) {
+  Frame frame = FrameFor(OuterAttributesOf(right));
+  frame_ = &frame;
+  Wanted inside{.attributes = wanted};
+  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &inside.attributes);
+  Step query = Build(right, inside);
+  frame_ = frame.around;
+
+  const double rows = left.plan->rows * query.plan->rows;
+  LateralJoinPlan plan{.kind = kind,
+                       .input = std::move(left.plan),
+                       .subquery = std::move(query.plan),
+                       .arguments = ArgumentsOf(frame, left.layout)};
+  Layout layout = std::move(left.layout);
+  layout.insert(layout.end(), query.layout.begin(), query.layout.end());
+  if (!conditions.empty()) plan.condition = MakeAnd(Lower(conditions, layout));
+  left.ordering.total = false;
+  return MakeStep(std::move(plan), std::move(layout), rows, std::move(left.ordering));
+}
+
+}  // namespace sql

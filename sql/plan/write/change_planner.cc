@@ -1,0 +1,246 @@
+#include "sql/plan/write/change_planner.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/placement.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+namespace {
+
+std::vector<ExpressionPtr>& ReturningOf(Plan::Node* change) {
+  if (auto* insert = std::get_if<InsertPlan>(change)) return insert->returning;
+  if (auto* update = std::get_if<UpdatePlan>(change)) return update->returning;
+  return std::get<DeletePlan>(*change).returning;
+}
+
+// Binds the right side of an assignment, or returns null for DEFAULT. `row` carries the values of
+// SET (a, b) = (SELECT ...) from one assignment to the next.
+absl::StatusOr<ExpressionPtr> BindAssigned(const syntax::Assignment& assignment,
+                                           ExpressionBinder* binder,
+                                           std::vector<ExpressionPtr>* row) {
+  const syntax::Expression* const value = assignment.value.get();
+  if (assignment.row_size == 0) {
+    if (!std::holds_alternative<syntax::DefaultValue>(value->node)) return binder->Bind(*value);
+    if (assignment.part == nullptr) return ExpressionPtr();
+    return NotSupported("setting a part of a column to DEFAULT", value->position);
+  }
+  if (value != nullptr) {
+    ASSIGN_OR_RETURN(
+        *row, binder->BindRowSubquery(std::get<syntax::Subquery>(value->node), value->position));
+    if (row->size() != assignment.row_size) {
+      return SqlError(sqlstate::kSyntaxError, "number of columns does not match number of values",
+                      value->position);
+    }
+  }
+  return (*row)[assignment.row_position];
+}
+
+}  // namespace
+
+absl::Status GeneratedAlways(const Column& column, std::string message, std::string hint) {
+  const char* const kind =
+      column.generated() ? "a generated column" : "an identity column defined as GENERATED ALWAYS";
+  return SqlError({.sqlstate = sqlstate::kGeneratedAlways,
+                   .message = std::move(message),
+                   .detail = absl::StrCat("Column \"", column.name, "\" is ", kind, "."),
+                   .hint = std::move(hint)});
+}
+
+// --- Shared by all statements ---
+
+absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Statement& change) {
+  if (const auto* insert = std::get_if<syntax::Insert>(&change.node)) return Plan(*insert);
+  if (const auto* update = std::get_if<syntax::Update>(&change.node)) return Plan(*update);
+  if (const auto* deletion = std::get_if<syntax::Delete>(&change.node)) return Plan(*deletion);
+  return InternalError("this kind of statement changes no rows");
+}
+
+absl::Status ChangePlanner::BindWith(const std::vector<syntax::CommonTable>& with) {
+  with_.tables = &with;
+  with_.visible = with.size();
+  if (role_ != Role::kWithQuery) RETURN_IF_ERROR(BindChanges(&binding_, with));
+  return CheckCommonTables(&binding_, with);
+}
+
+absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, const char* verb,
+                                       int position) {
+  ASSIGN_OR_RETURN(target_, ChangeTarget::Find(&binding_, name, verb, position));
+  if (table().is_materialized_view() && role_ != Role::kPopulation) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("cannot change materialized view \"", table().name, "\""));
+  }
+  first_ = binding_.AddTable(table());
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindAssignments(
+    const std::vector<syntax::Assignment>& assignments, Attribute first, ExpressionBinder* binder) {
+  Values values(table().columns.size());
+  AttributeSet in_parts;
+  std::vector<ExpressionPtr> row;
+  for (const syntax::Assignment& assignment : assignments) {
+    ASSIGN_OR_RETURN(const size_t i, target_->FindColumn(assignment.column, assignment.position));
+    if (values[i] != nullptr && (assignment.part == nullptr || !in_parts.Has(i))) {
+      return SqlError(
+          sqlstate::kSyntaxError,
+          absl::StrCat("multiple assignments to same column \"", assignment.column, "\""),
+          assignment.position);
+    }
+    ASSIGN_OR_RETURN(ExpressionPtr value, BindAssigned(assignment, binder, &row));
+    if (value == nullptr) {
+      ASSIGN_OR_RETURN(values[i], target_->DefaultOf(i));
+      continue;
+    }
+    const Column& column = table().columns[i];
+    if (column.generated() || column.identity == Column::Identity::kAlways) {
+      return GeneratedAlways(
+          column, absl::StrCat("column \"", column.name, "\" can only be updated to DEFAULT"));
+    }
+    if (assignment.part != nullptr) {
+      const ExpressionPtr whole = values[i] != nullptr ? values[i] : binding_.Ref(first + i);
+      ASSIGN_OR_RETURN(value, binder->AssignPart(whole, *assignment.part, value));
+      in_parts.Add(i);
+    }
+    const int position = assignment.value ? assignment.value->position : assignment.position;
+    ASSIGN_OR_RETURN(values[i], CastForColumn(&binding_, column, std::move(value), position));
+  }
+  return values;
+}
+
+absl::StatusOr<ChangePlanner::Returning> ChangePlanner::BindReturning(
+    const syntax::TableName& name, const std::vector<syntax::SelectItem>& items, bool new_rows) {
+  Returning returning;
+  Scope scope(nullptr, &with_);
+  ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &returning.found));
+  RETURN_IF_ERROR(scope.Append(others_, -1));
+  if (new_rows) {
+    ASSIGN_OR_RETURN(returning.checks, target_->BindCheckOptions(views, first_, &returning.found));
+  }
+  ASSIGN_OR_RETURN(returning.columns,
+                   BindItems(&binding_, scope, items, {.name = "RETURNING"}, &returning.found));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &returning.columns));
+  const AttributeSet used = returning.Inputs();
+  std::erase_if(returning.found.subqueries,
+                [&](const logical::Subquery& subquery) { return !used.Has(subquery.result); });
+  return returning;
+}
+
+AttributeSet ChangePlanner::Returning::Inputs() const {
+  AttributeSet inputs = AttributesOf(checks);
+  for (const Query::Column& column : columns) AddAttributes(*column.value, &inputs);
+  return DependenciesOf(found, std::move(inputs));
+}
+
+Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& layout,
+                           Returning returning) {
+  std::vector<ExpressionPtr>& output = ReturningOf(&change);
+  if (returning.found.subqueries.empty() && returning.checks.empty()) {
+    for (const Query::Column& column : returning.columns)
+      output.push_back(planner_.Lower(column.value, layout));
+    Step step = planner_.MakeStep(std::move(change), {}, rows);
+    step.plan->output = planner_.OutputOf(returning.columns);
+    return step;
+  }
+  for (const Attribute attribute : layout)
+    output.push_back(planner_.Lower(binding_.Ref(attribute), layout));
+  Step step = planner_.MakeStep(std::move(change), layout, rows);
+  for (logical::Subquery& subquery : returning.found.subqueries) {
+    binding_.HoldWrites();
+    subquery.query = Simplify(std::move(subquery.query));
+    step = planner_.Apply(std::move(step), subquery);
+  }
+  return planner_.Project(planner_.Filter(std::move(step), returning.checks), returning.columns);
+}
+
+// --- UPDATE and DELETE ---
+
+absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
+                                             const std::vector<syntax::FromItemPtr>& others,
+                                             const syntax::ExpressionPtr& where, RowLock lock,
+                                             int position) {
+  Scope scope(nullptr, &with_);
+  Found found;
+  ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &found));
+  const bool scan_locks = binding_.isolation() == Isolation::kSerializable;
+  logical::RelationPtr rows =
+      logical::Make(logical::Scan{.table = binding_.ColumnsOf(table(), first_),
+                                  .lock = scan_locks ? RowLock::kExclusive : RowLock::kPlain});
+  rows = ApplySubqueries(std::move(rows), std::move(found.subqueries));
+  ASSIGN_OR_RETURN(rows, target_->Restrict(views, std::move(rows)));
+  if (!others.empty()) {
+    ASSIGN_OR_RETURN(From from, BindFrom(&binding_, others, nullptr, &with_));
+    others_ = std::move(from.scope);
+    RETURN_IF_ERROR(scope.Append(others_, position));
+    rows = Combine(std::move(rows), std::move(from.relation));
+  }
+  if (where != nullptr) {
+    ASSIGN_OR_RETURN(rows, BindWhere(&binding_, scope, *where, kWhere, std::move(rows)));
+  }
+  if (!scan_locks) {
+    rows = logical::Make(logical::LockRows{.input = std::move(rows),
+                                           .tables = {binding_.ColumnsOf(table(), first_)},
+                                           .lock = lock,
+                                           .for_change = true});
+  }
+  return From{.relation = std::move(rows), .scope = std::move(scope)};
+}
+
+Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& wanted) {
+  if (!others_.tables().empty()) {
+    // A row is changed once, however many others it is joined with.
+    logical::Distinct distinct{.input = std::move(rows), .keys = {}};
+    for (const IndexColumn& column : table().primary().columns)
+      distinct.keys.push_back(binding_.Ref(first_ + column.column));
+    rows = logical::Make(std::move(distinct));
+  }
+  return planner_.BuildWith(*Simplify(std::move(rows)), RowLayout(table(), first_), wanted);
+}
+
+absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
+  RETURN_IF_ERROR(BindWith(update.with));
+  RETURN_IF_ERROR(FindTarget(update.table, "update", update.position));
+  ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, RowLock::kExclusive,
+                                       update.position));
+  Found found;
+  ExpressionBinder binder(&binding_, &rows.scope, {.name = "UPDATE"}, &found);
+  ASSIGN_OR_RETURN(const Values values, BindAssignments(update.assignments, first_, &binder));
+  auto plan = NewPlan<UpdatePlan>();
+  for (size_t i = 0; i < values.size(); ++i) {
+    if (values[i] == nullptr) continue;
+    plan.columns.push_back(i);
+    plan.values.push_back(values[i]);
+  }
+  ASSIGN_OR_RETURN(Returning returning,
+                   BindReturning(update.table, update.returning, /*new_rows=*/true));
+  AttributeSet wanted = returning.Inputs();
+  wanted.AddAll(AttributesOf(plan.values));
+  const Step input =
+      ReadRows(ApplySubqueries(std::move(rows.relation), std::move(found.subqueries)), wanted);
+  plan.values = planner_.Lower(plan.values, input.layout);
+  plan.input = input.plan;
+  return Finish(std::move(plan), input.plan->rows, input.layout, std::move(returning));
+}
+
+absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
+  RETURN_IF_ERROR(BindWith(deletion.with));
+  RETURN_IF_ERROR(FindTarget(deletion.table, "delete from", deletion.position));
+  ASSIGN_OR_RETURN(From rows, BindRows(deletion.table, deletion.using_tables, deletion.where,
+                                       RowLock::kDelete, deletion.position));
+  ASSIGN_OR_RETURN(Returning returning,
+                   BindReturning(deletion.table, deletion.returning, /*new_rows=*/false));
+  const Step input = ReadRows(std::move(rows.relation), returning.Inputs());
+  auto plan = NewPlan<DeletePlan>();
+  plan.input = input.plan;
+  return Finish(std::move(plan), input.plan->rows, input.layout, std::move(returning));
+}
+
+}  // namespace sql

@@ -1,0 +1,111 @@
+// ChangePlanner: plans one INSERT, UPDATE, DELETE or COPY FROM as a write step above a query.
+#ifndef SQL_PLAN_WRITE_CHANGE_PLANNER_H_
+#define SQL_PLAN_WRITE_CHANGE_PLANNER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/change_target.h"
+#include "sql/plan/optimize/physical_planner.h"
+#include "sql/syntax/statement.h"
+
+namespace sql {
+
+class ChangePlanner {
+ public:
+  enum class Role : uint8_t {
+    kStatement,
+    kWithQuery,
+    kPopulation,  // May write a materialized view.
+  };
+
+  // `outer` holds the WITH queries that precede a kWithQuery.
+  ChangePlanner(Binding* binding, Role role, const CommonTables* outer = nullptr)
+      : binding_(*binding), role_(role), planner_(binding), with_{.outer = outer} {}
+
+  absl::StatusOr<Step> Plan(const syntax::Statement& change);
+  absl::StatusOr<Step> Plan(const syntax::Insert& insert);
+  absl::StatusOr<Step> Plan(const syntax::Update& update);
+  absl::StatusOr<Step> Plan(const syntax::Delete& deletion);
+  // The plan's source is a placeholder row with one value for each column that the client sends.
+  absl::StatusOr<Step> Plan(const syntax::Copy& copy);
+
+  const PhysicalPlanner& planner() const { return planner_; }
+
+ private:
+  // RETURNING and the check options of views, which are evaluated on each written row.
+  struct Returning {
+    std::vector<Query::Column> columns;
+    std::vector<ExpressionPtr> checks;
+    Found found;
+
+    AttributeSet Inputs() const;
+  };
+  // For each column of the table, its new value, or null if it has none.
+  using Values = std::vector<ExpressionPtr>;
+
+  const Table& table() const { return target_->table(); }
+  template <typename Change>
+  Change NewPlan() const {
+    return {.table = &table(), .rules = &target_->rules(), .counted = role_ != Role::kWithQuery};
+  }
+
+  absl::Status BindWith(const std::vector<syntax::CommonTable>& with);
+  absl::Status FindTarget(const syntax::TableName& name, const char* verb, int position);
+  // Binds a SET list for the row whose attributes start at `first`.
+  absl::StatusOr<Values> BindAssignments(const std::vector<syntax::Assignment>& assignments,
+                                         Attribute first, ExpressionBinder* binder);
+  absl::StatusOr<Returning> BindReturning(const syntax::TableName& name,
+                                          const std::vector<syntax::SelectItem>& items,
+                                          bool new_rows);
+  // Builds the write step, whose rows have `layout`, and the steps that `returning` needs above it.
+  Step Finish(sql::Plan::Node change, double rows, const Layout& layout, Returning returning);
+
+  // --- UPDATE and DELETE ---
+
+  // Binds the query that finds the rows to change.
+  // At SERIALIZABLE the scan locks all that it reads. Otherwise the rows found get `lock`.
+  absl::StatusOr<From> BindRows(const syntax::TableName& name,
+                                const std::vector<syntax::FromItemPtr>& others,
+                                const syntax::ExpressionPtr& where, RowLock lock, int position);
+  Step ReadRows(logical::RelationPtr rows, const AttributeSet& wanted);
+
+  // --- INSERT and COPY (insert_planner.cc) ---
+
+  // Returns the columns that receive `values`, whose positions in the text are given.
+  absl::StatusOr<std::vector<size_t>> InsertColumns(const syntax::Insert& insert,
+                                                    const std::vector<int>& values) const;
+  absl::StatusOr<std::vector<size_t>> FindColumns(const std::vector<std::string>& names,
+                                                  int position) const;
+  // Prepares a value that INSERT gives explicitly. Returns null if the default takes its place.
+  absl::StatusOr<ExpressionPtr> GivenValue(const syntax::Insert& insert, size_t column,
+                                           ExpressionPtr value, int position);
+  absl::Status AddDefaults(Values* values) const;
+  std::vector<Query::Column> Named(const Values& values) const;
+  // These plan the rows to insert, which have all columns of the table.
+  absl::StatusOr<Step> PlanSource(const syntax::Insert& insert);
+  absl::StatusOr<Step> PlanValues(const syntax::Insert& insert,
+                                  const std::vector<syntax::Expressions>& rows);
+  absl::StatusOr<InsertPlan::Conflict> PlanConflict(const syntax::Insert& insert);
+
+  Binding& binding_;
+  const Role role_;
+  PhysicalPlanner planner_;
+  CommonTables with_;
+  std::optional<ChangeTarget> target_;
+  Attribute first_ = 0;  // The first attribute of the table's row.
+  Scope others_;         // The tables of UPDATE ... FROM and DELETE ... USING.
+};
+
+// Returns the error 428C9 for a value given to a generated column or an ALWAYS identity column.
+absl::Status GeneratedAlways(const Column& column, std::string message, std::string hint = {});
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_WRITE_CHANGE_PLANNER_H_

@@ -1,0 +1,316 @@
+// The part of ChangePlanner that plans INSERT, ON CONFLICT and COPY FROM.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/evaluate.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/optimize/implication.h"
+#include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/write/change_planner.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+namespace {
+
+absl::Status DeferrableArbiter() {
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  "ON CONFLICT does not support deferrable unique constraints/exclusion "
+                  "constraints as arbiters");
+}
+
+// Returns the columns and expressions of an index, on the attributes from `first` on.
+std::vector<ExpressionPtr> KeysOf(const TableRules& rules, const Index& index, Attribute first) {
+  std::vector<ExpressionPtr> keys;
+  for (const IndexColumn& key : index.columns) {
+    const Column& column = rules.table->columns[key.column];
+    if (!column.is_index_expression())
+      keys.push_back(MakeColumnRef(column.type, first + key.column, {}));
+  }
+  for (const ComputedColumn& key : rules.Of(index).expressions)
+    keys.push_back(OnAttributes(key.value, first));
+  return keys;
+}
+
+bool HasEachOf(const std::vector<ExpressionPtr>& all, const std::vector<ExpressionPtr>& some) {
+  return std::ranges::all_of(some, [&](const ExpressionPtr& a) {
+    return std::ranges::any_of(all,
+                               [&](const ExpressionPtr& b) { return AlikeButForType(*a, *b); });
+  });
+}
+
+// Finds the unique index on exactly the target's keys. A full index is preferred to a partial one.
+absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
+                                          const ChangeTarget& target, Attribute first,
+                                          ExpressionBinder* binder) {
+  std::vector<ExpressionPtr> wanted;
+  for (const std::string& name : conflict.columns) {
+    ASSIGN_OR_RETURN(const size_t column, target.FindColumn(name, conflict.position));
+    wanted.push_back(MakeColumnRef(target.table().columns[column].type, first + column, name));
+  }
+  for (const syntax::ExpressionPtr& expression : conflict.expressions) {
+    ASSIGN_OR_RETURN(const ExpressionPtr key, binder->Bind(*expression));
+    wanted.push_back(Fold(key));
+  }
+  ExpressionPtr where = MakeAnd({});
+  if (conflict.index_predicate != nullptr) {
+    ASSIGN_OR_RETURN(where, binder->BindCondition(*conflict.index_predicate));
+  }
+  const Index* partial = nullptr;
+  for (const Index& index : target.table().indexes) {
+    if (!index.unique && !index.deferrable()) continue;
+    const std::vector<ExpressionPtr> keys = KeysOf(target.rules(), index, first);
+    if (!HasEachOf(keys, wanted) || !HasEachOf(wanted, keys)) continue;
+    if (index.deferrable()) return DeferrableArbiter();
+    if (!index.partial()) return &index;
+    if (Implies(Fold(where), OnAttributes(target.rules().Of(index).predicate, first)))
+      partial = &index;
+  }
+  if (partial != nullptr) return partial;
+  return SqlError(
+      sqlstate::kInvalidColumnReference,
+      "there is no unique or exclusion constraint matching the ON CONFLICT specification",
+      conflict.position);
+}
+
+// Returns null if any unique index is an arbiter.
+absl::StatusOr<const Index*> FindArbiter(const syntax::OnConflict& conflict,
+                                         const ChangeTarget& target, Attribute first,
+                                         ExpressionBinder* binder) {
+  const Table& table = target.table();
+  if (!conflict.constraint.empty()) {
+    const Index* const index = table.FindIndex(conflict.constraint);
+    if (index != nullptr && index->deferrable()) return DeferrableArbiter();
+    if (index != nullptr && index->unique) return index;
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("constraint \"", conflict.constraint, "\" for table \"",
+                                 table.name, "\" does not exist"),
+                    conflict.position);
+  }
+  if (!conflict.columns.empty() || !conflict.expressions.empty())
+    return InferArbiter(conflict, target, first, binder);
+  if (conflict.update) {
+    return SqlError(
+        {.sqlstate = sqlstate::kSyntaxError,
+         .message = "ON CONFLICT DO UPDATE requires inference specification or constraint name",
+         .hint = "For example, ON CONFLICT (column_name).",
+         .position = conflict.position});
+  }
+  if (std::ranges::any_of(table.indexes, &Index::deferrable)) return DeferrableArbiter();
+  return nullptr;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<size_t>> ChangePlanner::FindColumns(
+    const std::vector<std::string>& names, int position) const {
+  std::vector<size_t> columns;
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(const size_t column, target_->FindColumn(name, position));
+    if (std::ranges::count(columns, column) > 0) {
+      return SqlError(sqlstate::kDuplicateColumn,
+                      absl::StrCat("column \"", name, "\" specified more than once"), position);
+    }
+    columns.push_back(column);
+  }
+  return columns;
+}
+
+absl::StatusOr<std::vector<size_t>> ChangePlanner::InsertColumns(
+    const syntax::Insert& insert, const std::vector<int>& values) const {
+  std::vector<std::string> names = insert.columns;
+  for (const Column& column : target_->named().columns) {
+    if (insert.columns.empty() && !column.hidden && names.size() < values.size())
+      names.push_back(column.name);
+  }
+  ASSIGN_OR_RETURN(std::vector<size_t> columns, FindColumns(names, insert.position));
+  if (values.size() > columns.size()) {
+    return SqlError(sqlstate::kSyntaxError, "INSERT has more expressions than target columns",
+                    values[columns.size()]);
+  }
+  if (values.size() < columns.size())
+    return SqlError(sqlstate::kSyntaxError, "INSERT has more target columns than expressions");
+  return columns;
+}
+
+absl::StatusOr<ExpressionPtr> ChangePlanner::GivenValue(const syntax::Insert& insert, size_t column,
+                                                        ExpressionPtr value, int position) {
+  using Overriding = syntax::Insert::Overriding;
+  const Column& target = table().columns[column];
+  ASSIGN_OR_RETURN(value, CastForColumn(&binding_, target, std::move(value), position));
+  if (target.generated() ||
+      (target.identity == Column::Identity::kAlways && insert.overriding == Overriding::kNone)) {
+    return GeneratedAlways(
+        target, absl::StrCat("cannot insert a non-DEFAULT value into column \"", target.name, "\""),
+        target.generated() ? "" : "Use OVERRIDING SYSTEM VALUE to override.");
+  }
+  if (target.identity != Column::Identity::kNone && insert.overriding == Overriding::kUserValue)
+    return ExpressionPtr();
+  return value;
+}
+
+absl::Status ChangePlanner::AddDefaults(Values* values) const {
+  for (size_t i = 0; i < values->size(); ++i) {
+    if ((*values)[i] != nullptr) continue;
+    ASSIGN_OR_RETURN((*values)[i], target_->DefaultOf(i));
+  }
+  return absl::OkStatus();
+}
+
+std::vector<Query::Column> ChangePlanner::Named(const Values& values) const {
+  std::vector<Query::Column> columns;
+  for (size_t i = 0; i < values.size(); ++i)
+    columns.push_back({table().columns[i].name, values[i]});
+  return columns;
+}
+
+absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
+                                               const std::vector<syntax::Expressions>& rows) {
+  std::vector<int> positions;
+  for (const syntax::ExpressionPtr& value : rows.front()) positions.push_back(value->position);
+  ASSIGN_OR_RETURN(const std::vector<size_t> columns, InsertColumns(insert, positions));
+  const Scope scope(nullptr, &with_);
+  Found found;
+  ExpressionBinder binder(&binding_, &scope, {.name = "VALUES"}, &found);
+  const Layout layout = RowLayout(table(), first_);
+  logical::Values values{.rows = {}, .columns = layout};
+  values.rows.reserve(rows.size());
+  for (const syntax::Expressions& written : rows) {
+    if (written.size() != columns.size())
+      return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
+    Values& row = values.rows.emplace_back(layout.size());
+    for (size_t i = 0; i < written.size(); ++i) {
+      if (std::holds_alternative<syntax::DefaultValue>(written[i]->node)) continue;
+      ASSIGN_OR_RETURN(ExpressionPtr value, binder.Bind(*written[i]));
+      ASSIGN_OR_RETURN(row[columns[i]],
+                       GivenValue(insert, columns[i], std::move(value), written[i]->position));
+    }
+    RETURN_IF_ERROR(AddDefaults(&row));
+  }
+  logical::RelationPtr relation =
+      JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
+  Step step = planner_.BuildWith(*Simplify(std::move(relation)), layout, {});
+  if (step.layout.size() == layout.size()) return step;
+  // Drop the results of the subqueries.
+  Values row;
+  for (const Attribute column : layout) row.push_back(binding_.Ref(column));
+  return planner_.Project(std::move(step), Named(row));
+}
+
+absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
+  if (insert.source == nullptr) return PlanValues(insert, std::vector<syntax::Expressions>(1));
+  const syntax::Select& source = *insert.source;
+  if (!source.values.empty() && source.with.empty() && source.order_by.empty() &&
+      source.limit == nullptr && source.offset == nullptr)
+    return PlanValues(insert, source.values);
+  ASSIGN_OR_RETURN(Query query, BindQuery(&binding_, source, nullptr, &with_));
+  std::vector<int> positions;
+  for (const Query::Column& column : query.columns) positions.push_back(column.value->position);
+  ASSIGN_OR_RETURN(const std::vector<size_t> columns, InsertColumns(insert, positions));
+  Values row(table().columns.size());
+  for (size_t i = 0; i < columns.size(); ++i) {
+    ASSIGN_OR_RETURN(row[columns[i]],
+                     GivenValue(insert, columns[i], query.columns[i].value, positions[i]));
+  }
+  RETURN_IF_ERROR(AddDefaults(&row));
+  return planner_.Build(Query{Simplify(std::move(query.relation)), Named(row)});
+}
+
+absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::Insert& insert) {
+  const syntax::OnConflict& conflict = *insert.on_conflict;
+  const Attribute existing = binding_.AddTable(table());
+  const Attribute excluded = binding_.AddTable(table());
+  Found found;
+  Scope scope(nullptr, &with_);
+  RETURN_IF_ERROR(target_->AddTo(&scope, insert.table, existing, &found).status());
+  InsertPlan::Conflict plan;
+  ExpressionBinder keys(&binding_, &scope, {.name = "index expression", .subqueries = false},
+                        &found);
+  ASSIGN_OR_RETURN(plan.index, FindArbiter(conflict, *target_, existing, &keys));
+  if (!conflict.update) return plan;
+
+  Scope proposed;
+  const syntax::TableName excluded_name{.name = {"excluded"}, .alias = "excluded"};
+  RETURN_IF_ERROR(target_->AddTo(&proposed, excluded_name, excluded, &found).status());
+  // Unqualified names refer to the existing row.
+  scope.AppendQualified(proposed);
+  ExpressionBinder binder(&binding_, &scope, {.name = "ON CONFLICT"}, &found);
+  ASSIGN_OR_RETURN(plan.update, BindAssignments(conflict.assignments, existing, &binder));
+  if (conflict.where != nullptr) {
+    ASSIGN_OR_RETURN(plan.condition, binder.BindCondition(*conflict.where));
+  }
+
+  Layout layout = RowLayout(table(), existing);
+  for (size_t i = 0; i < plan.update.size(); ++i) {
+    if (plan.update[i] == nullptr) plan.update[i] = binding_.Ref(existing + i);
+    layout.push_back(excluded + i);
+  }
+  if (!found.subqueries.empty()) {
+    binding_.HoldWrites();
+    plan.working_table = binding_.AddWorkingTable();
+    Step step = planner_.MakeStep(WorkingTablePlan{plan.working_table}, layout, 1);
+    for (logical::Subquery& subquery : found.subqueries) {
+      subquery.query = Simplify(std::move(subquery.query));
+      step = planner_.Apply(std::move(step), subquery);
+    }
+    plan.subqueries = step.plan;
+    layout = step.layout;
+  }
+  plan.update = planner_.Lower(plan.update, layout);
+  plan.condition = planner_.Lower(plan.condition, layout);
+  return plan;
+}
+
+absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
+  RETURN_IF_ERROR(BindWith(insert.with));
+  RETURN_IF_ERROR(FindTarget(insert.table, "insert into", insert.position));
+  ASSIGN_OR_RETURN(const Step source, PlanSource(insert));
+  auto plan = NewPlan<InsertPlan>();
+  plan.input = source.plan;
+  if (insert.on_conflict != nullptr) {
+    ASSIGN_OR_RETURN(plan.conflict, PlanConflict(insert));
+  }
+  ASSIGN_OR_RETURN(Returning returning,
+                   BindReturning(insert.table, insert.returning, /*new_rows=*/true));
+  return Finish(std::move(plan), source.plan->rows, RowLayout(table(), first_),
+                std::move(returning));
+}
+
+absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
+  RETURN_IF_ERROR(FindTarget(copy.table, "copy to", copy.position));
+  if (target_->named().kind == Table::Kind::kView) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("cannot copy to view \"", target_->named().name, "\""));
+  }
+  ASSIGN_OR_RETURN(std::vector<size_t> columns, FindColumns(copy.columns, copy.position));
+  for (size_t i = 0; copy.columns.empty() && i < table().columns.size(); ++i) {
+    if (!table().columns[i].hidden && !table().columns[i].generated()) columns.push_back(i);
+  }
+  // A placeholder row, which the executor replaces with the client's rows.
+  ValuesPlan placeholder{.rows = {{}}};
+  Layout given;
+  Values row(table().columns.size());
+  for (const size_t i : columns) {
+    const Column& column = table().columns[i];
+    if (column.generated()) {
+      return SqlError(
+          {.sqlstate = sqlstate::kInvalidColumnReference,
+           .message = absl::StrCat("column \"", column.name, "\" is a generated column"),
+           .detail = "Generated columns cannot be used in COPY."});
+    }
+    placeholder.rows[0].push_back(MakeConstant(column.type, Datum()));
+    given.push_back(first_ + i);
+    ASSIGN_OR_RETURN(row[i], binding_.resolver().WithDomainChecks(binding_.Ref(first_ + i)));
+  }
+  RETURN_IF_ERROR(AddDefaults(&row));
+  auto plan = NewPlan<InsertPlan>();
+  plan.input =
+      planner_.Project(planner_.MakeStep(std::move(placeholder), given, 1), Named(row)).plan;
+  return Finish(std::move(plan), 1, {}, {});
+}
+
+}  // namespace sql

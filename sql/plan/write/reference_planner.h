@@ -1,0 +1,24 @@
+// Plans the work on a foreign key's child table: the search for rows, and the referential actions.
+//
+// Each plan joins the child with a list of keys, which it reads from working table 0. It uses an
+// index on the referencing columns if there is one, and otherwise scans the child once.
+#ifndef SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
+#define SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
+#include "sql/plan/plan.h"
+#include "sql/plan/table_rules.h"
+
+namespace sql {
+
+// The plan returns each of the keys that a child row references.
+absl::StatusOr<PlanPtr> PlanChildSearch(const Catalog& catalog, const BoundReference& reference);
+
+// Plans CASCADE, SET NULL or SET DEFAULT. With `on_update`, each key is followed by its new value.
+absl::StatusOr<PlanPtr> PlanReferentialAction(const Catalog& catalog,
+                                              const BoundReference& reference, bool on_update);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_WRITE_REFERENCE_PLANNER_H_

@@ -1,0 +1,94 @@
+// Salvage: reads the intact data of a generation that LevelDB cannot open or read (PX-LAST-COPY).
+//
+// Guarantees:  outside damage(), it returns exactly the result of a prefix of the store's batches.
+//              Inside, it returns the surviving entries: some may be missing, and deleted ones may
+//              reappear. It changes no file, unlike leveldb::RepairDB, which also drops data
+//              silently.
+// Memory:      the write-ahead logs, tables that lost their index (up to a bound), and one block
+//              and the index of each table that overlaps the current key.
+// Concurrency: one thread. It blocks on the disk and holds LevelDB's lock on the generation.
+#ifndef STORAGE_REPAIR_SALVAGE_H_
+#define STORAGE_REPAIR_SALVAGE_H_
+
+#include <leveldb/env.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "storage/repair/table_walk.h"
+#include "storage/store/damage.h"
+#include "storage/store/manifest.h"
+
+namespace storage {
+
+class Salvage {
+ public:
+  // Which batches to use from write-ahead logs with a bad record: those before it, or all intact
+  // ones. Only kPrefix guarantees a prefix of the writes.
+  enum class Logs : uint8_t { kPrefix, kAllIntact };
+
+  // Reads every file once. UNAVAILABLE: the disk fails, or LevelDB still has the generation open.
+  // `files` outlives the result.
+  static absl::StatusOr<std::unique_ptr<Salvage>> Open(leveldb::Env* files,
+                                                       const std::string& generation, Logs logs);
+  ~Salvage();
+  Salvage(const Salvage&) = delete;
+  Salvage& operator=(const Salvage&) = delete;
+
+  // The key ranges that are damaged in this generation's files.
+  const Damage& damage() const { return damage_; }
+  // Returns the damaged ranges that an earlier salvage recorded in the store.
+  absl::StatusOr<Damage> RecordedDamage();
+  // The first write-ahead log with a bad record. Empty if there is none.
+  const std::string& bad_log() const { return bad_log_; }
+
+  // Visits the keys of a stored range in order. The values come without their checksums.
+  using Visitor = std::function<absl::Status(const std::string& key, absl::string_view value)>;
+  absl::Status ForEach(const KeyRange& stored, const Visitor& visit);
+  absl::StatusOr<std::optional<std::string>> Find(const std::string& stored_key);
+
+ private:
+  struct Table {
+    leveldb::Env* files;
+    std::string path;
+    KeyRange keys;  // From its first intact key to its last. The end is empty if it has none.
+    std::vector<KeyRange> gaps = {};
+  };
+  class Merge;
+
+  explicit Salvage(leveldb::Env* files) : files_(*files) {}
+  absl::Status AddTables(const std::string& generation, const Manifest& manifest);
+  absl::Status AddTable(const std::string& path, const KeyRange& keys);
+  static absl::Status Verify(const KeyRange& keys, Table* table);
+  absl::Status Reindex(const KeyRange& keys, Table* table);
+  absl::Status AddLogs(const Manifest& manifest, Logs logs);
+  void AddBatch(absl::string_view batch, const std::string& path);
+  absl::StatusOr<bool> MissesBatches();
+
+  leveldb::Env& files_;
+  std::unique_ptr<leveldb::Env> reindexed_;  // Holds rebuilt tables in memory.
+  size_t reindexed_bytes_ = 0;
+  leveldb::FileLock* lock_ = nullptr;
+  std::vector<Table> tables_;               // Sorted by first key.
+  std::map<std::string, RawEntry> logged_;  // The last write to each key in the logs.
+  Damage damage_;
+  std::string bad_log_;
+};
+
+// DATA_LOSS if a write-ahead log of the generation has intact batches after a bad one. Opening the
+// store would delete them.
+absl::Status CheckWriteAheadLogs(leveldb::Env* files, const std::string& generation);
+// Reads the tables of a closed generation, and returns DATA_LOSS at the first damaged one.
+absl::Status CheckTables(leveldb::Env* files, const std::string& generation);
+
+}  // namespace storage
+
+#endif  // STORAGE_REPAIR_SALVAGE_H_

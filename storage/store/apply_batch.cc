@@ -1,0 +1,89 @@
+#include "storage/store/apply_batch.h"
+
+#include <algorithm>
+
+#include "runtime/check.h"
+#include "storage/coding.h"
+#include "storage/store/stored_key.h"
+
+namespace storage {
+namespace {
+
+// A larger row is stored in pieces, because LevelDB and snapshots handle an entry as a whole.
+constexpr size_t kWholeRowBytesMax = 4 << 20;
+constexpr size_t kRowPieceBytes = 256 << 10;
+
+leveldb::Slice ToSlice(absl::string_view text) { return {text.data(), text.size()}; }
+
+}  // namespace
+
+void ApplyBatch::Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value) {
+  if (value.size() <= kWholeRowBytesMax)
+    return PutVersion(key, timestamp, VersionKind::kRow, value);
+  uint32_t pieces = 0;
+  for (size_t at = 0; at < value.size(); at += kRowPieceBytes) {
+    PutPiece(key, timestamp, pieces++, value.substr(at, kRowPieceBytes));
+  }
+  PutRowInPieces(key, timestamp, pieces);
+}
+
+void ApplyBatch::PutPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                          absl::string_view bytes) {
+  std::string value(1, static_cast<char>(VersionKind::kPiece));
+  PutStored(PieceKey(DataKey(key, timestamp), index), value.append(bytes.data(), bytes.size()));
+}
+
+void ApplyBatch::PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp,
+                                uint32_t pieces) {
+  std::string count;
+  AppendFixed32(pieces, &count);
+  PutVersion(key, timestamp, VersionKind::kRowInPieces, count);
+}
+
+void ApplyBatch::Delete(absl::string_view key, runtime::Timestamp timestamp) {
+  PutVersion(key, timestamp, VersionKind::kDeletion, {});
+}
+
+void ApplyBatch::PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
+                            absl::string_view row) {
+  stored_key_.clear();
+  AppendDataKey(key, timestamp, &stored_key_);
+  sealed_.assign(1, static_cast<char>(kind));
+  sealed_.append(row.data(), row.size());
+  Seal(stored_key_, &sealed_);
+  changes_->Put(stored_key_, sealed_);
+  ++versions_;
+  newest_ = std::max(newest_, timestamp);
+}
+
+void ApplyBatch::PutStored(absl::string_view stored_key, absl::string_view value) {
+  sealed_.assign(value.data(), value.size());
+  Seal(stored_key, &sealed_);
+  changes_->Put(ToSlice(stored_key), sealed_);
+}
+
+void ApplyBatch::PutState(GroupId group, absl::string_view key, absl::string_view value) {
+  PutStored(StateKey(group, key), value);
+}
+
+void ApplyBatch::DeleteState(GroupId group, absl::string_view key) {
+  changes_->Delete(StateKey(group, key));
+}
+
+void ApplyBatch::SetApplied(GroupId group, absl::string_view applied) {
+  PutStored(AppliedKey(group), applied);
+}
+
+void ApplyBatch::SetHorizon(GroupId group, runtime::Timestamp horizon) {
+  PutStored(GroupKey(group), EncodeGroupRecord({horizon, std::nullopt}));
+}
+
+void ApplyBatch::Append(const ApplyBatch& other) {
+  CHECK_EQ(epoch_, other.epoch_);
+  changes_->Append(*other.changes_);
+  versions_ += other.versions_;
+  newest_ = std::max(newest_, other.newest_);
+  dead_.insert(dead_.end(), other.dead_.begin(), other.dead_.end());
+}
+
+}  // namespace storage

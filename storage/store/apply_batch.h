@@ -1,0 +1,104 @@
+// ApplyBatch: the changes that result from applying log entries. It is written atomically.
+//
+//   ApplyBatch batch(epoch);
+//   batch.Put(key, commit_timestamp, row);
+//   batch.SetApplied(group, EncodeApplied(slot, ...));
+//   CO_RETURN_IF_ERROR(co_await store->Write(std::move(batch)));
+//
+// Versions may be added in any order, above the group's horizon (see Store::CollectGarbage). A
+// (key, timestamp) pair may be repeated only by log replay, with the same value.
+//
+// The epoch is the one in which the group last read its applied state. A store that was reopened
+// since may have lost writes, and refuses the batch.
+//
+// Move-only, and unusable after a move. It may be used on any thread.
+#ifndef STORAGE_STORE_APPLY_BATCH_H_
+#define STORAGE_STORE_APPLY_BATCH_H_
+
+#include <leveldb/write_batch.h>
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "runtime/strong_id.h"
+#include "runtime/time.h"
+#include "storage/ids.h"
+#include "storage/store/stored_key.h"
+
+namespace storage {
+
+// Identifies one opening of a store. It increases with each reopening.
+using StoreEpoch = runtime::StrongId<struct StoreEpochTag, uint64_t>;
+
+// A range of stored keys that is mostly deleted.
+struct DeadRange {
+  KeyRange stored;
+  size_t tombstones = 0;  // The number of entries that were deleted, if it is known.
+};
+
+class ApplyBatch {
+ public:
+  explicit ApplyBatch(StoreEpoch epoch) : epoch_(epoch) {}
+
+  // Writes a version of the row `key` at `timestamp`.
+  void Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value);
+  // Write a large row over several batches: first all pieces, numbered from 0, then the version.
+  void PutPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                absl::string_view bytes);
+  void PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp, uint32_t pieces);
+  // Writes a tombstone for `key` at `timestamp`.
+  void Delete(absl::string_view key, runtime::Timestamp timestamp);
+
+  // Changes the group's unversioned state, such as the locks of prepared transactions. Snapshots
+  // include this state.
+  void PutState(GroupId group, absl::string_view key, absl::string_view value);
+  void DeleteState(GroupId group, absl::string_view key);
+
+  // Records how far the group has applied its log. The store does not interpret the bytes.
+  void SetApplied(GroupId group, absl::string_view applied);
+  // Sets the horizon of a group that inherits rows, whose older versions may have been collected.
+  void SetHorizon(GroupId group, runtime::Timestamp horizon);
+
+  // Tells the store that a range of stored keys is mostly deleted after this batch, so that it can
+  // free the disk space, and drop LevelDB's tombstones.
+  void MarkDead(KeyRange stored, size_t tombstones = 0) {
+    dead_.push_back({std::move(stored), tombstones});
+  }
+  std::vector<DeadRange> TakeDead() { return std::exchange(dead_, {}); }
+
+  // Appends the changes of `other`, which must have the same epoch.
+  void Append(const ApplyBatch& other);
+
+  StoreEpoch epoch() const { return epoch_; }
+  // The number of row versions, including tombstones.
+  size_t versions() const { return versions_; }
+  // The highest timestamp of those versions.
+  runtime::Timestamp newest() const { return newest_; }
+  // The batch's size in memory and in LevelDB's log.
+  size_t bytes() const { return changes_->ApproximateSize(); }
+  // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
+  leveldb::WriteBatch& changes() { return *changes_; }
+  void PutStored(absl::string_view stored_key, absl::string_view value);
+
+ private:
+  void PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
+                  absl::string_view row);
+
+  StoreEpoch epoch_;
+  // Held by pointer, because moving a WriteBatch copies it, and a snapshot's batch has a megabyte.
+  std::unique_ptr<leveldb::WriteBatch> changes_ = std::make_unique<leveldb::WriteBatch>();
+  size_t versions_ = 0;
+  runtime::Timestamp newest_ = runtime::Timestamp::Min();
+  std::vector<DeadRange> dead_;
+  // Scratch buffers, reused to avoid allocations.
+  std::string stored_key_;
+  std::string sealed_;
+};
+
+}  // namespace storage
+
+#endif  // STORAGE_STORE_APPLY_BATCH_H_

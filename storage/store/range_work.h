@@ -1,0 +1,43 @@
+// Incremental deletion of stored keys, for garbage collection and the removal of ranges.
+//
+// Each call examines a bounded number of a view's entries, adds deletions to a batch, and returns a
+// resume position. The caller writes the batch. Blocks on the disk.
+#ifndef STORAGE_STORE_RANGE_WORK_H_
+#define STORAGE_STORE_RANGE_WORK_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/time.h"
+#include "storage/key_range.h"
+#include "storage/store/apply_batch.h"
+#include "storage/store/view.h"
+#include "storage/store/work_step.h"
+
+namespace storage {
+
+// The number of entries that one step examines.
+constexpr size_t kEntriesPerStep = 4096;
+
+struct RangeWork {
+  explicit RangeWork(StoreEpoch epoch) : batch(epoch) {}
+
+  ApplyBatch batch;
+  WorkStep step;
+};
+
+// Deletes the versions that no read at or above `horizon` needs. Each key keeps only its newest
+// version at or below the horizon, unless that is a tombstone. A tombstone is deleted only with the
+// last older version, which would otherwise reappear.
+absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
+                         const std::string& resume, RangeWork* work);
+
+// Deletes all entries in `stored`, a sorted list of ranges of stored keys.
+absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,
+                     RangeWork* work);
+
+}  // namespace storage
+
+#endif  // STORAGE_STORE_RANGE_WORK_H_

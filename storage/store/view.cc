@@ -1,0 +1,258 @@
+#include "storage/store/view.h"
+
+#include <leveldb/db.h>
+#include <leveldb/iterator.h>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "storage/coding.h"
+#include "storage/store/database.h"
+#include "storage/store/key_order.h"
+#include "storage/store/key_walk.h"
+#include "storage/store/range_scan.h"
+#include "storage/store/stored_key.h"
+
+namespace storage {
+namespace {
+
+absl::string_view ToView(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+absl::Status CheckRow(const Damage& damage, absl::string_view key) {
+  return damage.empty() ? absl::OkStatus() : CheckRows(damage, {Key(key), KeyAfter(key)});
+}
+
+// The caller must check the iterator's status.
+absl::StatusOr<ChangeSearch> WalkToChange(KeyWalk walk, bool only_deletions, size_t* steps) {
+  ChangeSearch search;
+  while (!search.changed) {
+    ASSIGN_OR_RETURN(const bool more, walk.Next());
+    if (!more) break;
+    if (*steps == 0) {
+      ASSIGN_OR_RETURN(search.resume, KeyOfDataPrefix(walk.prefix()));
+      break;
+    }
+    --*steps;
+    if (!walk.changed_later()) continue;
+    if (only_deletions) {
+      ASSIGN_OR_RETURN(const bool deleted, walk.FindLaterDeletion());
+      if (!deleted) continue;
+    }
+    ASSIGN_OR_RETURN(search.changed, KeyOfDataPrefix(walk.prefix()));
+  }
+  walk.Finish();
+  return search;
+}
+
+}  // namespace
+
+View::View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group)
+    : database_(std::move(database)), snapshot_(snapshot), group_(group) {}
+
+View::View(View&& other) noexcept
+    : database_(std::move(other.database_)),
+      snapshot_(std::exchange(other.snapshot_, nullptr)),
+      iterator_(std::move(other.iterator_)),
+      group_(other.group_),
+      horizon_(other.horizon_),
+      writes_(other.writes_),
+      brief_(other.brief_) {}
+
+View& View::operator=(View&& other) noexcept {
+  if (this == &other) return *this;
+  Release();
+  database_ = std::move(other.database_);
+  snapshot_ = std::exchange(other.snapshot_, nullptr);
+  iterator_ = std::move(other.iterator_);
+  group_ = other.group_;
+  horizon_ = other.horizon_;
+  writes_ = other.writes_;
+  brief_ = other.brief_;
+  return *this;
+}
+
+View::~View() { Release(); }
+
+void View::Release() {
+  iterator_.reset();
+  if (snapshot_ != nullptr) database_->leveldb().ReleaseSnapshot(snapshot_);
+  snapshot_ = nullptr;
+  database_.reset();
+}
+
+absl::Status View::CheckHorizon(runtime::Timestamp at) const {
+  if (at >= horizon_) return absl::OkStatus();
+  return absl::OutOfRangeError(absl::StrCat(
+      "a read at ", at.nanoseconds(), "ns is below the horizon of group ", group_.value(), ", ",
+      horizon_.nanoseconds(), "ns: versions that it needs may have been collected"));
+}
+
+absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
+  RETURN_IF_ERROR(database_->Readable());
+  if (iterator_ == nullptr) {
+    leveldb::ReadOptions options;
+    options.verify_checksums = true;
+    options.snapshot = snapshot_;
+    options.fill_cache = caching == Caching::kFill;
+    iterator_.reset(database_->leveldb().NewIterator(options));
+  }
+  return iterator_.get();
+}
+
+absl::Status View::IteratorStatus() {
+  absl::Status status = database_->Judge(FromLevelDb(iterator_->status()));
+  // An iterator never forgets an error, though the disk may have recovered.
+  if (!status.ok()) iterator_.reset();
+  return status;
+}
+
+absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
+                                                       runtime::Timestamp at) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  const std::string sought = DataKey(key, at);
+  it->Seek(sought);
+  RETURN_IF_ERROR(IteratorStatus());
+  if (!it->Valid()) return std::optional<Version>();
+  const absl::StatusOr<DataKeyParts> parts = SplitDataKey(sought);
+  const absl::string_view found = ToView(it->key());
+  if (found.size() != sought.size() || !absl::StartsWith(found, parts->prefix)) {
+    return std::optional<Version>();
+  }
+  ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
+  return std::optional<Version>(std::move(version));
+}
+
+absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
+  RETURN_IF_ERROR(CheckHorizon(at));
+  RETURN_IF_ERROR(database_->Readable());
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  DeadStretches& stretches = database_->dead_stretches();
+  if (stretches.Covers(DataPrefix(key), {at, writes_.min})) {
+    return std::optional<Cell>();
+  }
+  const uint64_t comparisons = KeyComparisons();
+  ASSIGN_OR_RETURN(std::optional<Version> version, VersionAt(key, at));
+  if (!version && KeyComparisons() - comparisons > stretches.heavy() * kComparisonsPerWeight) {
+    // The seek has passed many tombstones behind the key. A scan records them.
+    RETURN_IF_ERROR(Scan({.range = {Key(key), KeyAfter(key)}, .at = at}).status());
+  }
+  if (!version.has_value() || !version->value.has_value()) return std::optional<Cell>();
+  return std::optional<Cell>(Cell{version->timestamp, *std::move(version->value)});
+}
+
+absl::StatusOr<std::optional<Version>> View::Newest(absl::string_view key) {
+  return VersionAt(key, runtime::Timestamp::Max());
+}
+
+absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runtime::Timestamp from,
+                                                    size_t count_max) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
+  const std::string prefix = DataPrefix(key);
+  std::vector<Version> versions;
+  for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
+    if (!absl::StartsWith(ToView(it->key()), prefix)) break;
+    ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
+    versions.push_back(std::move(version));
+  }
+  RETURN_IF_ERROR(IteratorStatus());
+  return versions;
+}
+
+absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
+  constexpr size_t kDeadKeysOfBriefScan = 256;
+  std::vector<Row> rows;
+  size_t bytes = 0;
+  const auto keep = [&](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
+    bytes += key.size() + value.size();
+    rows.push_back({Key(key), at, std::string(value)});
+    return true;
+  };
+  ASSIGN_OR_RETURN(ScanResult result, VisitRows(this, request, keep,
+                                                brief_ ? kDeadKeysOfBriefScan : kDeadKeysPerPage));
+  if (brief_ && result.rest && rows.size() < request.rows_max && bytes < request.bytes_max) {
+    return absl::DeadlineExceededError("the range has too many deleted rows for a brief read");
+  }
+  for (Row& large : result.rows) rows.push_back(std::move(large));
+  result.rows = std::move(rows);
+  return result;
+}
+
+absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Timestamp since,
+                                              bool only_deletions, size_t* steps) {
+  RETURN_IF_ERROR(CheckHorizon(since));
+  RETURN_IF_ERROR(CheckRows(database_->recorded_damage(), range));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
+  absl::StatusOr<ChangeSearch> search =
+      WalkToChange(KeyWalk(this, it, range, since, ScanOrder::kForward), only_deletions, steps);
+  RETURN_IF_ERROR(IteratorStatus());
+  return database_->Judge(std::move(search));
+}
+
+absl::StatusOr<Version> View::CurrentVersion(absl::string_view key) {
+  const absl::string_view stored_key = ToView(iterator_->key());
+  ASSIGN_OR_RETURN(const DataKeyParts parts, database_->Judge(SplitDataKey(stored_key)));
+  ASSIGN_OR_RETURN(const StoredVersion stored,
+                   database_->Judge(UnsealVersion(stored_key, ToView(iterator_->value()))));
+  Version version{parts.timestamp, std::nullopt};
+  if (stored.kind == VersionKind::kDeletion) return version;
+  std::string& row = version.value.emplace(stored.row);
+  if (stored.kind == VersionKind::kRowInPieces) {
+    RETURN_IF_ERROR(JoinPieces(key, parts.timestamp, &row));
+  }
+  return version;
+}
+
+absl::Status View::JoinPieces(absl::string_view key, runtime::Timestamp timestamp,
+                              std::string* row) {
+  if (brief_) return absl::DeadlineExceededError("the row is too large for a brief read");
+  const uint32_t pieces = ReadFixed32(row->data());
+  row->clear();
+  for (uint32_t i = 0; i < pieces; ++i) {
+    RETURN_IF_ERROR(AppendPiece(key, timestamp, i, row));
+    if (i == 0) row->reserve(row->size() * pieces);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status View::AppendPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
+                               std::string* row) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> piece,
+                   database_->ReadRecord(snapshot_, PieceKey(DataKey(key, timestamp), index)));
+  // Only a repair that gave up data leaves a row without one of its pieces.
+  if (!piece || piece->empty()) {
+    return OnlyCopyDamaged("the store", absl::StrCat("key \"", absl::CHexEscape(key), "\""));
+  }
+  row->append(*piece, 1);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<std::string>> View::State(absl::string_view key) {
+  RETURN_IF_ERROR(database_->Readable());
+  return database_->ReadRecord(snapshot_, StateKey(group_, key));
+}
+
+absl::StatusOr<std::optional<std::string>> View::Applied() {
+  RETURN_IF_ERROR(database_->Readable());
+  return database_->ReadRecord(snapshot_, AppliedKey(group_));
+}
+
+absl::StatusOr<std::vector<StateEntry>> View::ScanState(const KeyRange& range, size_t count_max) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  const KeyRange stored = StoredState(group_, range);
+  std::vector<StateEntry> entries;
+  for (it->Seek(stored.start); it->Valid() && entries.size() < count_max; it->Next()) {
+    const absl::string_view key = ToView(it->key());
+    if (!stored.Contains(key)) break;
+    ASSIGN_OR_RETURN(const absl::string_view value,
+                     database_->Judge(Unseal(key, ToView(it->value()))));
+    ASSIGN_OR_RETURN(Key own_key, database_->Judge(KeyOfStateKey(key)));
+    entries.push_back({std::move(own_key), std::string(value)});
+  }
+  RETURN_IF_ERROR(IteratorStatus());
+  return entries;
+}
+
+}  // namespace storage
