@@ -160,10 +160,36 @@ Datum::Kind HeldKindOf(TypeId id) {
   return Datum::Kind::kNull;
 }
 
+size_t BytesOfAll(const std::vector<Datum>& values) {
+  size_t bytes = 0;
+  for (const Datum& value : values) bytes += value.bytes();
+  return bytes;
+}
+
 }  // namespace
 
+template <typename T>
+Datum::SharedPtr<T> Datum::Share(size_t heap_bytes, T value) {
+  return std::make_shared<const Shared<T>>(Shared<T>{sizeof(T) + heap_bytes, std::move(value)});
+}
+
 Datum::Datum(Decimal value) : value_(std::make_shared<const Decimal>(std::move(value))) {}
-Datum::Datum(Record value) : value_(std::make_shared<const Record>(std::move(value))) {}
+
+Datum::Datum(Array value) {
+  const size_t bytes = BytesOfAll(value.elements);
+  value_ = Share(bytes, std::move(value));
+}
+
+Datum::Datum(Record value) {
+  const size_t bytes = BytesOfAll(value.fields);
+  value_ = Share(bytes, std::move(value));
+}
+
+void Datum::ShareText() {
+  std::string& text = *std::get_if<std::string>(&value_);
+  const size_t bytes = text.capacity() + 1;
+  value_ = Share(bytes, std::move(text));
+}
 
 template <typename T>
 const T& Datum::WrongKind() const {
@@ -184,8 +210,9 @@ template const std::string& Datum::WrongKind() const;
 template const Uuid& Datum::WrongKind() const;
 template const Interval& Datum::WrongKind() const;
 template const std::shared_ptr<const Decimal>& Datum::WrongKind() const;
-template const std::shared_ptr<const Array>& Datum::WrongKind() const;
-template const std::shared_ptr<const Record>& Datum::WrongKind() const;
+template const Datum::SharedPtr<Array>& Datum::WrongKind() const;
+template const Datum::SharedPtr<Record>& Datum::WrongKind() const;
+template const Datum::SharedPtr<std::string>& Datum::WrongKind() const;
 
 Datum::Kind RepresentationOf(const Type& type) {
   return type.array ? Datum::Kind::kArray : HeldKindOf(type.id);
@@ -206,18 +233,25 @@ size_t Datum::bytes() const {
     if (text->capacity() >= sizeof(std::string) / 2) heap = text->capacity() + 1;
   } else if (const auto* decimal = std::get_if<std::shared_ptr<const Decimal>>(&value_)) {
     heap = sizeof(Decimal) + (*decimal)->heap_bytes();
-  } else if (const auto* array = std::get_if<std::shared_ptr<const Array>>(&value_)) {
-    heap = sizeof(Array);
-    for (const Datum& element : (*array)->elements) heap += element.bytes();
-  } else if (const auto* record = std::get_if<std::shared_ptr<const Record>>(&value_)) {
-    heap = sizeof(Record);
-    for (const Datum& field : (*record)->fields) heap += field.bytes();
+  } else if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) {
+    heap = (*array)->bytes;
+  } else if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) {
+    heap = (*record)->bytes;
+  } else if (const auto* long_text = std::get_if<SharedPtr<std::string>>(&value_)) {
+    heap = (*long_text)->bytes;
   }
   return sizeof(Datum) + heap;
 }
 
+bool Datum::Shares(const Datum& other) const {
+  if (value_.index() != other.value_.index()) return false;
+  if (kind() == Kind::kArray) return &array() == &other.array();
+  if (kind() == Kind::kRecord) return &record() == &other.record();
+  return std::holds_alternative<SharedPtr<std::string>>(value_) && &text() == &other.text();
+}
+
 int Compare(const Type& type, const Datum& a, const Datum& b) {
-  if (type.array) return CompareArrays(type, a.array(), b.array());
+  if (type.array) return a.Shares(b) ? 0 : CompareArrays(type, a.array(), b.array());
   switch (type.id) {
     case TypeId::kBoolean:
       return a.boolean() - b.boolean();
@@ -241,9 +275,9 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
-      return a.text().compare(b.text());
+      return &a.text() == &b.text() ? 0 : a.text().compare(b.text());
     case TypeId::kJsonb:
-      return CompareJsonb(Jsonb(a.text()), Jsonb(b.text()));
+      return a.Shares(b) ? 0 : CompareJsonb(Jsonb(a.text()), Jsonb(b.text()));
     case TypeId::kEnum:
       return EnumKeyOf(a).compare(EnumKeyOf(b));
     case TypeId::kInterval:

@@ -18,6 +18,9 @@
 //   interval                                Interval
 //   arrays                                  Array
 // In dates and timestamps, the smallest and largest int64_t are -infinity and infinity.
+//
+// A value is immutable. Its copies share a numeric, an array, a record or a long string, so the
+// cost of a copy does not depend on the size of the value.
 #ifndef SQL_TYPES_DATUM_H_
 #define SQL_TYPES_DATUM_H_
 
@@ -72,12 +75,14 @@ class Datum {
   explicit Datum(bool value) : value_(value) {}
   explicit Datum(int64_t value) : value_(value) {}
   explicit Datum(double value) : value_(value) {}
-  explicit Datum(std::string value) : value_(std::move(value)) {}
-  explicit Datum(const char* value) : value_(std::string(value)) {}
+  explicit Datum(std::string value) : value_(std::move(value)) {
+    if (std::get_if<std::string>(&value_)->size() > kCopiedTextBytesMax) ShareText();
+  }
+  explicit Datum(const char* value) : Datum(std::string(value)) {}
   explicit Datum(Uuid value) : value_(value) {}
   explicit Datum(Interval value) : value_(value) {}
   explicit Datum(Decimal value);
-  explicit Datum(Array value) : value_(std::make_shared<const Array>(std::move(value))) {}
+  explicit Datum(Array value);
   explicit Datum(Record value);
 
   bool is_null() const { return value_.index() == 0; }
@@ -94,23 +99,46 @@ class Datum {
     kArray,
     kRecord,
   };
-  Kind kind() const { return static_cast<Kind>(value_.index()); }
+  Kind kind() const {
+    return std::holds_alternative<SharedPtr<std::string>>(value_)
+               ? Kind::kText
+               : static_cast<Kind>(value_.index());
+  }
 
   // Asking for another kind is a broken invariant (internal_error.h) and gives an empty value.
   bool boolean() const { return As<bool>(); }
   int64_t integer() const { return As<int64_t>(); }
   double real() const { return As<double>(); }
-  const std::string& text() const { return As<std::string>(); }
+  const std::string& text() const {
+    const std::string* const copied = std::get_if<std::string>(&value_);
+    return copied != nullptr ? *copied : As<SharedPtr<std::string>>()->value;
+  }
   const Uuid& uuid() const { return As<Uuid>(); }
   const Interval& interval() const { return As<Interval>(); }
   const Decimal& decimal() const { return *As<std::shared_ptr<const Decimal>>(); }
-  const Array& array() const { return *As<std::shared_ptr<const Array>>(); }
-  const Record& record() const { return *As<std::shared_ptr<const Record>>(); }
+  const Array& array() const { return As<SharedPtr<Array>>()->value; }
+  const Record& record() const { return As<SharedPtr<Record>>()->value; }
 
-  // Returns the value's size in memory, for memory budgets.
+  // Returns the value's size in memory, for memory budgets. It takes constant time.
   size_t bytes() const;
+  // Whether both are copies of one array, record or long string.
+  bool Shares(const Datum& other) const;
 
  private:
+  // Sharing costs one more allocation, which a short string does not repay.
+  static constexpr size_t kCopiedTextBytesMax = 512;
+
+  template <typename T>
+  struct Shared {
+    size_t bytes = 0;
+    T value = {};
+  };
+  template <typename T>
+  using SharedPtr = std::shared_ptr<const Shared<T>>;
+
+  template <typename T>
+  static SharedPtr<T> Share(size_t heap_bytes, T value);
+  void ShareText();
   template <typename T>
   const T& As() const {
     const T* const value = std::get_if<T>(&value_);
@@ -122,8 +150,8 @@ class Datum {
   [[gnu::cold]] const T& WrongKind() const;
 
   std::variant<std::monostate, bool, int64_t, double, std::string, Uuid, Interval,
-               std::shared_ptr<const Decimal>, std::shared_ptr<const Array>,
-               std::shared_ptr<const Record>>
+               std::shared_ptr<const Decimal>, SharedPtr<Array>, SharedPtr<Record>,
+               SharedPtr<std::string>>
       value_;
 };
 

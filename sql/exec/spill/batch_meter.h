@@ -29,20 +29,14 @@ class BatchMeter {
   }
 
  private:
+  // A value that is shared with the row before takes no more memory.
   static size_t AddedBytes(const Row& previous, const Row& row) {
     size_t bytes = row.size() * sizeof(Datum);
     for (size_t i = 0; i < row.size(); ++i) {
       const Datum& value = row[i];
-      if (value.kind() == Datum::Kind::kText) {
-        bytes += value.text().size();
-      } else if (value.kind() == Datum::Kind::kDecimal || value.kind() == Datum::Kind::kRecord) {
-        bytes += value.bytes();
-      } else if (value.kind() == Datum::Kind::kArray) {
-        // Copies of an array share its elements.
-        const bool shared = i < previous.size() && previous[i].kind() == Datum::Kind::kArray &&
-                            &previous[i].array() == &value.array();
-        if (!shared) bytes += value.bytes();
-      }
+      if (value.kind() < Datum::Kind::kText) continue;
+      if (i >= previous.size() || !value.Shares(previous[i]))
+        bytes += value.bytes() - sizeof(Datum);
     }
     return bytes;
   }
