@@ -12,6 +12,7 @@ namespace {
 constexpr int32_t kFrameWritten = 0x1;
 constexpr int32_t kFrameRows = 0x4;
 constexpr int32_t kFrameGroups = 0x8;
+constexpr int32_t kFrameBetween = 0x10;
 constexpr int32_t kFrameStartCurrentRow = 0x200;
 constexpr int32_t kFrameStartPreceding = 0x800;
 constexpr int32_t kFrameStartFollowing = 0x2000;
@@ -80,6 +81,11 @@ absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__Window
     return NotSupported("EXCLUDE in a window frame", position);
   auto result = std::make_unique<WindowDefinition>();
   result->frame = ToFrame(whole.frame_options);
+  result->spelling = {.name = window->name,
+                      .base = window->refname,
+                      .own_order = window->n_order_clause > 0,
+                      .frame = (window->frame_options & kFrameWritten) != 0,
+                      .between = (window->frame_options & kFrameBetween) != 0};
   // A named window that uses itself would otherwise be expanded without end.
   const PgNodes windows = std::exchange(conversion->windows, {});
   const absl::Cleanup restore = [&] { conversion->windows = windows; };
@@ -103,7 +109,8 @@ absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call,
   FunctionCall result{.name = ToStrings(List(call.n_funcname, call.funcname)),
                       .arguments = {},
                       .star = call.agg_star != 0,
-                      .distinct = call.agg_distinct != 0};
+                      .distinct = call.agg_distinct != 0,
+                      .sql_syntax = call.funcformat == PG_QUERY__COERCION_FORM__COERCE_SQL_SYNTAX};
   conversion->functions.insert(result.name.back());
   for (const PgQuery__Node* argument : List(call.n_args, call.args)) {
     if (argument->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {

@@ -323,6 +323,8 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
     table.recursive = with->recursive != 0;
     table.position = conversion->At(written.location);
     table.materialized = written.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
+    table.not_materialized =
+        written.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
     ASSIGN_OR_RETURN(table.change, ToWithChange(*written.ctequery, conversion));
     if (table.change != nullptr) continue;
     absl::StatusOr<std::unique_ptr<Select>> select = ToSelect(written.ctequery, "WITH", conversion);

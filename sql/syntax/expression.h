@@ -75,6 +75,18 @@ struct WindowDefinition {
   WindowFrame frame;
   ExpressionPtr start_offset;  // Null unless the bound is kPreceding or kFollowing.
   ExpressionPtr end_offset;
+
+  // How the window was written. The members above already include what it takes from named windows.
+  struct Spelling {
+    std::string name = {};   // The w of `OVER w`.
+    std::string base = {};   // The w of `(w ORDER BY x)`.
+    bool own_order = false;  // ORDER BY does not come from `base`.
+    bool frame = false;      // It has a frame clause.
+    bool between = false;
+
+    friend bool operator==(const Spelling&, const Spelling&) = default;
+  };
+  Spelling spelling;
 };
 
 struct FunctionCall {
@@ -86,6 +98,7 @@ struct FunctionCall {
   ExpressionPtr filter = {};
   std::unique_ptr<WindowDefinition> over = {};
   std::vector<std::string> argument_names = {};  // The names of the last arguments: f(1, b => 2).
+  bool sql_syntax = false;  // Written with keywords, like EXTRACT(... FROM ...) or AT TIME ZONE.
 };
 
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,

@@ -73,6 +73,7 @@ struct CommonTable {
   int position = -1;
   std::unique_ptr<Statement> change = {};  // An INSERT, UPDATE or DELETE in place of `select`.
   bool materialized = false;
+  bool not_materialized = false;
 };
 
 // A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.
