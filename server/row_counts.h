@@ -1,4 +1,4 @@
-// RowCounts: estimates the rows in key ranges for the SQL planner (sql/session/counted_tables.h).
+// RowCounts: estimates the rows in key ranges for the SQL planner.
 //
 // Any replica can give an estimate. Other nodes are asked only for shards without a local replica.
 //
@@ -16,7 +16,7 @@
 #include "paxos/host.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
-#include "sql/session/counted_tables.h"
+#include "sql/frame/shared/counted_tables.h"
 #include "txn/calls/shard_map.h"
 
 namespace isochron::server {

@@ -6,8 +6,8 @@
 #include "runtime/run_on.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/frame/shared/counted_tables.h"
 #include "sql/migration/table_shards.h"
-#include "sql/session/counted_tables.h"
 
 namespace server {
 

@@ -14,7 +14,7 @@
 #include "simulation/transactions/server_cluster.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
-#include "sql/session/database_core.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "txn/leader/shard_context.h"
 #include "workload/sql_editions.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "simulation/servers/server_node.h"
 #include "simulation/transactions/transaction_node.h"
-#include "sql/session/database_core.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "txn/leader/shard.h"
 
 namespace simulation {

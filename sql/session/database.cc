@@ -1,21 +1,38 @@
 #include "sql/session/database.h"
 
+#include <functional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
-#include "runtime/log.h"
 #include "runtime/status_macros.h"
-#include "sql/session/database_core.h"
-#include "sql/session/exact_time.h"
+#include "sql/frame/results/held_results.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/session/session.h"
 
 namespace sql {
 
 using runtime::Task;
 
+namespace {
+
+Task<absl::Status> DropTemporarySchema(Database* owner, TableId database, std::string name) {
+  Session session(owner, {.application_name = "temporary schema cleanup", .database_id = database});
+  HeldResults unread(nullptr, SIZE_MAX);
+  const absl::Status dropped =
+      co_await session.Run(absl::StrCat("DROP SCHEMA IF EXISTS ", name, " CASCADE"), &unread);
+  co_return HasState(dropped, sqlstate::kInvalidDatabase) ? absl::OkStatus() : dropped;
+}
+
+}  // namespace
+
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
                    SystemViews* cluster_views, DatabaseOptions options)
-    : core_(std::make_unique<Core>(this, world, truetime, gateway, cluster_views, options)) {}
+    : core_(std::make_unique<LoopShared>(
+          world, truetime, gateway, cluster_views, options,
+          options.primary != nullptr ? &options.primary->core() : nullptr,
+          std::bind_front(&DropTemporarySchema, this))) {}
 
 Database::~Database() = default;
 
@@ -38,12 +55,6 @@ Task<absl::StatusOr<std::optional<Role>>> Database::FindRole(std::string name) {
   co_return co_await FindNewestRole(&core_->catalogs(), std::move(name));
 }
 
-void Database::Core::RecordInternalError(const ErrorReport& report) {
-  internal_errors_.Add();
-  world_.log().Write(runtime::Severity::kError, "sql.internal_error",
-                     {{"message", report.message}, {"stack", report.detail}});
-}
-
 const DatabaseOptions& Database::options() const { return core_->options(); }
 
 Task<bool> Database::CancelStatement(int32_t process_id) {
@@ -51,28 +62,6 @@ Task<bool> Database::CancelStatement(int32_t process_id) {
 }
 
 Task<std::vector<Row>> Database::ReadSessions() const { return core_->ReadSessions(); }
-
-Task<std::vector<Row>> Database::Core::ReadSessions() {
-  std::vector<Row> rows;
-  for (const SessionRecord& session : co_await shared_->Sessions()) {
-    const auto text = [](const std::string& value) {
-      return value.empty() ? Datum() : Datum(value);
-    };
-    rows.push_back({Datum(int64_t{world_.node().value()}), Datum(int64_t{session.process_id}),
-                    Datum(session.user), Datum(session.application_name),
-                    text(session.client_address), Datum(session.state),
-                    Datum(ToTimestamptz(session.since)), Datum(session.query),
-                    session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum(),
-                    Datum(session.database), Datum(session.replays)});
-  }
-  co_return rows;
-}
-
-Task<absl::StatusOr<std::vector<Role>>> Database::Core::Roles() {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  SnapshotRows rows(reads.get());
-  co_return co_await ReadRoles(&rows, RowLock::kShared);
-}
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Database::NewestCatalog() {
   CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await core_->catalogs().Newest());

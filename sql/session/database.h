@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "sql/frame/shared/database_options.h"
 #include "sql/roles/roles.h"
 #include "sql/types/datum.h"
 
@@ -33,43 +34,8 @@ class Gateway;
 namespace sql {
 
 class Catalog;
-class Database;
-class RowCounter;
+class LoopShared;
 class SystemViews;
-class TableShards;
-class Workspace;
-
-// A statement, or a batch of statements, that took at least DatabaseOptions::slow_after.
-struct SlowStatement {
-  std::string user;
-  std::string application_name;
-  runtime::Timestamp started;
-  runtime::Duration duration;
-  std::string query;
-};
-
-struct DatabaseOptions {
-  // The node's memory and temporary files for statements. If it is null, nothing spills and each
-  // statement may use `statement_memory_max` bytes.
-  Workspace* workspace = nullptr;
-  size_t statement_memory_max = 64 << 20;
-  // The maximum number of attempts for a statement that conflicts keep aborting.
-  int attempts_max = 50;
-  // Gives tables their own shards (split_at). Null if shards cannot be created.
-  TableShards* table_shards = nullptr;
-  // Counts rows for the planner (counted_tables.h). If null, all tables are assumed to be large.
-  RowCounter* row_counter = nullptr;
-  // Allows the functions for experiments, such as isochron.set_epsilon().
-  bool experiments = false;
-  // If set, this is called on the session's loop after each slow statement.
-  std::function<void(SlowStatement)> on_slow_statement = nullptr;
-  runtime::Duration slow_after = std::chrono::milliseconds(100);
-  // If a node has several Databases, all but the first name the first, which is closed last. They
-  // share its list of sessions, its sequences and its advisory locks.
-  Database* primary = nullptr;
-  // For the simulator, where computing takes no time: how long the next batch of rows takes.
-  std::function<runtime::Duration()> compute_time = nullptr;
-};
 
 class Database {
  public:
@@ -100,12 +66,11 @@ class Database {
   // Like NewestCatalog(), but returns null if that takes longer than a login should.
   runtime::Task<std::shared_ptr<const Catalog>> CatalogIfInReach();
 
-  class Core;
-  Core& core() { return *core_; }
+  LoopShared& core() { return *core_; }
 
  private:
   runtime::Executor* const loop_ = &runtime::Executor::Current();
-  const std::unique_ptr<Core> core_;
+  const std::unique_ptr<LoopShared> core_;
 };
 
 }  // namespace sql

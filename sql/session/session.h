@@ -24,8 +24,8 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/plan/output_column.h"
-#include "sql/session/timeout_scope.h"
+#include "sql/frame/results/result_sink.h"
+#include "sql/frame/transaction/timeout_scope.h"
 #include "sql/types/datum.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -50,47 +50,7 @@ struct SessionOptions {
   std::optional<std::shared_ptr<const Catalog>> defaults = {};
 };
 
-// Receives the results of statements, in the order of the protocol's messages. A call may wait, so
-// a slow client delays its statement. Returning an error ends the statement.
-class ResultSink {
- public:
-  virtual ~ResultSink() = default;
-
-  // Called before the first row of a statement that returns rows.
-  virtual runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) = 0;
-  virtual runtime::Task<absl::Status> Rows(std::vector<Row> rows) = 0;
-  // `tag` is a command tag such as "INSERT 0 1". It is empty if the text held no statement.
-  virtual runtime::Task<absl::Status> Complete(std::string tag) = 0;
-
-  // For COPY FROM STDIN, BeginCopyIn() asks the client for data. CopyData() then returns each
-  // chunk, and nullopt at the end.
-  struct CopyFormat {
-    bool binary = false;
-    size_t columns = 0;
-  };
-  virtual runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) = 0;
-  virtual runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() = 0;
-  // These three send the output of COPY TO STDOUT to the client.
-  virtual runtime::Task<absl::Status> BeginCopyOut(CopyFormat format) = 0;
-  virtual runtime::Task<absl::Status> PutCopyData(std::string data) = 0;
-  virtual runtime::Task<absl::Status> EndCopyOut() = 0;
-};
-
 enum class TransactionState : uint8_t { kIdle, kInBlock, kFailed };
-
-struct StatementDescription {
-  std::vector<Type> parameters;
-  // Unset if the statement returns no result set.
-  std::optional<std::vector<OutputColumn>> columns;
-};
-using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
-
-// A message of NOTIFY, as a listening session receives it.
-struct ChannelMessage {
-  int32_t sender = 0;  // A process id.
-  std::string channel;
-  std::string payload;
-};
 
 class Session {
  public:

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/commands/copy/copy_format.h"
 #include "sql/exec/spill/row_store.h"
-#include "sql/session/copy_format.h"
-#include "sql/session/search_path.h"
+#include "sql/frame/settings/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 

@@ -15,22 +15,22 @@
 #include "runtime/random.h"
 #include "runtime/task.h"
 #include "sql/catalog/roles_and_comments.h"
+#include "sql/commands/copy/copy_format.h"
+#include "sql/commands/cursors/portal.h"
+#include "sql/commands/cursors/portal_reader.h"
+#include "sql/commands/table_lock.h"
 #include "sql/expression/evaluate.h"
-#include "sql/session/catalog_names.h"
-#include "sql/session/copy_format.h"
-#include "sql/session/database_core.h"
-#include "sql/session/held_results.h"
-#include "sql/session/portal.h"
-#include "sql/session/portal_reader.h"
-#include "sql/session/query_run.h"
-#include "sql/session/replayer.h"
-#include "sql/session/search_path.h"
+#include "sql/frame/catalog_names.h"
+#include "sql/frame/query_run.h"
+#include "sql/frame/results/held_results.h"
+#include "sql/frame/settings/search_path.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/statement_cache.h"
+#include "sql/frame/transaction/replayer.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/session/session.h"
 #include "sql/session/session_views.h"
-#include "sql/session/settings.h"
-#include "sql/session/statement_cache.h"
-#include "sql/session/table_lock.h"
-#include "sql/session/transaction_block.h"
 #include "sql/syntax/role_statement.h"
 #include "txn/gateway/timeline.h"
 
@@ -38,7 +38,7 @@ namespace sql {
 
 class Session::Core final : public SessionFacts {
  public:
-  Core(Database::Core* database, SessionOptions options);
+  Core(LoopShared* database, SessionOptions options);
   ~Core() override;
 
   const absl::Status& opened() const { return opened_; }
@@ -298,7 +298,7 @@ class Session::Core final : public SessionFacts {
                                            const syntax::Explain* explain,
                                            SqlTransaction* transaction, Measured* measured);
 
-  Database::Core& database_;
+  LoopShared& database_;
   const std::string database_name_;
   const std::vector<std::string> database_aliases_;
   mutable SessionScope scope_;
@@ -345,7 +345,8 @@ class Session::Core final : public SessionFacts {
   Replayer replayer_{{.database = &database_,
                       .block = &block_,
                       .settings = &settings_,
-                      .calls = &calls_,
+                      .locks = &calls_.locks(),
+                      .inputs = &inputs_,
                       .notices = &notices_,
                       .record = &record_,
                       .statement_start = &statement_start_,

@@ -5,7 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
-#include "sql/session/first_value.h"
+#include "sql/frame/results/first_value.h"
 #include "sql/session/session_core.h"
 #include "sql/syntax/do_block.h"
 #include "sql/types/error.h"

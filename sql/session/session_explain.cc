@@ -5,8 +5,8 @@
 #include "absl/strings/str_format.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/plan/planner.h"
-#include "sql/session/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 

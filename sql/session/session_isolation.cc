@@ -3,8 +3,8 @@
 
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/session/session_core.h"
-#include "sql/session/setting_table.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 

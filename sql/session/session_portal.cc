@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/session/exact_time.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/session/session_core.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"

@@ -7,7 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/session/search_path.h"
+#include "sql/frame/settings/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 

@@ -11,9 +11,9 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/settings/stored_defaults.h"
 #include "sql/roles/roles.h"
 #include "sql/session/session_core.h"
-#include "sql/session/stored_defaults.h"
 #include "sql/types/error.h"
 
 namespace sql {

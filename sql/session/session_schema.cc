@@ -11,10 +11,10 @@
 #include "sql/define/named_objects.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/missing_functions.h"
+#include "sql/frame/settings/stored_defaults.h"
+#include "sql/frame/shared/cluster_sessions.h"
 #include "sql/roles/roles.h"
-#include "sql/session/cluster_sessions.h"
 #include "sql/session/session_core.h"
-#include "sql/session/stored_defaults.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
@@ -92,7 +92,7 @@ Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* tra
 
 // A database cannot be dropped or renamed under its sessions.
 Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Statement* statement,
-                                   Database::Core* database, const SessionFacts* session) {
+                                   LoopShared* database, const SessionFacts* session) {
   const auto* const drop = syntax::CommandAs<syntax::Drop>(*statement);
   for (const auto& change : step->changes) {
     const Table* const old = step->before->FindTable(change.first);

@@ -7,9 +7,9 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/identifier.h"
-#include "sql/session/exact_time.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/session/session_core.h"
-#include "sql/session/setting_table.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/session/search_path.h"
+#include "sql/frame/settings/search_path.h"
 #include "sql/session/session_core.h"
 #include "sql/types/error.h"
 

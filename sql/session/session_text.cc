@@ -7,10 +7,10 @@
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/session/error_names.h"
-#include "sql/session/exact_time.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/error_names.h"
+#include "sql/frame/transaction/timeout_scope.h"
 #include "sql/session/session_core.h"
-#include "sql/session/timeout_scope.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -26,7 +26,7 @@ constexpr size_t kShownBytes = 1000;
 
 }  // namespace
 
-Session::Core::Core(Database::Core* database, SessionOptions options)
+Session::Core::Core(LoopShared* database, SessionOptions options)
     : database_(*database),
       database_name_(std::move(options.database)),
       database_aliases_(std::move(options.database_aliases)),

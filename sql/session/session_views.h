@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "sql/catalog/roles_and_comments.h"
+#include "sql/commands/cursors/portal.h"
 #include "sql/exec/execute.h"
-#include "sql/session/database_core.h"
-#include "sql/session/portal.h"
-#include "sql/session/settings.h"
-#include "sql/session/waiting_calls.h"
+#include "sql/frame/calls/waiting_calls.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "txn/gateway/timeline.h"
 
 namespace sql {
@@ -21,7 +21,7 @@ class SessionViews final : public SystemViews {
  public:
   // The arguments outlive it. `cluster_called` is set when a function of the cluster is called,
   // because no rollback undoes its effects.
-  SessionViews(Database::Core* database, const Settings* settings,
+  SessionViews(LoopShared* database, const Settings* settings,
                const std::vector<txn::TimelineStep>* timeline, const PreparedStatements* statements,
                const Portals* portals, const TransactionBlock* block, WaitingCalls* calls,
                RolesAndComments* roles_and_comments, bool* cluster_called)
@@ -50,7 +50,7 @@ class SessionViews final : public SystemViews {
   std::vector<Row> Settings(const SessionFacts& session) const;
   std::vector<Row> Timeline() const;
 
-  Database::Core& database_;
+  LoopShared& database_;
   const class Settings& settings_;
   const std::vector<txn::TimelineStep>& timeline_;
   const PreparedStatements& statements_;

@@ -9,7 +9,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/session/timeout_scope.h"
+#include "sql/frame/transaction/timeout_scope.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/utf8.h"

@@ -8,7 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/numbered_functions.h"
-#include "sql/session/first_value.h"
+#include "sql/frame/results/first_value.h"
 #include "sql/wire/conversation.h"
 
 namespace sql::wire {

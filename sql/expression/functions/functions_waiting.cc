@@ -1,5 +1,5 @@
 // The signatures of the functions on sequences, advisory locks, large objects and sizes. They read
-// or write stored rows, so the session runs them (sql/session/waiting_calls.h).
+// or write stored rows, so the session runs them (sql/frame/calls/waiting_calls.h).
 #include "absl/strings/str_cat.h"
 #include "sql/expression/registry.h"
 #include "sql/types/error.h"

@@ -1,4 +1,4 @@
-#include "sql/session/copy_format.h"
+#include "sql/commands/copy/copy_format.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Tests when tables are counted and which sizes the planner sees.
-#include "sql/session/counted_tables.h"
+#include "sql/frame/shared/counted_tables.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sql/session/database_core.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/session/database_core.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/types/error.h"
 #include "tests/sql/no_internal_errors.h"
 #include "tests/sql/session/sql_cluster.h"

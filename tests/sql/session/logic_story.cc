@@ -9,7 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "runtime/check.h"
-#include "sql/session/setting_table.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/types/error.h"
 
 namespace sql {

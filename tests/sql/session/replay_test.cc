@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/session/learned_locks.h"
+#include "sql/frame/shared/learned_locks.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 

@@ -1,10 +1,10 @@
-#include "sql/session/settings.h"
+#include "sql/frame/settings/settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/session/exact_time.h"
-#include "sql/session/setting_table.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/types/error.h"
 
 namespace sql {

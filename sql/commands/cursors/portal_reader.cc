@@ -1,0 +1,162 @@
+#include "sql/commands/cursors/portal_reader.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/frame/transaction/sql_transaction.h"
+#include "txn/gateway/write_buffer.h"
+
+namespace sql {
+
+using runtime::Task;
+
+struct PortalReader::State {
+  struct Step {
+    uint64_t number;
+    Opener open;  // Null if the step goes on with an open run.
+    Extent extent;
+    uint64_t rows_wanted;
+    std::optional<size_t> rows = {};  // The number of rows that it passed at first.
+  };
+
+  Task<absl::Status> Run(Step* step, const BoundStatement* query, SqlTransaction* transaction,
+                         ResultSink* sink) {
+    if (step->open) {
+      run.reset();
+      ahead.clear();
+      CO_ASSIGN_OR_RETURN(run, co_await step->open(query, transaction));
+    }
+    if (run != nullptr && step->rows_wanted > 0 && step->rows_wanted < kBatchRows) {
+      run->Expect(step->rows_wanted);
+    }
+    if (step->extent == Extent::kNothing) {
+      CO_RETURN_IF_ERROR(co_await transaction->FixSnapshot());
+    } else if (step->extent == Extent::kAll || (step->open && run->plan().changes_rows)) {
+      for (std::optional<size_t> rows; rows != 0;) {
+        rows.reset();
+        CO_RETURN_IF_ERROR(co_await Pass(&rows, transaction, sink));
+      }
+    } else {
+      CO_RETURN_IF_ERROR(co_await Pass(&step->rows, transaction, sink));
+    }
+    if (closed && step->number == steps) Rewind();
+    co_return absl::OkStatus();
+  }
+
+  // Passes `*rows` rows on. If that is not set, passes one batch and sets it.
+  Task<absl::Status> Pass(std::optional<size_t>* rows, SqlTransaction* transaction,
+                          ResultSink* sink) {
+    while (run != nullptr && ahead.size() < std::max<size_t>(rows->value_or(1), 1)) {
+      CO_RETURN_IF_ERROR(co_await ReadAhead(transaction));
+    }
+    const size_t count = std::min(rows->value_or(SIZE_MAX), ahead.size());
+    if (!rows->has_value()) *rows = count;
+    if (ahead.empty()) co_return co_await sink->Complete(tag);
+    Batch batch = std::exchange(ahead, {});
+    std::move(batch.begin() + static_cast<int64_t>(count), batch.end(), std::back_inserter(ahead));
+    batch.resize(count);
+    co_return co_await sink->Rows(std::move(batch));
+  }
+
+  Task<absl::Status> ReadAhead(SqlTransaction* transaction) {
+    // The first read needs a fresh lease of the catalog.
+    if (!transaction->begun() && !transaction->takes_snapshots()) {
+      CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
+    }
+    transaction->ReadWith(visible_writes.get());
+    absl::StatusOr<Batch> batch = co_await run->Next();
+    transaction->ReadWith(nullptr);
+    CO_RETURN_IF_ERROR(batch.status());
+    CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(&run->plan()));
+    std::ranges::move(*batch, std::back_inserter(ahead));
+    if (!batch->empty()) co_return absl::OkStatus();
+    if (run->plan().kind != PlannedStatement::Kind::kSelect) tag = run->Tag(0);
+    run.reset();
+    visible_writes.reset();
+    co_return absl::OkStatus();
+  }
+
+  void Rewind() {
+    run.reset();
+    ahead.clear();
+    visible_writes.reset();
+  }
+
+  std::unique_ptr<QueryRun> run;
+  Batch ahead;      // Rows that a repeated step has read beyond its own.
+  std::string tag;  // The command tag of INSERT, UPDATE and DELETE.
+  // The transaction's writes when the portal was made. Null until the transaction writes again.
+  std::shared_ptr<const txn::WriteBuffer> visible_writes;
+  uint64_t steps = 0;
+  bool closed = false;
+};
+
+PortalReader::PortalReader() : state_(std::make_shared<State>()) {}
+
+PortalReader::~PortalReader() {
+  state_->closed = true;
+  state_->Rewind();
+}
+
+BlockStep PortalReader::MakeStep(const BoundStatement* query, Opener open, Extent extent,
+                                 uint64_t rows_wanted) {
+  State::Step step{.number = ++state_->steps,
+                   .open = std::move(open),
+                   .extent = extent,
+                   .rows_wanted = rows_wanted};
+  return {
+      .work =
+          [state = state_, step = std::move(step)](
+              const BoundStatement* statement, SqlTransaction* transaction,
+              ResultSink* sink) mutable { return state->Run(&step, statement, transaction, sink); },
+      .statement = query,
+      .kind = BlockStep::Kind::kPortal,
+      .bytes = sizeof(State) + sizeof(State::Step),
+      .rewind = [state = state_] { state->Rewind(); }};
+}
+
+BlockStep PortalReader::Open(const BoundStatement* query, Opener open, Extent extent) {
+  return MakeStep(query, std::move(open), extent, 0);
+}
+
+BlockStep PortalReader::Read(const BoundStatement* query, uint64_t rows_wanted) {
+  return MakeStep(query, nullptr, Extent::kFirstRows, rows_wanted);
+}
+
+const PlannedStatement* PortalReader::plan() const {
+  return state_->run != nullptr ? &state_->run->plan() : nullptr;
+}
+
+bool PortalReader::hides_writes() const { return state_->visible_writes != nullptr; }
+
+BlockAction PortalReader::HideWrites(const std::vector<PortalReader*>& readers,
+                                     const SqlTransaction& transaction) {
+  std::vector<std::shared_ptr<State>> states;
+  states.reserve(readers.size());
+  for (const PortalReader* reader : readers) states.push_back(reader->state_);
+  const auto show = [states](const std::shared_ptr<const txn::WriteBuffer>& writes) {
+    for (const std::shared_ptr<State>& state : states) state->visible_writes = writes;
+  };
+  show(transaction.CopyWrites());
+  return {.apply = [show](const SqlTransaction* attempt) { show(attempt->CopyWrites()); },
+          .rewind = [show] { show(nullptr); }};
+}
+
+// --- PortalFiller ---
+
+Task<absl::Status> PortalFiller::Columns(std::vector<OutputColumn>) { co_return absl::OkStatus(); }
+
+Task<absl::Status> PortalFiller::Rows(std::vector<Row> rows) {
+  co_return portal_.read.Add(std::move(rows), limits_);
+}
+
+Task<absl::Status> PortalFiller::Complete(std::string tag) {
+  portal_.tag = std::move(tag);
+  portal_.has_more = false;
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,71 @@
+#include "sql/frame/bound_statement.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/frame/transaction/large_object_calls.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+BoundStatement BoundStatement::Of(ParsedStatementPtr parsed) {
+  const syntax::Statement* const statement = &parsed->statement();
+  return {.parsed = std::move(parsed), .statement = statement};
+}
+
+BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
+  return {.parsed = parsed,
+          .statement = &inner,
+          .types = types,
+          .parameters = parameters,
+          .described = described,
+          .nested = true};
+}
+
+bool BoundStatement::IsQuery() const {
+  return std::holds_alternative<syntax::Select>(statement->node) ||
+         std::holds_alternative<syntax::Insert>(statement->node) ||
+         std::holds_alternative<syntax::Update>(statement->node) ||
+         std::holds_alternative<syntax::Delete>(statement->node);
+}
+
+bool BoundStatement::IsPlainRead() const {
+  const auto* const select = std::get_if<syntax::Select>(&statement->node);
+  return select != nullptr && select->locking == syntax::Select::Locking::kNone &&
+         std::ranges::none_of(statement->functions, WritesLargeObjects);
+}
+
+absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
+                                                TableSizes* sizes, Isolation isolation) const {
+  const auto plan_with = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
+    if (statement == &parsed->statement()) return parsed->Plan(catalog, given, sizes, isolation);
+    ASSIGN_OR_RETURN(PlannedStatement planned,
+                     PlanStatement(*statement, catalog, given, sizes, isolation));
+    return std::make_shared<const PlannedStatement>(std::move(planned));
+  };
+  absl::StatusOr<PlannedPtr> plan = plan_with(types);
+  if (described == nullptr) return plan;
+  // A new schema may suggest other parameter types, but the client sends the described ones.
+  if (!plan.ok() || (*plan)->parameters != described->parameters) {
+    plan = plan_with(described->parameters);
+  }
+  if (plan.ok() && !nested) RETURN_IF_ERROR(CheckResultType(*described, (*plan)->plan->output));
+  return plan;
+}
+
+absl::Status CheckResultType(const StatementDescription& described,
+                             const std::vector<OutputColumn>& columns) {
+  const auto same = [](const OutputColumn& a, const OutputColumn& b) {
+    return a.type == b.type && a.name == b.name;
+  };
+  if (described.columns ? std::ranges::equal(*described.columns, columns, same) : columns.empty()) {
+    return absl::OkStatus();
+  }
+  // Drivers recognize the routine's name and prepare the statement again.
+  return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                   .message = "cached plan must not change result type",
+                   .routine = "RevalidateCachedQuery"});
+}
+
+}  // namespace sql

@@ -1,0 +1,44 @@
+// BoundStatement: a parsed statement that is ready to run.
+#ifndef SQL_FRAME_BOUND_STATEMENT_H_
+#define SQL_FRAME_BOUND_STATEMENT_H_
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/frame/results/result_sink.h"
+#include "sql/frame/shared/statement_cache.h"
+
+namespace sql {
+
+// A statement with the types and values of its parameters.
+struct BoundStatement {
+  ParsedStatementPtr parsed;  // Null if the text held no statement.
+  // The statement of `parsed`, or one nested in it, such as the query of EXPLAIN.
+  const syntax::Statement* statement = nullptr;
+  std::vector<Type> types = {};  // The parameter types that the client declared.
+  Row parameters = {};
+  // The description sent to the client at prepare time. Null for an unprepared statement.
+  StatementDescriptionPtr described = {};
+  bool nested = false;  // `described` has the columns of an enclosing statement.
+
+  static BoundStatement Of(ParsedStatementPtr parsed);
+  BoundStatement Within(const syntax::Statement& inner) const;
+  // Whether the statement is SELECT, INSERT, UPDATE or DELETE.
+  bool IsQuery() const;
+  // Whether the statement is a SELECT that locks no rows and writes no large object.
+  bool IsPlainRead() const;
+  // The plan takes the parameter types and returns the columns of `described`, whatever has
+  // happened to the schema since. Where no such plan exists, this fails.
+  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
+                                  Isolation isolation) const;
+};
+
+// Fails with 0A000 unless `columns` have the names and types in `described`.
+absl::Status CheckResultType(const StatementDescription& described,
+                             const std::vector<OutputColumn>& columns);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_BOUND_STATEMENT_H_

@@ -1,0 +1,89 @@
+#include "sql/frame/loop_access.h"
+
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Runs `task` under a scope that is not self-contained.
+template <typename T>
+Task<T> StayOnLoop(Task<T> task) {
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  co_return co_await runtime::Under(&scope, std::move(task));
+}
+
+}  // namespace
+
+Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->Get(std::move(keys), lock));
+}
+
+Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->Scan(std::move(query), lock));
+}
+
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->ScanEach(std::move(queries), lock, std::move(program)));
+}
+
+std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+  const runtime::OnLoop on_loop;
+  return rows_->CutAtShards(std::move(ranges));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->LockExistence(std::move(keys)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
+                                                          RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->TryLock(std::move(keys), lock));
+}
+
+Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(rows_->LockUnchanged(std::move(keys), lock));
+}
+
+void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
+  const runtime::OnLoop on_loop;
+  rows_->Foresee(std::move(locks));
+}
+
+absl::Status LoopRows::Put(txn::Key key, std::string value) {
+  const runtime::OnLoop on_loop;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  return rows_->Put(std::move(key), std::move(value));
+}
+
+absl::Status LoopRows::Delete(txn::Key key) {
+  const runtime::OnLoop on_loop;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  return rows_->Delete(std::move(key));
+}
+
+Task<absl::StatusOr<std::vector<Row>>> LoopViews::Read(const Table* view,
+                                                       const SessionFacts* session) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(views_->Read(view, session));
+}
+
+Task<absl::StatusOr<std::vector<Row>>> LoopViews::Call(std::string function, Row arguments,
+                                                       const SessionFacts* session) {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(views_->Call(std::move(function), std::move(arguments), session));
+}
+
+}  // namespace sql

@@ -1,0 +1,58 @@
+// LoopRows and LoopViews: the only ways from a running plan to the state of its session loop.
+//
+// A plan is self-contained (runtime/interrupt.h), so it may be computing beside the loop. Each call
+// first returns to the loop, and stays there until it has ended.
+#ifndef SQL_FRAME_LOOP_ACCESS_H_
+#define SQL_FRAME_LOOP_ACCESS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/execute.h"
+#include "sql/exec/row_access.h"
+
+namespace sql {
+
+class LoopRows final : public RowAccess {
+ public:
+  explicit LoopRows(RowAccess* rows) : rows_(rows) {}
+
+  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
+  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
+      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
+  std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) override;
+  Isolation isolation() const override { return rows_->isolation(); }
+  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
+  void Foresee(std::vector<txn::Lock>&& locks) override;
+  PendingChecks* pending_checks() override { return rows_->pending_checks(); }
+  absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Delete(txn::Key key) override;
+
+ private:
+  RowAccess* const rows_;
+};
+
+class LoopViews final : public SystemViews {
+ public:
+  explicit LoopViews(SystemViews* views) : views_(views) {}
+
+  runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
+                                                       const SessionFacts* session) override;
+  runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
+                                                       const SessionFacts* session) override;
+
+ private:
+  SystemViews* const views_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_LOOP_ACCESS_H_

@@ -1,0 +1,242 @@
+#include "sql/frame/settings/settings.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/check.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/search_path.h"
+#include "sql/frame/settings/setting_table.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+constexpr size_t kMadeUpMax = 100;
+
+const std::string& Known(const std::vector<std::string>& values, absl::string_view name) {
+  const std::optional<size_t> index = FindSetting(name);
+  CHECK(index.has_value()) << std::string(name);
+  return values[*index];
+}
+
+// Returns nullopt for the value 0, which turns the timeout off.
+std::optional<runtime::Duration> TimeoutOf(const std::vector<std::string>& values,
+                                           absl::string_view name) {
+  const std::optional<runtime::Duration> timeout = ParseDuration(Known(values, name));
+  return timeout == runtime::Duration::zero() ? std::nullopt : timeout;
+}
+
+IntervalStyle IntervalStyleOf(absl::string_view name) {
+  if (name == "iso_8601") return IntervalStyle::kIso8601;
+  if (name == "sql_standard") return IntervalStyle::kSqlStandard;
+  return name == "postgres" ? IntervalStyle::kPostgres : IntervalStyle::kPostgresVerbose;
+}
+
+DateOrder DateOrderOf(absl::string_view style) {
+  if (style == "ISO, DMY") return DateOrder::kDmy;
+  return style == "ISO, YMD" ? DateOrder::kYmd : DateOrder::kMdy;
+}
+
+// The values must already have been validated.
+SettingEffects EffectsOf(const std::vector<std::string>& values) {
+  SettingEffects effects;
+  if (absl::StatusOr<TimeZone> zone = TimeZone::FromSetting(Known(values, "TimeZone")); zone.ok()) {
+    effects.time_zone = *std::move(zone);
+  }
+  effects.application_name = Known(values, "application_name");
+  effects.search_path =
+      ParseSearchPath(Known(values, "search_path")).value_or(std::vector<std::string>());
+  const std::string& level = Known(values, "client_min_messages");
+  effects.send_warnings = level != "error";
+  effects.send_notices = effects.send_warnings && level != "warning";
+  effects.interval_style = IntervalStyleOf(Known(values, "IntervalStyle"));
+  effects.date_order = DateOrderOf(Known(values, "DateStyle"));
+  effects.replica = Known(values, "session_replication_role") == "replica";
+  effects.bytea_escape = Known(values, "bytea_output") == "escape";
+  CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
+  effects.read_only = Known(values, "default_transaction_read_only") == "on";
+  effects.isolation = FindIsolation(Known(values, "default_transaction_isolation"))
+                          .value_or(Isolation::kSerializable);
+  effects.isolation_levels = Known(values, "isochron.isolation_levels") == "on";
+  effects.statement_timeout = TimeoutOf(values, "statement_timeout");
+  effects.lock_timeout = TimeoutOf(values, "lock_timeout");
+  effects.idle_session_timeout = TimeoutOf(values, "idle_session_timeout");
+  effects.idle_in_transaction_timeout = TimeoutOf(values, "idle_in_transaction_session_timeout");
+  // PostgreSQL's minimum of 64 kB applies to smaller values.
+  effects.work_mem = std::max<size_t>(MemoryBytesOf(Known(values, "work_mem")), 64 << 10);
+  effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
+  effects.replay = Known(values, "isochron.replay") == "on";
+  effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
+  effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
+  const std::string& timestamp = Known(values, "isochron.read_timestamp");
+  if (!timestamp.empty()) {
+    if (const absl::StatusOr<runtime::Timestamp> parsed = ParseExactTime(timestamp); parsed.ok()) {
+      effects.read_timestamp = *parsed;
+    }
+  }
+  return effects;
+}
+
+}  // namespace
+
+absl::Status UnknownSetting(absl::string_view name) {
+  return SqlError(sqlstate::kUndefinedObject,
+                  absl::StrCat("unrecognized configuration parameter \"", name, "\""));
+}
+
+Settings::Settings() {
+  Values values;
+  for (const SettingDefinition& setting : SettingDefinitions()) {
+    values.known.emplace_back(setting.initial);
+  }
+  values.effects = EffectsOf(values.known);
+  founding_ = session_ = current_ = std::make_shared<const Values>(std::move(values));
+}
+
+absl::Status Settings::Change(Values* values, absl::string_view name,
+                              const std::optional<std::vector<std::string>>& to,
+                              const Values& reset) {
+  if (const std::optional<size_t> index = FindSetting(name)) {
+    const SettingDefinition& setting = SettingDefinitions()[*index];
+    if (setting.check == nullptr) {
+      return SqlError("55P02", absl::StrCat("parameter \"", setting.name, "\" cannot be changed"));
+    }
+    if (to.has_value()) {
+      ASSIGN_OR_RETURN(std::string value, setting.check(setting, *to));
+      if (setting.name == "DateStyle") {
+        if (value == "ISO") value = values->known[*index];
+        if (value == "DEFAULT") value = reset.known[*index];
+      }
+      values->known[*index] = std::move(value);
+    } else {
+      values->known[*index] = reset.known[*index];
+    }
+    if (setting.name == "session_authorization" && values->known[*index] != reset.known[*index]) {
+      return NotSupported("SET SESSION AUTHORIZATION to another role");
+    }
+    if (const std::string& role = values->known[*index];
+        setting.name == "role" && role != "none" &&
+        role != Known(reset.known, "session_authorization")) {
+      return NotSupported("SET ROLE to another role");
+    }
+    if (setting.name == "default_transaction_deferrable") {
+      values->known[*FindSetting("transaction_deferrable")] = values->known[*index];
+    }
+    values->effects = EffectsOf(values->known);
+    return absl::OkStatus();
+  }
+  if (!absl::StrContains(name, '.') || absl::StartsWith(name, "isochron.")) {
+    return UnknownSetting(name);
+  }
+  if (!to.has_value()) {
+    const auto initial = reset.made_up.find(name);
+    if (const auto set = values->made_up.find(name); set != values->made_up.end()) {
+      set->second = initial == reset.made_up.end() ? "" : initial->second;
+    }
+    return absl::OkStatus();
+  }
+  if (values->made_up.size() >= kMadeUpMax && !values->made_up.contains(name)) {
+    return SqlError(sqlstate::kLimitExceeded,
+                    absl::StrCat("a session has at most ", kMadeUpMax, " settings of its own"));
+  }
+  values->made_up[std::string(name)] = absl::StrJoin(*to, ", ");
+  return absl::OkStatus();
+}
+
+absl::Status Settings::Set(absl::string_view name,
+                           const std::optional<std::vector<std::string>>& values, bool local) {
+  const auto changed = [&](const Values& old) -> absl::StatusOr<ValuesPtr> {
+    auto result = std::make_shared<Values>(old);
+    RETURN_IF_ERROR(Change(result.get(), name, values, *founding_));
+    result->sources[absl::AsciiStrToLower(name)] =
+        values ? SettingSource::kSession : SourceOf(*founding_, name);
+    return result;
+  };
+  ASSIGN_OR_RETURN(ValuesPtr current, changed(*current_));
+  if (!local) {
+    ASSIGN_OR_RETURN(session_, changed(*session_));
+  }
+  current_ = std::move(current);
+  return absl::OkStatus();
+}
+
+absl::Status Settings::SetInitial(absl::string_view name, const std::string& value,
+                                  SettingSource source) {
+  const bool untouched = session_ == founding_;
+  for (ValuesPtr* values : {&founding_, &session_}) {
+    if (SourceOf(**values, name) > source) continue;
+    auto changed = std::make_shared<Values>(**values);
+    RETURN_IF_ERROR(Change(changed.get(), name, {{value}}, *founding_));
+    changed->sources[absl::AsciiStrToLower(name)] = source;
+    *values = std::move(changed);
+    if (untouched) break;
+  }
+  if (untouched) session_ = founding_;
+  current_ = session_;
+  return absl::OkStatus();
+}
+
+SettingSource Settings::SourceOf(const Values& values, absl::string_view name) {
+  const auto found = values.sources.find(absl::AsciiStrToLower(name));
+  return found == values.sources.end() ? SettingSource::kDefault : found->second;
+}
+
+void Settings::ResetAll() { current_ = session_ = founding_; }
+
+void Settings::Fix(absl::string_view name, const std::string& value) {
+  const std::optional<size_t> index = FindSetting(name);
+  CHECK(index.has_value()) << std::string(name);
+  auto changed = std::make_shared<Values>(*founding_);
+  changed->known[*index] = value;
+  founding_ = session_ = current_ = std::move(changed);
+}
+
+std::optional<std::string> Settings::Get(absl::string_view name) const {
+  if (const std::optional<size_t> index = FindSetting(name)) return current_->known[*index];
+  const auto made_up = current_->made_up.find(name);
+  if (made_up == current_->made_up.end()) return std::nullopt;
+  return made_up->second;
+}
+
+std::vector<Settings::Line> Settings::All() const {
+  std::vector<Line> lines;
+  for (size_t i = 0; i < current_->known.size(); ++i) {
+    const SettingDefinition& setting = SettingDefinitions()[i];
+    lines.push_back({setting.name, current_->known[i], setting.description, founding_->known[i],
+                     SourceOf(*current_, setting.name)});
+  }
+  return lines;
+}
+
+Settings::Mark Settings::Save() const {
+  Mark mark;
+  mark.current_ = current_;
+  mark.session_ = session_;
+  return mark;
+}
+
+void Settings::RollBackTo(const Mark& mark) {
+  current_ = mark.current_;
+  session_ = mark.session_;
+}
+
+std::vector<std::pair<std::string, std::string>> Settings::TakeChanges() {
+  std::vector<std::pair<std::string, std::string>> changes;
+  if (told_ == current_) return changes;
+  for (size_t i = 0; i < current_->known.size(); ++i) {
+    const SettingDefinition& setting = SettingDefinitions()[i];
+    const std::string& value = current_->known[i];
+    if (!setting.reported || (told_ != nullptr && told_->known[i] == value)) continue;
+    changes.emplace_back(setting.name, value);
+  }
+  told_ = current_;
+  return changes;
+}
+
+}  // namespace sql

@@ -1,0 +1,132 @@
+// Settings: the values of one session's settings.
+//
+// Rollback:    ROLLBACK and ROLLBACK TO undo a SET. SET LOCAL always ends with the transaction.
+// Names:       those in setting_table.h, and custom names of the form "prefix.name". Other names
+//              fail with 42704.
+#ifndef SQL_FRAME_SETTINGS_SETTINGS_H_
+#define SQL_FRAME_SETTINGS_SETTINGS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "runtime/time.h"
+#include "sql/plan/isolation.h"
+#include "sql/types/format.h"
+#include "sql/types/time_zone.h"
+
+namespace sql {
+
+// The parsed values of the settings that affect the session's behaviour.
+struct SettingEffects {
+  TimeZone time_zone = {};
+  std::string application_name = {};
+  std::vector<std::string> search_path = {};
+  bool send_notices = true;  // Derived from the setting client_min_messages.
+  bool send_warnings = true;
+  bool bytea_escape = false;
+  IntervalStyle interval_style = IntervalStyle::kPostgres;
+  DateOrder date_order = DateOrder::kMdy;
+  bool replica = false;  // The setting session_replication_role.
+  int extra_float_digits = 1;
+  bool read_only = false;  // The setting default_transaction_read_only.
+  // The setting default_transaction_isolation, which counts only with isochron.isolation_levels.
+  Isolation isolation = Isolation::kSerializable;
+  bool isolation_levels = false;
+  bool keep_timeline = false;
+  bool replay = true;
+  bool learn_locks = true;
+  size_t work_mem = 0;  // In bytes.
+  // Each of the following is nullopt when it is turned off.
+  std::optional<runtime::Duration> statement_timeout = {};
+  std::optional<runtime::Duration> lock_timeout = {};
+  std::optional<runtime::Duration> idle_session_timeout = {};
+  std::optional<runtime::Duration> idle_in_transaction_timeout = {};
+  std::optional<runtime::Duration> read_staleness = {};
+  std::optional<runtime::Timestamp> read_timestamp = {};
+};
+
+// Returns the error 42704.
+absl::Status UnknownSetting(absl::string_view name);
+
+// Where a value comes from, in rising order of precedence.
+enum class SettingSource : uint8_t {
+  kDefault,
+  kGlobal,  // ALTER ROLE ALL SET.
+  kDatabase,
+  kUser,
+  kDatabaseUser,
+  kClient,  // The startup message.
+  kSession,
+};
+
+class Settings {
+ private:
+  struct Values {
+    std::vector<std::string> known;  // One value per entry of SettingDefinitions().
+    std::map<std::string, std::string, std::less<>> made_up;
+    std::map<std::string, SettingSource, std::less<>> sources;  // By name in lower case.
+    SettingEffects effects;
+  };
+  using ValuesPtr = std::shared_ptr<const Values>;
+
+ public:
+  Settings();
+
+  // If `values` is nullopt, restores the value from the start of the session.
+  absl::Status Set(absl::string_view name, const std::optional<std::vector<std::string>>& values,
+                   bool local);
+  void ResetAll();
+  // Sets a value that the session starts with, and that RESET restores. A value from a source of
+  // higher precedence stays. No transaction may be open.
+  absl::Status SetInitial(absl::string_view name, const std::string& value, SettingSource source);
+  // Sets a read-only setting, such as the session's user, before any other is set.
+  void Fix(absl::string_view name, const std::string& value);
+
+  std::optional<std::string> Get(absl::string_view name) const;
+  const SettingEffects& effects() const { return current_->effects; }
+  // One predefined setting. All() lists them in order of name.
+  struct Line {
+    absl::string_view name;
+    std::string value;
+    absl::string_view description;
+    std::string reset_value;
+    SettingSource source;
+  };
+  std::vector<Line> All() const;
+
+  // The settings as of a savepoint or the start of a transaction.
+  class Mark {
+    friend class Settings;
+    ValuesPtr current_;
+    ValuesPtr session_;
+  };
+  Mark Save() const;
+  void RollBackTo(const Mark& mark);
+  // Discards the values of SET LOCAL.
+  void Commit() { current_ = session_; }
+
+  // Returns all reported settings at the first call, and later only those that changed.
+  std::vector<std::pair<std::string, std::string>> TakeChanges();
+
+ private:
+  static absl::Status Change(Values* values, absl::string_view name,
+                             const std::optional<std::vector<std::string>>& to,
+                             const Values& reset);
+  static SettingSource SourceOf(const Values& values, absl::string_view name);
+
+  ValuesPtr founding_;
+  ValuesPtr session_;  // The values that remain after a commit.
+  ValuesPtr current_;  // The values in effect, including SET LOCAL.
+  ValuesPtr told_;     // The values last reported to the client; null at first.
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SETTINGS_SETTINGS_H_

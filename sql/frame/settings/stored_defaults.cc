@@ -1,0 +1,95 @@
+#include "sql/frame/settings/stored_defaults.h"
+
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/frame/settings/setting_table.h"
+
+namespace sql {
+namespace {
+
+// Joins the arguments of SET to the one text that pg_db_role_setting shows.
+absl::StatusOr<std::string> JoinArguments(const std::string& name,
+                                          std::vector<std::string> values) {
+  if (name == "search_path") {
+    for (std::string& schema : values) schema = QuoteIdentifier(schema);
+  } else if (name != "DateStyle" && values.size() > 1) {
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("SET ", name, " takes only one argument"));
+  }
+  return absl::StrJoin(values, ", ");
+}
+
+SettingSource SourceOfDefault(const StoredSetting& setting) {
+  if (setting.role.empty()) {
+    return setting.every_database ? SettingSource::kGlobal : SettingSource::kDatabase;
+  }
+  return setting.every_database ? SettingSource::kUser : SettingSource::kDatabaseUser;
+}
+
+// Returns the default with the highest precedence for each setting.
+std::map<std::string, StoredSetting> DefaultsInForce(const Catalog& catalog, TableId database,
+                                                     const std::string& user) {
+  std::map<std::string, StoredSetting> found;
+  for (const Table* const keeper :
+       {catalog.FindTable(kInitialDatabase), catalog.FindTable(database)}) {
+    if (keeper == nullptr) continue;
+    for (const StoredSetting& setting : keeper->settings) {
+      if (!setting.every_database && keeper->id != database) continue;
+      if (!setting.role.empty() && setting.role != user) continue;
+      StoredSetting& best = found.try_emplace(setting.name, setting).first->second;
+      if (SourceOfDefault(best) < SourceOfDefault(setting)) best = setting;
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
+                                                 const syntax::AlterDefaults& written) {
+  StoredSetting stored{.role = "", .name = written.setting};
+  if (const std::optional<size_t> index = FindSetting(written.setting)) {
+    stored.name = std::string(SettingDefinitions()[*index].name);
+  }
+  if (written.values) {
+    ASSIGN_OR_RETURN(stored.value, JoinArguments(stored.name, *written.values));
+  } else if (written.from_current) {
+    std::optional<std::string> current = session->Setting(stored.name);
+    if (!current) return UnknownSetting(stored.name);
+    stored.value = *std::move(current);
+  }
+  Settings trial;
+  trial.Fix("session_authorization", session->user());
+  RETURN_IF_ERROR(written.resets() ? trial.Set(stored.name, std::nullopt, /*local=*/true)
+                                   : trial.Set(stored.name, {{stored.value}}, /*local=*/true));
+  return stored;
+}
+
+std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId database,
+                                             const std::string& user, Settings* settings) {
+  std::map<std::string, StoredSetting> defaults = DefaultsInForce(catalog, database, user);
+  // To store an isolation level is to opt in to the weaker levels.
+  if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {
+    StoredSetting opt_in = level->second;
+    opt_in.value = "on";
+    defaults.try_emplace("isochron.isolation_levels", std::move(opt_in));
+  }
+  std::vector<ErrorReport> warnings;
+  for (const auto& [name, setting] : defaults) {
+    // As in PostgreSQL, the modes of the current transaction do not outlast the login.
+    if (name.starts_with("transaction_")) continue;
+    const absl::Status set = settings->SetInitial(name, setting.value, SourceOfDefault(setting));
+    if (set.ok()) continue;
+    warnings.push_back(ReportOf(set));
+    warnings.back().sqlstate = sqlstate::kWarning;
+  }
+  return warnings;
+}
+
+}  // namespace sql

@@ -1,0 +1,29 @@
+// The defaults of settings that ALTER DATABASE and ALTER ROLE store in the catalog: their check
+// when they are stored, and their use when a session starts.
+#ifndef SQL_FRAME_SETTINGS_STORED_DEFAULTS_H_
+#define SQL_FRAME_SETTINGS_STORED_DEFAULTS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
+#include "sql/expression/evaluate.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/syntax/schema_statement.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+// Returns the name and the value to store, or the error that SET would give.
+absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
+                                                 const syntax::AlterDefaults& written);
+
+// Gives `settings` the defaults that hold for this user in this database. Returns a warning for
+// each one that the session cannot take.
+std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId database,
+                                             const std::string& user, Settings* settings);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SETTINGS_STORED_DEFAULTS_H_

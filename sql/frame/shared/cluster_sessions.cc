@@ -1,0 +1,146 @@
+#include "sql/frame/shared/cluster_sessions.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/system_views.h"
+#include "sql/frame/shared/loop_shared.h"
+
+namespace sql {
+
+using runtime::Task;
+
+Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
+                                                         std::vector<std::string> columns,
+                                                         LoopShared* database,
+                                                         const SessionFacts* session) {
+  const Table* const view = FindSystemView("isochron", name);
+  std::vector<Row> rows;
+  if (database->cluster_views() != nullptr) {
+    CO_ASSIGN_OR_RETURN(rows, co_await database->cluster_views()->Read(view, session));
+  } else if (name == "sessions") {
+    rows = co_await database->ReadSessions();
+  }
+  std::vector<Row> selected;
+  for (const Row& row : rows) {
+    Row values;
+    for (const std::string& column : columns) values.push_back(row[*view->FindColumn(column)]);
+    if (std::ranges::none_of(values, &Datum::is_null)) selected.push_back(std::move(values));
+  }
+  co_return selected;
+}
+
+namespace {
+
+Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(LoopShared* database,
+                                                    const SessionFacts* session) {
+  const std::vector<std::string> of_waits = {"waiter", "holder"};
+  const std::vector<std::string> of_sessions = {"transaction", "node", "session"};
+  CO_ASSIGN_OR_RETURN(const auto waits,
+                      co_await SelectFromCluster("lock_waits", of_waits, database, session));
+  if (waits.empty()) co_return RowLockWaits();
+  CO_ASSIGN_OR_RETURN(const auto sessions,
+                      co_await SelectFromCluster("sessions", of_sessions, database, session));
+  std::map<std::string, NodeAndProcess> owners;
+  for (const Row& row : sessions) owners[row[0].text()] = {row[1].integer(), row[2].integer()};
+  RowLockWaits edges;
+  for (const Row& wait : waits) {
+    const auto waiter = owners.find(wait[0].text()), holder = owners.find(wait[1].text());
+    if (waiter != owners.end() && holder != owners.end())
+      edges.emplace(waiter->second, holder->second);
+  }
+  co_return edges;
+}
+
+Task<absl::StatusOr<bool>> IsInRowLockDeadlock(LoopShared* database, const SessionFacts* session) {
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(database, session));
+  if (row_waits.empty()) co_return false;
+  CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
+                      co_await database->coordination().advisory_locks().List());
+  const auto closes = [&](const AdvisoryRequest& request) {
+    return !request.granted && request.node == database->world().node().value() &&
+           request.process_id == session->process_id() &&
+           ClosesDeadlock(request, queues, row_waits);
+  };
+  co_return std::ranges::any_of(
+      queues, [&](const auto& lock) { return std::ranges::any_of(lock.second, closes); });
+}
+
+}  // namespace
+
+// The views are not read at one instant, so a cycle counts only if it is seen twice in a row.
+Task<void> WatchForRowLockDeadlock(LoopShared* database, const SessionFacts* session,
+                                   runtime::CancelScope* wait) {
+  for (int sightings = 0; sightings < 2;) {
+    if (!(co_await runtime::SleepFor(std::chrono::milliseconds(sightings == 0 ? 1000 : 100))).ok())
+      co_return;
+    const absl::StatusOr<bool> seen = co_await IsInRowLockDeadlock(database, session);
+    sightings = seen.value_or(false) ? sightings + 1 : 0;
+  }
+  wait->Cancel(
+      SqlError({.sqlstate = "40P01",
+                .message = "deadlock detected",
+                .detail = "Sessions wait for each other's advisory locks and row locks."}));
+}
+
+Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, LoopShared* database,
+                                         const SessionFacts* session) {
+  const NodeAndProcess waiter(database->world().node().value(), arguments[0].integer());
+  std::set<int64_t> blockers;
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(database, session));
+  for (const auto& [waiting, holder] : row_waits) {
+    if (waiting == waiter) blockers.insert(holder.second);
+  }
+  CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
+                      co_await database->coordination().advisory_locks().List());
+  for (const auto& [key, queue] : queues) {
+    for (const AdvisoryRequest& request : queue) {
+      if (request.granted || NodeAndProcess(request.node, request.process_id) != waiter) continue;
+      for (const AdvisoryRequest& other : BlockersOf(request, queue))
+        blockers.insert(other.process_id);
+    }
+  }
+  if (arguments.size() > 1) {
+    co_return Datum(std::ranges::any_of(arguments[1].array().elements, [&](const Datum& pid) {
+      return !pid.is_null() && blockers.contains(pid.integer());
+    }));
+  }
+  Array pids;
+  for (const int64_t pid : blockers) pids.elements.emplace_back(pid);
+  co_return Datum(std::move(pids));
+}
+
+Task<absl::Status> AwaitNoSessionsIn(std::string name, LoopShared* database,
+                                     const SessionFacts* session) {
+  const std::vector<std::string> columns = {"database"};
+  const runtime::MonotonicTime deadline = runtime::Now() + std::chrono::seconds(5);
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const auto sessions,
+                        co_await SelectFromCluster("sessions", columns, database, session));
+    const auto count =
+        std::ranges::count_if(sessions, [&](const Row& row) { return row[0].text() == name; });
+    if (count == 0) co_return absl::OkStatus();
+    if (runtime::Now() >= deadline) {
+      co_return SqlError(
+          {.sqlstate = sqlstate::kObjectInUse,
+           .message = absl::StrCat("database \"", name, "\" is being accessed by other users"),
+           .detail = absl::StrCat("Other sessions that use the database: ", count, ".")});
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(100)));
+  }
+}
+
+Task<void> TerminateSessionsIn(std::string name, LoopShared* database) {
+  for (const SessionRecord& session : co_await database->shared().Sessions()) {
+    if (session.database != name) continue;
+    std::ignore = co_await database->shared().Signal(session.process_id, SessionSignal::kTerminate);
+  }
+}
+
+}  // namespace sql

@@ -1,0 +1,53 @@
+// DatabaseOptions: how the sessions of one loop run their statements.
+#ifndef SQL_FRAME_SHARED_DATABASE_OPTIONS_H_
+#define SQL_FRAME_SHARED_DATABASE_OPTIONS_H_
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <string>
+
+#include "runtime/time.h"
+
+namespace sql {
+
+class Database;
+class RowCounter;
+class TableShards;
+class Workspace;
+
+// A statement, or a batch of statements, that took at least DatabaseOptions::slow_after.
+struct SlowStatement {
+  std::string user;
+  std::string application_name;
+  runtime::Timestamp started;
+  runtime::Duration duration;
+  std::string query;
+};
+
+struct DatabaseOptions {
+  // The node's memory and temporary files for statements. If it is null, nothing spills and each
+  // statement may use `statement_memory_max` bytes.
+  Workspace* workspace = nullptr;
+  size_t statement_memory_max = 64 << 20;
+  // The maximum number of attempts for a statement that conflicts keep aborting.
+  int attempts_max = 50;
+  // Gives tables their own shards (split_at). Null if shards cannot be created.
+  TableShards* table_shards = nullptr;
+  // Counts rows for the planner (counted_tables.h). If null, all tables are assumed to be large.
+  RowCounter* row_counter = nullptr;
+  // Allows the functions for experiments, such as isochron.set_epsilon().
+  bool experiments = false;
+  // If set, this is called on the session's loop after each slow statement.
+  std::function<void(SlowStatement)> on_slow_statement = nullptr;
+  runtime::Duration slow_after = std::chrono::milliseconds(100);
+  // If a node has several Databases, all but the first name the first, which is closed last. They
+  // share its list of sessions, its sequences and its advisory locks.
+  Database* primary = nullptr;
+  // For the simulator, where computing takes no time: how long the next batch of rows takes.
+  std::function<runtime::Duration()> compute_time = nullptr;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_DATABASE_OPTIONS_H_

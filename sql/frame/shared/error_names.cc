@@ -1,0 +1,175 @@
+#include "sql/frame/shared/error_names.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/cord.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "runtime/task_scope.h"
+#include "sql/frame/shared/cluster_sessions.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/rows/key_names.h"
+#include "sql/types/error.h"
+#include "txn/gateway/session_errors.h"
+#include "txn/kernel/lock_conflict.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The error waits for the lookup, and so do the locks that its transaction still has.
+constexpr runtime::Duration kBlockerLookupMax = std::chrono::milliseconds(250);
+
+bool IsFromSql(const absl::Status& error) {
+  bool found = false;
+  error.ForEachPayload([&found](absl::string_view type, const absl::Cord&) {
+    found = found || absl::StartsWith(type, "isochron.sql.");
+  });
+  return found;
+}
+
+// Adds the tables of each shard after its first mention. Raw keys are in double quotes.
+std::string NameShardsIn(absl::string_view sentence, const Catalog& catalog,
+                         const txn::ShardMap& map) {
+  std::vector<std::string> words = absl::StrSplit(sentence, ' ');
+  std::set<uint64_t> named;
+  bool in_key = false;
+  for (size_t i = 1; i < words.size(); ++i) {
+    if (std::ranges::count(words[i], '"') % 2 == 1) in_key = !in_key;
+    const size_t digits = std::min(words[i].find_first_not_of("0123456789"), words[i].size());
+    uint64_t number = 0;
+    if (in_key || (words[i - 1] != "group" && words[i - 1] != "shard") ||
+        !absl::SimpleAtoi(words[i].substr(0, digits), &number) || !named.insert(number).second)
+      continue;
+    if (const std::optional<txn::ShardLocation> shard = map.FindGroup(storage::GroupId(number)))
+      words[i].insert(digits, absl::StrCat(" (", NameTablesIn(catalog, shard->range), ")"));
+  }
+  return absl::StrJoin(words, " ");
+}
+
+// A conflict's explanation names the loser first, and the other transaction next.
+std::optional<txn::TransactionId> BlockerIn(absl::string_view sentence) {
+  std::optional<txn::TransactionId> loser;
+  for (const absl::string_view word : absl::StrSplit(sentence, absl::ByAnyChar(" ,:"))) {
+    if (std::ranges::count(word, '-') != 2) continue;
+    const absl::StatusOr<txn::TransactionId> id = txn::ParseTransactionId(word);
+    if (!id.ok() || txn::ToText(*id) != word) continue;
+    if (loser && *id != *loser) return *id;
+    loser = *id;
+  }
+  return std::nullopt;
+}
+
+// Reads a view of schema isochron. Returns no rows if that fails.
+Task<std::vector<Row>> SelectSoon(std::string view, std::vector<std::string> columns,
+                                  FailingSession session) {
+  // The view uses the catalog, which a running statement may replace meanwhile.
+  const std::shared_ptr<const Catalog> kept = *session.catalog;
+  if (kept == nullptr) co_return std::vector<Row>();
+  absl::StatusOr<std::vector<Row>> rows = co_await runtime::WithTimeout(
+      kBlockerLookupMax,
+      SelectFromCluster(std::move(view), std::move(columns), session.database, session.facts));
+  co_return std::move(rows).value_or(std::vector<Row>());
+}
+
+std::string OwnerSentence(const txn::TransactionId& id, const SessionRecord& session) {
+  return absl::StrCat("\nTransaction ", txn::ToText(id), " belongs to ",
+                      DescribeSession(session, id.gateway));
+}
+
+// Returns a line about the transaction's session, or "" if there is none.
+Task<std::string> DescribeOwner(txn::TransactionId id, FailingSession session) {
+  if (id.gateway == session.database->world().node()) {
+    for (const SessionRecord& other : co_await session.database->shared().Sessions()) {
+      if (other.transaction == id) co_return OwnerSentence(id, other);
+    }
+    co_return "";
+  }
+  std::vector<std::string> columns = {"transaction", "user_name", "session", "state", "query"};
+  for (const Row& row : co_await SelectSoon("sessions", std::move(columns), session)) {
+    if (row[0].text() != txn::ToText(id)) continue;
+    co_return OwnerSentence(id, {.process_id = static_cast<int32_t>(row[2].integer()),
+                                 .user = row[1].text(),
+                                 .state = row[3].text(),
+                                 .query = row[4].text()});
+  }
+  co_return "";
+}
+
+Task<void> DescribeLockWait(runtime::Duration after, FailingSession session, std::string* detail) {
+  if (!(co_await runtime::SleepFor(after)).ok() || !session.record->transaction ||
+      !session.database->MayLookUpBlocker())
+    co_return;
+  const std::string waiter = txn::ToText(*session.record->transaction);
+  std::vector<std::string> columns = {"waiter", "holder", "key"};
+  for (const Row& row : co_await SelectSoon("lock_waits", std::move(columns), session)) {
+    const absl::StatusOr<txn::TransactionId> holder = txn::ParseTransactionId(row[1].text());
+    if (row[0].text() != waiter || !holder.ok()) continue;
+    *detail = absl::StrCat("The statement waited for transaction ", row[1].text(),
+                           ", for a lock on ", row[2].text(), ".");
+    const std::string owner = co_await DescribeOwner(*holder, session);
+    *detail += owner;
+    co_return;
+  }
+}
+
+}  // namespace
+
+std::string DescribeSession(const SessionRecord& session, runtime::NodeId node) {
+  return absl::StrCat(
+      "user \"", session.user, "\", in session ", session.process_id, " on node ", node.value(),
+      ". ", session.state == "active" ? "It is running: " : "It is idle after: ", session.query);
+}
+
+absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map) {
+  if (error.ok() || IsFromSql(error)) return error;
+  if (txn::IsDeadlock(error)) {
+    // The lines after the first quote statements, which must stay as they are.
+    const absl::string_view cycle = error.message().substr(0, error.message().find('\n'));
+    return txn::DeadlockError(absl::StrCat(NameKeysIn(catalog, std::string(cycle)),
+                                           error.message().substr(cycle.size())));
+  }
+  // An operator who passed a bad shard number to a function gets an answer about that number.
+  const std::string sentence = absl::IsInvalidArgument(error)
+                                   ? std::string(error.message())
+                                   : NameShardsIn(error.message(), catalog, map);
+  return {error.code(), NameKeysIn(catalog, sentence)};
+}
+
+Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {
+  if (!absl::IsAborted(error) || txn::IsDeadlock(error) || !txn::ExplainsConflict(error.message()))
+    co_return error;
+  const std::optional<txn::TransactionId> blocker = BlockerIn(error.message());
+  if (!blocker || !session.database->MayLookUpBlocker()) co_return error;
+  const std::string owner = co_await DescribeOwner(*blocker, session);
+  ErrorReport report = ReportOf(error);
+  report.detail += owner;
+  co_return owner.empty() ? error : SqlError(std::move(report));
+}
+
+Task<absl::Status> ExplainingLockTimeout(Task<absl::Status> statement, runtime::Duration timeout,
+                                         FailingSession session) {
+  std::string detail;
+  runtime::TaskScope watcher(runtime::Executor::Current());
+  watcher.Spawn(DescribeLockWait(timeout / 2, session, &detail));
+  absl::Status status = co_await std::move(statement);
+  co_await watcher.Close();
+  if (detail.empty() || !HasState(status, sqlstate::kLockNotAvailable)) co_return status;
+  ErrorReport report = ReportOf(status);
+  report.detail = std::move(detail);
+  co_return SqlError(std::move(report));
+}
+
+}  // namespace sql

@@ -1,0 +1,48 @@
+// Gives the errors of lower layers the names that a client knows: tables and keys for raw keys and
+// shards, and a user, session and statement for the other transaction of a lock conflict (TX-WHY).
+#ifndef SQL_FRAME_SHARED_ERROR_NAMES_H_
+#define SQL_FRAME_SHARED_ERROR_NAMES_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/catalog/catalog.h"
+#include "sql/expression/evaluate.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/node_shared.h"
+#include "txn/calls/shard_map.h"
+
+namespace sql {
+
+// Names the keys in the message, and adds its tables to the first mention of each shard. SQL's own
+// errors, and the error's code, stay as they are.
+absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map);
+
+// Completes the sentence "Transaction T belongs to ...".
+std::string DescribeSession(const SessionRecord& session, runtime::NodeId node);
+
+// The session whose statement runs. All parts outlive the functions below.
+struct FailingSession {
+  LoopShared* database;
+  const SessionFacts* facts;
+  const SessionRecord* record;
+  const std::shared_ptr<const Catalog>* catalog;  // Its current one, which may be null.
+};
+
+// Adds the other transaction's session to the detail of a lock conflict, if that transaction is
+// still open and its node answers at once. Other errors stay as they are; that of a deadlock names
+// its sessions already.
+runtime::Task<absl::Status> WithBlocker(absl::Status error, FailingSession session);
+
+// Runs a statement. If `timeout` ends its wait for a row lock, the error names the lock and its
+// holder, as they were when half of the time had passed.
+runtime::Task<absl::Status> ExplainingLockTimeout(runtime::Task<absl::Status> statement,
+                                                  runtime::Duration timeout,
+                                                  FailingSession session);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_ERROR_NAMES_H_

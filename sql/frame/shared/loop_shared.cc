@@ -1,0 +1,42 @@
+#include "sql/frame/shared/loop_shared.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "runtime/log.h"
+#include "sql/frame/settings/exact_time.h"
+
+namespace sql {
+
+using runtime::Task;
+
+void LoopShared::RecordInternalError(const ErrorReport& report) {
+  internal_errors_.Add();
+  world_.log().Write(runtime::Severity::kError, "sql.internal_error",
+                     {{"message", report.message}, {"stack", report.detail}});
+}
+
+Task<std::vector<Row>> LoopShared::ReadSessions() {
+  std::vector<Row> rows;
+  for (const SessionRecord& session : co_await shared_->Sessions()) {
+    const auto text = [](const std::string& value) {
+      return value.empty() ? Datum() : Datum(value);
+    };
+    rows.push_back({Datum(int64_t{world_.node().value()}), Datum(int64_t{session.process_id}),
+                    Datum(session.user), Datum(session.application_name),
+                    text(session.client_address), Datum(session.state),
+                    Datum(ToTimestamptz(session.since)), Datum(session.query),
+                    session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum(),
+                    Datum(session.database), Datum(session.replays)});
+  }
+  co_return rows;
+}
+
+Task<absl::StatusOr<std::vector<Role>>> LoopShared::Roles() {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  SnapshotRows rows(reads.get());
+  co_return co_await ReadRoles(&rows, RowLock::kShared);
+}
+
+}  // namespace sql

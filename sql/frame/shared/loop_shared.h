@@ -1,0 +1,150 @@
+// LoopShared: the state that all sessions of one loop share. A Database owns it.
+#ifndef SQL_FRAME_SHARED_LOOP_SHARED_H_
+#define SQL_FRAME_SHARED_LOOP_SHARED_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/executor.h"
+#include "runtime/experiments.h"
+#include "runtime/metrics.h"
+#include "runtime/time.h"
+#include "runtime/world.h"
+#include "sql/catalog/schema_lease.h"
+#include "sql/catalog/versioned_catalog.h"
+#include "sql/coordination/coordination.h"
+#include "sql/exec/execute.h"
+#include "sql/expression/functions/row_ids.h"
+#include "sql/frame/shared/counted_tables.h"
+#include "sql/frame/shared/database_options.h"
+#include "sql/frame/shared/long_texts.h"
+#include "sql/frame/shared/node_shared.h"
+#include "sql/frame/shared/statement_cache.h"
+#include "sql/frame/shared/temporary_schemas.h"
+#include "sql/migration/schema_service.h"
+#include "sql/roles/roles.h"
+#include "sql/types/error.h"
+#include "truetime/truetime.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+class LoopShared {
+ public:
+  // `primary` belongs to DatabaseOptions::primary.
+  LoopShared(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+             SystemViews* cluster_views, DatabaseOptions options, LoopShared* primary,
+             TemporarySchemas::Dropper drop_schema)
+      : world_(*world),
+        truetime_(*truetime),
+        gateway_(*gateway),
+        cluster_views_(cluster_views),
+        options_(options),
+        primary_(primary),
+        shared_(primary != nullptr ? primary->shared_ : std::make_shared<NodeShared>(world)),
+        own_part_(shared_->PartOfThisLoop()),
+        long_texts_(world, options.workspace),
+        own_schema_lease_(MakeSchemaLease()),
+        catalogs_(world, gateway, truetime, schema_lease(), LeaseOverrun(world)),
+        schema_(gateway, &catalogs_, options.table_shards),
+        sizes_(options.row_counter, &catalogs_),
+        temporary_schemas_(this, std::move(drop_schema)),
+        internal_errors_(world->metrics().GetCounter(
+            "isochron_sql_internal_errors_total",
+            "Statements that ended with an internal error (XX000)", {})) {
+    own_part_.sizes = &sizes_;
+    if (primary != nullptr) return;
+    schema_.StartSweeping();
+    temporary_schemas_.StartSweeping();
+    own_coordination_.emplace(world, truetime, gateway);
+  }
+
+  runtime::World& world() { return world_; }
+  txn::Gateway& gateway() { return gateway_; }
+  // Null if SC-VERSIONED is switched off.
+  SchemaLease* schema_lease() {
+    return (primary_ != nullptr ? *primary_ : *this).own_schema_lease_.get();
+  }
+  VersionedCatalog& catalogs() { return catalogs_; }
+  SchemaService& schema() { return schema_; }
+  StatementCache& statements() { return statements_; }
+  CountedTables& sizes() { return sizes_; }
+  Coordination& coordination() {
+    return own_coordination_ ? *own_coordination_ : primary_->coordination();
+  }
+  TemporarySchemas& temporary_schemas() { return temporary_schemas_; }
+  NodeShared& shared() { return *shared_; }
+  LongTexts& long_texts() { return long_texts_; }
+  RowIds& row_ids() { return shared_->row_ids(); }
+  // Returns the provider of the cluster's system views, or null if there is none.
+  SystemViews* cluster_views() { return cluster_views_; }
+  const DatabaseOptions& options() const { return options_; }
+
+  // The best estimate of the current time. It carries no ordering guarantee. A time-unsafe node
+  // uses the host's clock, because its interval may span a whole suspension.
+  runtime::Timestamp Now() const {
+    const runtime::Timestamp middle = truetime_.Now().middle();
+    return truetime_.TimeSafe() ? middle : world_.clocks().Realtime();
+  }
+
+  // Counts and logs an XX000 error, whose detail holds the stack.
+  void RecordInternalError(const ErrorReport& report);
+
+  // Reads the current list of roles.
+  runtime::Task<absl::StatusOr<std::vector<Role>>> Roles();
+  // Returns this node's sessions as rows of isochron.sessions.
+  runtime::Task<std::vector<Row>> ReadSessions();
+
+  // Whether an error may look up the session that caused it. That asks other loops and nodes, so
+  // only ten errors a second do.
+  bool MayLookUpBlocker() {
+    const runtime::MonotonicTime now = runtime::Now();
+    if (now >= lookups_renewed_ + std::chrono::seconds(1)) {
+      lookups_renewed_ = now;
+      lookups_ = 0;
+    }
+    return ++lookups_ <= 10;
+  }
+
+  // Lists a session of this loop, and returns its new process id.
+  int32_t Register(const SessionRecord* session) {
+    return own_part_.sessions.emplace(shared_->NewProcessId(), session).first->first;
+  }
+  void Unregister(int32_t process_id) { own_part_.sessions.erase(process_id); }
+
+ private:
+  static runtime::Duration LeaseOverrun(runtime::World* world) {
+    return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
+  }
+  std::unique_ptr<SchemaLease> MakeSchemaLease() {
+    if (primary_ != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
+    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_);
+  }
+
+  runtime::World& world_;
+  truetime::TrueTime& truetime_;
+  txn::Gateway& gateway_;
+  SystemViews* const cluster_views_;
+  const DatabaseOptions options_;
+  LoopShared* const primary_;
+  const std::shared_ptr<NodeShared> shared_;
+  NodeShared::LoopPart& own_part_;
+  LongTexts long_texts_;
+  const std::unique_ptr<SchemaLease> own_schema_lease_;
+  VersionedCatalog catalogs_;
+  SchemaService schema_;
+  StatementCache statements_;
+  CountedTables sizes_;
+  std::optional<Coordination> own_coordination_;
+  TemporarySchemas temporary_schemas_;
+  runtime::Counter& internal_errors_;
+  runtime::MonotonicTime lookups_renewed_ = runtime::Now();
+  int64_t lookups_ = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_LOOP_SHARED_H_

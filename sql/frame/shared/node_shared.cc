@@ -1,0 +1,105 @@
+#include "sql/frame/shared/node_shared.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "runtime/run_on.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "sql/frame/shared/counted_tables.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+using PartPtr = std::shared_ptr<NodeShared::LoopPart>;
+
+Task<std::vector<SessionRecord>> CopySessions(PartPtr part) {
+  std::vector<SessionRecord> records;
+  records.reserve(part->sessions.size());
+  for (const auto& [process_id, session] : part->sessions) records.push_back(*session);
+  co_return records;
+}
+
+Task<bool> SignalSession(PartPtr part, int32_t process_id, SessionSignal signal) {
+  const auto found = part->sessions.find(process_id);
+  if (found == part->sessions.end()) co_return false;
+  if (signal == SessionSignal::kCancel) found->second->cancel();
+  if (signal == SessionSignal::kTerminate) found->second->terminate();
+  co_return true;
+}
+
+Task<absl::Status> CountTablesOf(PartPtr part) {
+  if (part->sizes == nullptr) co_return absl::OkStatus();
+  co_return co_await part->sizes->CountAll();
+}
+
+ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
+  const auto replays = [metrics](const char* outcome) -> runtime::Counter& {
+    return metrics->GetCounter("isochron_sql_replays_total",
+                               "Aborted transaction blocks, by the outcome of their replay",
+                               {{"outcome", outcome}});
+  };
+  return {
+      .same = replays("same"),
+      .changed = replays("changed"),
+      .impossible = replays("impossible"),
+      .learned = metrics->GetCounter("isochron_sql_learned_locks_total",
+                                     "Kinds of SELECT that the node began to lock for update", {})};
+}
+
+}  // namespace
+
+NodeShared::NodeShared(runtime::World* world)
+    : world_(*world),
+      row_ids_(world->node()),
+      replay_counters_(MakeReplayCounters(&world->metrics())) {
+  for (int i = 0; i < world->loop_count(); ++i) parts_.push_back(std::make_shared<LoopPart>());
+}
+
+NodeShared::LoopPart& NodeShared::PartOfThisLoop() {
+  int index = 0;
+  while (&world_.loop(index) != &runtime::Executor::Current()) ++index;
+  return *parts_[static_cast<size_t>(index)];
+}
+
+int32_t NodeShared::NewProcessId() {
+  return static_cast<int32_t>(sessions_opened_++ % std::numeric_limits<int32_t>::max()) + 1;
+}
+
+template <typename T, typename... Arguments>
+Task<std::vector<T>> NodeShared::OnEachLoop(Task<T> (*work)(PartPtr, Arguments...),
+                                            Arguments... arguments) {
+  std::vector<Task<T>> tasks;
+  tasks.reserve(parts_.size());
+  for (int index = 0; const PartPtr& part : parts_) {
+    tasks.push_back(runtime::RunOn(&world_.loop(index++), work(part, arguments...)));
+  }
+  return runtime::WhenAll(std::move(tasks));
+}
+
+Task<std::vector<SessionRecord>> NodeShared::Sessions() {
+  std::vector<SessionRecord> all;
+  for (std::vector<SessionRecord>& of_loop : co_await OnEachLoop(&CopySessions)) {
+    std::ranges::move(of_loop, std::back_inserter(all));
+  }
+  std::ranges::sort(all, {}, &SessionRecord::process_id);
+  co_return all;
+}
+
+Task<bool> NodeShared::Signal(int32_t process_id, SessionSignal signal) {
+  co_return std::ranges::count(co_await OnEachLoop(&SignalSession, process_id, signal), true) > 0;
+}
+
+Task<absl::Status> NodeShared::CountAllTables() {
+  for (const absl::Status& counted : co_await OnEachLoop(&CountTablesOf)) {
+    CO_RETURN_IF_ERROR(counted);
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,109 @@
+// NodeShared: what the Databases of one node's loops have in common.
+//
+// Owner:       the node's Databases together. The primary one creates it.
+// Concurrency: any loop. Each loop has its own part, which other loops reach by message.
+#ifndef SQL_FRAME_SHARED_NODE_SHARED_H_
+#define SQL_FRAME_SHARED_NODE_SHARED_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/metrics.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "runtime/world.h"
+#include "sql/expression/functions/row_ids.h"
+#include "sql/frame/shared/learned_locks.h"
+#include "sql/migration/index_progress.h"
+#include "txn/kernel/transaction_id.h"
+
+namespace sql {
+
+class CountedTables;
+
+// A session's entry in pg_stat_progress_copy.
+struct CopyProgress {
+  bool running = false;
+  bool from = false;
+  int64_t relation = 0;
+  int64_t bytes = 0;
+  int64_t rows = 0;
+};
+
+// A session's entry in isochron.sessions and pg_stat_activity.
+struct SessionRecord {
+  int32_t process_id = 0;
+  std::string user = {};
+  std::string application_name = {};
+  std::string client_address = {};
+  std::string state = "idle";                            // As in pg_stat_activity.state.
+  std::string query = {};                                // The most recent query text.
+  runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
+  runtime::Timestamp connected = runtime::Timestamp::Min();
+  std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
+  std::string database = {};
+  CopyProgress copy = {};
+  IndexProgress index = {};
+  int64_t replays = 0;  // How often a block of the session has gone on in a new attempt.
+  // Call these only on the session's loop, and never through a copy of the record.
+  std::function<void()> cancel = {};
+  std::function<void()> terminate = {};
+};
+
+enum class SessionSignal : uint8_t { kNone, kCancel, kTerminate };
+
+struct ReplayCounters {
+  // The outcomes of aborts in transaction blocks.
+  runtime::Counter& same;
+  runtime::Counter& changed;
+  runtime::Counter& impossible;
+  runtime::Counter& learned;  // Kinds of statements.
+};
+
+class NodeShared {
+ public:
+  struct LoopPart {
+    std::map<int32_t, const SessionRecord*> sessions;  // By process id.
+    CountedTables* sizes = nullptr;                    // Null if the loop has no open Database.
+  };
+
+  explicit NodeShared(runtime::World* world);
+
+  LoopPart& PartOfThisLoop();
+  RowIds& row_ids() { return row_ids_; }
+  LearnedLocks& learned_locks() { return learned_locks_; }
+  const ReplayCounters& replay_counters() const { return replay_counters_; }
+  int32_t NewProcessId();
+
+  // Returns copies of the records of all loops, in the order of their process ids.
+  runtime::Task<std::vector<SessionRecord>> Sessions();
+  // Returns false if the node has no such session. Does not wait for the signal to take effect.
+  runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
+  // Makes the planners of all loops count all tables.
+  runtime::Task<absl::Status> CountAllTables();
+
+ private:
+  template <typename T, typename... Arguments>
+  runtime::Task<std::vector<T>> OnEachLoop(runtime::Task<T> (*work)(std::shared_ptr<LoopPart>,
+                                                                    Arguments...),
+                                           Arguments... arguments);
+
+  runtime::World& world_;
+  RowIds row_ids_;
+  LearnedLocks learned_locks_;
+  const ReplayCounters replay_counters_;
+  std::atomic<uint64_t> sessions_opened_ = 0;
+  // Indexed by loop. A message may outlive this object, so it shares its part.
+  std::vector<std::shared_ptr<LoopPart>> parts_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_NODE_SHARED_H_

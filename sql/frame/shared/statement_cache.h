@@ -1,0 +1,75 @@
+// StatementCache: parsed statements and their plans, keyed by text and shared by a node's sessions.
+//
+// Parsing and planning often take longer than execution. A plan is rebuilt when the catalog version
+// changes or tables grow or shrink substantially.
+//
+// Bounds:      the number and length of texts are limited, and the least recently used text is
+//              evicted. A running statement keeps its entry's contents alive.
+// Concurrency: one loop.
+#ifndef SQL_FRAME_SHARED_STATEMENT_CACHE_H_
+#define SQL_FRAME_SHARED_STATEMENT_CACHE_H_
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/plan/planner.h"
+#include "sql/syntax/statement.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+using PlannedPtr = std::shared_ptr<const PlannedStatement>;
+
+// A parsed statement with its cached plans.
+class ParsedStatement {
+ public:
+  explicit ParsedStatement(syntax::Statement statement) : statement_(std::move(statement)) {}
+  ParsedStatement(const ParsedStatement&) = delete;
+  ParsedStatement& operator=(const ParsedStatement&) = delete;
+
+  const syntax::Statement& statement() const { return statement_; }
+
+  // Like PlanStatement(), but reuses a cached plan if possible.
+  absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
+                                  const std::vector<Type>& parameters, TableSizes* sizes,
+                                  Isolation isolation = Isolation::kSerializable);
+
+ private:
+  struct Made {
+    std::vector<Type> parameters;  // The types as the client declared them.
+    PlannedPtr plan;
+  };
+
+  const syntax::Statement statement_;
+  std::vector<Made> plans_;  // All for the same catalog version and table sizes.
+  uint64_t sizes_version_ = 0;
+};
+using ParsedStatementPtr = std::shared_ptr<ParsedStatement>;
+using ParsedText = std::vector<ParsedStatementPtr>;
+std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements);
+
+class StatementCache {
+ public:
+  absl::StatusOr<std::shared_ptr<const ParsedText>> Parse(const std::string& text);
+
+ private:
+  struct Entry {
+    std::string text;
+    std::shared_ptr<const ParsedText> parsed;
+  };
+
+  std::list<Entry> entries_;  // The most recently used entry is first.
+  // Never iterated, so its order cannot affect determinism.
+  std::unordered_map<std::string_view, std::list<Entry>::iterator> by_text_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_STATEMENT_CACHE_H_

@@ -1,0 +1,97 @@
+#include "sql/frame/shared/temporary_schemas.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/random.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/migration/claims.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// A claim must be expired in two sweeps in a row. After an outage of the whole cluster, that gives
+// its node the time to renew it.
+constexpr runtime::Duration kSweepInterval = 2 * kClaimLength;
+
+// Returns 0 unless the object is a temporary schema.
+uint64_t ClaimOfSchema(const Table& object) {
+  if (object.kind != Table::Kind::kSchema || !object.temporary()) return 0;
+  const std::string numbers = object.name.substr(kTemporarySchemaPrefix.size());
+  uint64_t claim = 0;
+  return absl::SimpleAtoi(numbers.substr(0, numbers.find('_')), &claim) ? claim : 0;
+}
+
+}  // namespace
+
+std::string TemporarySchemas::Acquire() {
+  ++in_use_;
+  if (claim_ == 0) {
+    claim_ = database_.world().random().Next() | 1;
+    scope_.Spawn(KeepClaim());
+  }
+  return absl::StrCat(std::string(kTemporarySchemaPrefix), claim_, "_", ++last_number_);
+}
+
+void TemporarySchemas::Release(TableId database, std::string name) {
+  scope_.Spawn(DropReleased(database, std::move(name)));
+}
+
+Task<void> TemporarySchemas::KeepClaim() {
+  while (in_use_ > 0) {
+    (co_await RenewClaim(&database_.gateway(), &database_.catalogs().truetime(), claim_))
+        .IgnoreError();
+    if (!(co_await runtime::SleepFor(kClaimLength / 5)).ok()) co_return;
+  }
+  (co_await GiveUpClaim(&database_.gateway(), std::exchange(claim_, 0))).IgnoreError();
+}
+
+Task<void> TemporarySchemas::DropReleased(TableId database, std::string name) {
+  while (!(co_await drop_(database, name)).ok()) {
+    if (!(co_await runtime::SleepFor(kClaimLength / 5)).ok()) break;
+  }
+  --in_use_;
+}
+
+Task<void> TemporarySchemas::SweepForever() {
+  std::set<uint64_t> suspects;
+  while ((co_await runtime::SleepFor(kSweepInterval)).ok()) {
+    suspects = (co_await Sweep(suspects)).value_or(std::set<uint64_t>());
+  }
+}
+
+Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64_t> suspects) {
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().ReadNewest());
+  std::map<uint64_t, std::vector<const Table*>> by_claim;
+  for (const auto& object : lease.catalog->objects()) {
+    if (const uint64_t claim = ClaimOfSchema(*object)) by_claim[claim].push_back(object.get());
+  }
+  std::set<uint64_t> expired;
+  for (const auto& entry : by_claim) {
+    const uint64_t claim = entry.first;
+    CO_ASSIGN_OR_RETURN(
+        const bool alive,
+        co_await IsClaimed(&database_.gateway(), &database_.catalogs().truetime(), claim));
+    if (alive) continue;
+    expired.insert(claim);
+    if (!suspects.contains(claim)) continue;
+    for (const Table* schema : entry.second) {
+      CO_RETURN_IF_ERROR(co_await drop_(schema->database, schema->name));
+    }
+    CO_RETURN_IF_ERROR(co_await GiveUpClaim(&database_.gateway(), claim));
+  }
+  co_return expired;
+}
+
+}  // namespace sql

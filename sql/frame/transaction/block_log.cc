@@ -1,0 +1,84 @@
+#include "sql/frame/transaction/block_log.h"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/exec/spill/memory_budget.h"
+
+namespace sql {
+
+// A statement that runs in a loop shares its syntax tree and its plan with the earlier runs.
+size_t BlockLog::BytesOfStatement(const BoundStatement& statement) const {
+  constexpr int64_t kLoopLengthMax = 16;
+  constexpr size_t kTreeBytesPerTextByte = 16;  // An estimate.
+  const auto shares_tree = [&statement](const LoggedStep& logged) {
+    return logged.statement != nullptr && logged.statement->parsed == statement.parsed;
+  };
+  const auto recent = steps_.end() - std::min(kLoopLengthMax, std::ssize(steps_));
+  const size_t text = std::any_of(recent, steps_.end(), shares_tree)
+                          ? 0
+                          : statement.parsed->statement().text.size();
+  return sizeof(statement) + BytesOf(statement.parameters) + kTreeBytesPerTextByte * text;
+}
+
+bool BlockLog::Reserve(size_t bytes) {
+  if (bytes <= kBytesMax && bytes_ + bytes + sizeof(LoggedStep) <= kBytesMax) {
+    bytes_ += bytes + sizeof(LoggedStep);
+    if (steps_.empty()) steps_.reserve(8);
+  } else {
+    Drop(absl::StrCat("its statements and their data take more than ", kBytesMax >> 20, " MB"));
+  }
+  return !obstacle_;
+}
+
+void BlockLog::Add(LoggedStep step, size_t result_bytes) {
+  if (result_bytes > result_bytes_left()) {
+    Drop(absl::StrCat("its results exceed ", kResultBytesMax >> 20, " MB"));
+  }
+  if (!step.inputs.obstacle.empty()) Drop(step.inputs.obstacle);
+  const BoundStatement* const statement = step.step.statement;
+  if (obstacle_ || !Reserve(step.step.bytes + step.inputs.bytes() +
+                            (statement != nullptr ? BytesOfStatement(*statement) : 0))) {
+    return;
+  }
+  result_bytes_ += result_bytes;
+  if (statement != nullptr) step.statement = std::make_unique<const BoundStatement>(*statement);
+  step.step.statement = step.statement.get();
+  steps_.push_back(std::move(step));
+}
+
+void BlockLog::Add(BlockAction action) {
+  if (!obstacle_ && Reserve(0)) steps_.push_back({.action = std::move(action)});
+}
+
+void BlockLog::Drop(std::string obstacle) {
+  if (obstacle_) return;
+  obstacle_ = std::move(obstacle);
+  steps_ = std::vector<LoggedStep>();
+}
+
+void BlockLog::Rewind() const {
+  for (const LoggedStep& logged : steps_) {
+    if (logged.step.rewind) logged.step.rewind();
+    if (logged.action.rewind) logged.action.rewind();
+  }
+}
+
+void BlockLog::ForEachRead(const LoggedStep* next,
+                           const std::function<void(LoggedStep* read, bool written)>& visit) {
+  std::set<TableId> written;
+  if (next != nullptr && next->writes) written.insert(next->tables.begin(), next->tables.end());
+  const auto is_written = [&written](TableId table) { return written.contains(table); };
+  for (LoggedStep& step : std::views::reverse(steps_)) {
+    if (step.writes) {
+      written.insert(step.tables.begin(), step.tables.end());
+    } else if (!step.tables.empty()) {
+      visit(&step, std::ranges::any_of(step.tables, is_written));
+    }
+  }
+}
+
+}  // namespace sql

@@ -1,0 +1,115 @@
+// BlockLog: what a transaction block has done and what its client has seen, so that a new attempt
+// can do the same (TX-REPLAY).
+//
+// Bounds:      kBytesMax of memory, and kResultBytesMax of results that are hashed. Beyond either,
+//              the log is dropped and the block cannot be repeated.
+// Owner:       a TransactionBlock, on the session's loop.
+#ifndef SQL_FRAME_TRANSACTION_BLOCK_LOG_H_
+#define SQL_FRAME_TRANSACTION_BLOCK_LOG_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/frame/bound_statement.h"
+#include "sql/frame/results/traced_results.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/frame/shared/learned_locks.h"
+#include "sql/frame/transaction/step_inputs.h"
+
+namespace sql {
+
+class SqlTransaction;
+
+// A piece of work in a transaction: a statement, a read of a portal, or the commit.
+struct BlockStep {
+  enum class Kind : uint8_t {
+    kStatement,
+    kPortal,        // Opens or reads a portal. Later steps need it even if it touched no row.
+    kLookup,        // Only reads the catalog, so a new attempt can leave it out.
+    kUnrepeatable,  // May be retried until it has finished, but not later.
+    kCommit,
+  };
+  using Work = std::function<runtime::Task<absl::Status>(const BoundStatement*, SqlTransaction*,
+                                                         ResultSink*)>;
+
+  // The work of kStatement and kPortal may run again until the block ends. It must own what it
+  // uses, except for the session and the statement. It tells the client things only through its
+  // sink, its error and notices.
+  Work work = {};
+  const BoundStatement* statement = nullptr;  // May be null. The log keeps a copy.
+  Kind kind = Kind::kStatement;
+  size_t bytes = 0;                   // The memory that `work` owns.
+  std::function<void()> rewind = {};  // Drops what the work has made in an attempt that is over.
+};
+
+// A change of the transaction that cannot fail and tells the client nothing, such as a savepoint.
+struct BlockAction {
+  std::function<void(SqlTransaction*)> apply = {};
+  std::function<void()> rewind = {};  // As in BlockStep.
+};
+
+// Holds a step or an action.
+struct LoggedStep {
+  BlockStep step = {};
+  BlockAction action = {};
+  std::unique_ptr<const BoundStatement> statement = {};  // The target of `step.statement`.
+
+  // The circumstances in which the step ran.
+  Settings::Mark settings = {};
+  int64_t statement_start = 0;
+  bool read_only = false;
+  std::optional<runtime::Timestamp> snapshot = {};  // Set if it is older than all locks.
+  StepInputs::Record inputs = {};
+  Digest outcome = {};
+
+  // For LearnedLocks.
+  std::vector<TableId> tables = {};
+  bool writes = false;  // The step writes or locks rows of `tables`. Otherwise it reads them.
+  bool blamed = false;
+  std::optional<StatementKind> locked_as = {};  // Set if the step read with update locks.
+};
+
+class BlockLog {
+ public:
+  static constexpr size_t kBytesMax = 16 << 20;
+  static constexpr size_t kResultBytesMax = 16 << 20;
+
+  // Returns why the block cannot be repeated, or nullopt if it can.
+  const std::optional<std::string>& obstacle() const { return obstacle_; }
+  size_t result_bytes_left() const { return obstacle_ ? 0 : kResultBytesMax - result_bytes_; }
+  std::vector<LoggedStep>& steps() { return steps_; }
+
+  // These do nothing once there is an obstacle.
+  void Add(LoggedStep step, size_t result_bytes);
+  void Add(BlockAction action);
+  void Drop(std::string obstacle);
+
+  void Rewind() const;
+
+  // Calls `visit` for each step that only reads, and says whether a later one writes one of its
+  // tables. `next` follows the logged steps, and may be null.
+  void ForEachRead(const LoggedStep* next,
+                   const std::function<void(LoggedStep* read, bool written)>& visit);
+
+ private:
+  size_t BytesOfStatement(const BoundStatement& statement) const;
+  // Drops the log and returns false if the bytes do not fit.
+  bool Reserve(size_t bytes);
+
+  std::vector<LoggedStep> steps_;
+  size_t bytes_ = 0;
+  size_t result_bytes_ = 0;
+  std::optional<std::string> obstacle_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_TRANSACTION_BLOCK_LOG_H_

@@ -1,0 +1,139 @@
+#include "sql/frame/transaction/channels.h"
+
+#include "runtime/deadline.h"
+#include "runtime/status_macros.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+using ChannelVerb = syntax::ChannelCommand::Kind;
+
+constexpr size_t kChannelNameMax = 63;
+constexpr size_t kPayloadMax = 7999;
+constexpr size_t kCommandBytesMax = 1 << 20;  // For one transaction.
+constexpr size_t kInboxBytesMax = 16 << 20;
+constexpr runtime::Duration kCatchUpMax = std::chrono::seconds(1);
+
+size_t CommandBytes(const syntax::ChannelCommand& command) {
+  constexpr size_t kLengthBytes = 4;
+  return kLengthBytes + command.channel.size() + command.payload.size();
+}
+
+}  // namespace
+
+// --- SessionChannels ---
+
+Task<absl::Status> SessionChannels::StartCollecting(std::vector<std::string> names) {
+  if (subscriber_ == nullptr) {
+    subscriber_ = std::make_shared<NotificationLog::Subscriber>(
+        std::bind_front(&SessionChannels::Receive, this));
+  }
+  CO_ASSIGN_OR_RETURN(const uint64_t newest, co_await log_.Subscribe(subscriber_));
+  for (const std::string& name : names) {
+    if (Channel& channel = channels_[name]; !channel.active) channel.after = newest;
+  }
+  co_return absl::OkStatus();
+}
+
+void SessionChannels::Receive(const NotificationLog::Delivery& delivery) {
+  loss_.Update(delivery.status());
+  for (size_t i = 0; loss_.ok() && i < delivery->size(); ++i) {
+    const NotificationEntry& entry = (*delivery)[i];
+    if (entry.database != database_.value()) continue;
+    // Process ids are unique only within a node, and clients skip messages that have their own.
+    const int32_t sender = entry.node == node_ ? entry.process_id : 0;
+    for (const auto& [name, payload] : entry.messages) {
+      const auto channel = channels_.find(name);
+      if (channel == channels_.end() || entry.number <= channel->second.after) continue;
+      inbox_.push_back({sender, name, payload});
+      inbox_bytes_ += sizeof(ChannelMessage) + name.size() + payload.size();
+    }
+    if (inbox_bytes_ > kInboxBytesMax) {
+      loss_ = SqlError(sqlstate::kLimitExceeded,
+                       "terminating connection because it has too many unread notifications");
+    }
+  }
+  if (wake_ && (!inbox_.empty() || !loss_.ok())) wake_();
+}
+
+absl::StatusOr<std::vector<ChannelMessage>> SessionChannels::Take() {
+  RETURN_IF_ERROR(loss_);
+  std::erase_if(channels_, [](const auto& entry) { return !entry.second.active; });
+  if (channels_.empty()) subscriber_.reset();
+  std::erase_if(inbox_, [this](const ChannelMessage& message) {
+    return !channels_.contains(message.channel);
+  });
+  inbox_bytes_ = 0;
+  return std::exchange(inbox_, {});
+}
+
+void SessionChannels::UnlistenAll() {
+  for (auto& [name, channel] : channels_) channel.active = false;
+}
+
+// --- ChannelCommands ---
+
+absl::Status ChannelCommands::Add(SessionChannels* session, int32_t process_id,
+                                  syntax::ChannelCommand command) {
+  const bool notify = command.kind == ChannelVerb::kNotify;
+  const auto invalid = [](const char* message) {
+    return SqlError(sqlstate::kInvalidParameter, message);
+  };
+  if (notify && command.channel.empty()) return invalid("channel name cannot be empty");
+  if (command.channel.size() > kChannelNameMax) return invalid("channel name too long");
+  if (command.payload.size() > kPayloadMax) return invalid("payload string too long");
+  if (notify && messages_.contains({command.channel, command.payload})) return absl::OkStatus();
+  if (bytes_ + CommandBytes(command) > kCommandBytesMax) {
+    return SqlError(sqlstate::kLimitExceeded,
+                    "a transaction's notifications may take at most 1 MiB");
+  }
+  session_ = session;
+  process_id_ = process_id;
+  bytes_ += CommandBytes(command);
+  if (notify) messages_.emplace(command.channel, command.payload);
+  commands_.push_back(std::move(command));
+  return absl::OkStatus();
+}
+
+void ChannelCommands::RollBackTo(size_t mark) {
+  for (; commands_.size() > mark; commands_.pop_back()) {
+    const syntax::ChannelCommand& command = commands_.back();
+    bytes_ -= CommandBytes(command);
+    if (command.kind == ChannelVerb::kNotify) messages_.erase({command.channel, command.payload});
+  }
+}
+
+Task<absl::Status> ChannelCommands::BeforeCommit(txn::Transaction* transaction) {
+  std::vector<std::string> listened;
+  NotificationEntry entry{
+      .database = session_->database_.value(), .node = session_->node_, .process_id = process_id_};
+  for (const syntax::ChannelCommand& command : commands_) {
+    if (command.kind == ChannelVerb::kListen) listened.push_back(command.channel);
+    if (command.kind == ChannelVerb::kNotify)
+      entry.messages.push_back({command.channel, command.payload});
+  }
+  if (!listened.empty())
+    CO_RETURN_IF_ERROR(co_await session_->StartCollecting(std::move(listened)));
+  if (!notifies()) co_return absl::OkStatus();
+  co_return co_await NotificationLog::Append(transaction, std::move(entry));
+}
+
+Task<void> ChannelCommands::AfterCommit() {
+  for (const syntax::ChannelCommand& command : commands_) {
+    if (command.kind == ChannelVerb::kNotify) continue;
+    if (command.channel.empty()) {
+      session_->UnlistenAll();
+    } else {
+      session_->channels_[command.channel].active = command.kind == ChannelVerb::kListen;
+    }
+  }
+  // Clients expect their own messages with the reply to COMMIT. After a failure, a poll finds them.
+  if (notifies())
+    (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.CatchUp())).IgnoreError();
+}
+
+}  // namespace sql

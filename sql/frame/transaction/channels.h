@@ -1,0 +1,87 @@
+// LISTEN and NOTIFY within one session. sql/coordination/notification_log.h connects the sessions.
+//
+// Concurrency: the session's loop.
+#ifndef SQL_FRAME_TRANSACTION_CHANNELS_H_
+#define SQL_FRAME_TRANSACTION_CHANNELS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sql/coordination/notification_log.h"
+#include "sql/frame/results/result_sink.h"
+#include "sql/syntax/statement.h"
+
+namespace sql {
+
+// The channels that a session listens to, and the messages that its client has yet to receive.
+class SessionChannels {
+ public:
+  // `log` must outlive this object.
+  SessionChannels(NotificationLog* log, uint32_t node, TableId database)
+      : log_(*log), node_(node), database_(database) {}
+  SessionChannels(const SessionChannels&) = delete;
+  SessionChannels& operator=(const SessionChannels&) = delete;
+
+  bool listening() const { return !channels_.empty(); }
+  void OnMessage(std::function<void()> wake) { wake_ = std::move(wake); }
+  // Call it only between transactions. Fails with 54000 if messages were lost.
+  absl::StatusOr<std::vector<ChannelMessage>> Take();
+  void UnlistenAll();
+
+ private:
+  friend class ChannelCommands;
+
+  // A channel collects messages from just before the commit of its LISTEN, so that it misses none.
+  // If that commit fails, Take() drops the channel and its messages.
+  struct Channel {
+    uint64_t after = 0;  // The last entry of the log that came before LISTEN.
+    bool active = false;
+  };
+
+  runtime::Task<absl::Status> StartCollecting(std::vector<std::string> names);
+  void Receive(const NotificationLog::Delivery& delivery);
+
+  NotificationLog& log_;
+  const uint32_t node_;
+  const TableId database_;
+  std::map<std::string, Channel> channels_;
+  std::shared_ptr<NotificationLog::Subscriber> subscriber_;
+  std::vector<ChannelMessage> inbox_;
+  size_t inbox_bytes_ = 0;
+  absl::Status loss_;
+  std::function<void()> wake_;
+};
+
+// A transaction's LISTEN, UNLISTEN and NOTIFY commands. They take effect when it commits.
+class ChannelCommands {
+ public:
+  // Ignores a repeated NOTIFY. `session` must outlive this object.
+  absl::Status Add(SessionChannels* session, int32_t process_id, syntax::ChannelCommand command);
+  bool empty() const { return commands_.empty(); }
+  bool notifies() const { return !messages_.empty(); }
+
+  size_t Save() const { return commands_.size(); }
+  void RollBackTo(size_t mark);
+
+  // These require a command. `transaction` may be null unless notifies() holds.
+  runtime::Task<absl::Status> BeforeCommit(txn::Transaction* transaction);
+  runtime::Task<void> AfterCommit();
+
+ private:
+  SessionChannels* session_ = nullptr;
+  int32_t process_id_ = 0;
+  std::vector<syntax::ChannelCommand> commands_;
+  std::set<std::pair<std::string, std::string>> messages_;  // Channels and payloads.
+  size_t bytes_ = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_TRANSACTION_CHANNELS_H_

@@ -1,0 +1,58 @@
+// LargeObject: a sparse file of bytes, stored as rows under the id of its database.
+//
+//   header:  key [database, 1, oid]         value: the size
+//   page:    key [database, 2, oid, page]   value: up to 8 KiB; missing bytes are zeros
+//
+// Every operation locks the header first, so a writer excludes other transactions from the object.
+#ifndef SQL_FRAME_TRANSACTION_LARGE_OBJECT_H_
+#define SQL_FRAME_TRANSACTION_LARGE_OBJECT_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/row_access.h"
+
+namespace sql {
+
+class LargeObject {
+ public:
+  static constexpr int64_t kBytesMax = int64_t{INT32_MAX} * 2048;  // As in PostgreSQL: 4 TB.
+
+  // `rows` must outlive this object.
+  LargeObject(RowAccess* rows, TableId database, int64_t oid)
+      : rows_(*rows), database_(database), oid_(oid) {}
+
+  static runtime::Task<absl::StatusOr<std::vector<int64_t>>> List(RowAccess* rows,
+                                                                  TableId database);
+
+  // Returns false if the object exists already.
+  runtime::Task<absl::StatusOr<bool>> Create() const;
+
+  // These fail with 42704 if the object does not exist, and with 22023 for an invalid offset.
+  runtime::Task<absl::StatusOr<int64_t>> Size(RowLock lock = RowLock::kShared) const;
+  // Stops at the end of the object.
+  runtime::Task<absl::StatusOr<std::string>> Read(int64_t offset, int64_t length) const;
+  runtime::Task<absl::Status> Write(int64_t offset, std::string bytes) const;
+  runtime::Task<absl::Status> Resize(int64_t size) const;
+  runtime::Task<absl::Status> Unlink() const;
+
+  static absl::Status CheckOffset(int64_t offset);
+
+ private:
+  txn::Key HeaderKey() const;
+  // Returns the key of the page that contains the byte at `offset`.
+  txn::Key PageKey(int64_t offset) const;
+  absl::Status PutSize(int64_t size) const;
+
+  RowAccess& rows_;
+  const TableId database_;
+  const int64_t oid_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_TRANSACTION_LARGE_OBJECT_H_

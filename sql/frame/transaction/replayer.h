@@ -1,0 +1,100 @@
+// Replayer: runs the steps of a session's transaction block, and replays the block when an attempt
+// is aborted (TX-REPLAY).
+//
+// A replay starts a new attempt of the same age, and repeats each logged step with its settings and
+// inputs. If every outcome is the same, the client cannot tell the attempts apart, and the aborted
+// step is tried again. Otherwise that step fails, and the error says why.
+//
+// Results:     up to kHeldBytesMax of a step's results wait for its end. Until then they may
+//              change.
+// Concurrency: the session's loop, one step at a time.
+#ifndef SQL_FRAME_TRANSACTION_REPLAYER_H_
+#define SQL_FRAME_TRANSACTION_REPLAYER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/block_log.h"
+#include "sql/frame/transaction/transaction_block.h"
+
+namespace sql {
+
+inline constexpr size_t kHeldBytesMax = 1 << 20;
+inline constexpr char kSentRowsChanged[] =
+    "the statement now returns other rows than it has already sent";
+
+// Exponential backoff with jitter between the attempts of a statement.
+class Attempts {
+ public:
+  explicit Attempts(LoopShared* database)
+      : database_(*database), pause_(database->gateway().options().backoff_min) {}
+
+  // Counts an aborted attempt, which has produced `results`. Returns why no other may follow, if
+  // there is a reason.
+  std::optional<std::string> Count(const TracedResults& results);
+  runtime::Task<absl::Status> Pause();
+
+ private:
+  LoopShared& database_;
+  runtime::Duration pause_;
+  int made_ = 0;
+};
+
+// Returns the ABORTED `cause`, marked as final. `why` may be empty.
+absl::Status GiveUp(absl::Status cause, absl::string_view why, Isolation isolation);
+// Adds what GiveUp() has noted in `original` to the error that was derived from it.
+absl::Status WithReplayOutcome(absl::Status error, const absl::Status& original);
+
+class Replayer {
+ public:
+  // The parts of the session, which outlive this object.
+  struct Parts {
+    LoopShared* database;
+    TransactionBlock* block;
+    Settings* settings;
+    HeldLocks* locks;
+    StepInputs* inputs;
+    std::vector<ErrorReport>* notices;
+    SessionRecord* record;
+    int64_t* statement_start;
+    std::function<void()> apply_settings;
+  };
+  explicit Replayer(Parts session) : session_(std::move(session)) {}
+
+  // The block must be open and not failed. `sink` may be null if the step has no results.
+  runtime::Task<absl::Status> Run(BlockStep step, ResultSink* sink);
+  // Tells which plan the running step uses. Does nothing outside a step.
+  void NotePlan(const PlannedStatement& plan);
+
+ private:
+  struct Current;
+
+  // Runs a step once. `effects` receives the digest of all that it did besides results and writes.
+  runtime::Task<absl::Status> Try(LoggedStep* step, ResultSink* sink, const TracedResults* results,
+                                  bool finished, Digest* effects);
+  // Replays the log. Fails with ABORTED, which is final if the outcomes differ.
+  runtime::Task<absl::Status> Replay(Current* current, absl::Status cause);
+  runtime::Task<absl::Status> RepeatSteps(const Current* current, absl::Status cause);
+  void Restore(const LoggedStep& step) const;
+  void Log(Current* current, const absl::Status& status) const;
+  absl::Status Stop(absl::Status cause, absl::string_view why) const;
+  SqlTransaction& transaction() const { return *session_.block->transaction(); }
+
+  const Parts session_;
+  LoggedStep* running_ = nullptr;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_TRANSACTION_REPLAYER_H_

@@ -1,0 +1,600 @@
+#include "sql/frame/transaction/sql_transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
+#include "runtime/experiments.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/frame/shared/error_names.h"
+#include "sql/frame/transaction/timeout_scope.h"
+#include "sql/migration/build_keys.h"
+#include "sql/migration/commits.h"
+#include "sql/rows/key_names.h"
+#include "sql/types/error.h"
+#include "txn/calls/shard_map.h"
+#include "txn/gateway/session_errors.h"
+#include "txn/gateway/write_buffer.h"
+
+namespace sql {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// Runs a task that may wait for locks. `waited` is SqlTransactionOptions::lock_waited.
+template <typename Result>
+Task<Result> WithLockTimeout(std::optional<runtime::Duration> timeout, runtime::Duration* waited,
+                             Task<Result> task) {
+  if (timeout && waited != nullptr) *timeout -= std::min(*timeout, *waited);
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
+                     {.after = timeout,
+                      .sqlstate = sqlstate::kLockNotAvailable,
+                      .message = "canceling statement due to lock timeout"});
+  const runtime::MonotonicTime began = runtime::Now();
+  Result result = co_await runtime::Under(&scope, std::move(task));
+  if (result.ok()) co_return result;
+  if (scope.cancelled()) co_return scope.reason();
+  if (waited != nullptr) *waited += runtime::Now() - began;
+  co_return result;
+}
+
+// Returns 40001 without the code ABORTED, because another attempt with the same snapshot would fail
+// in the same way.
+absl::Status SnapshotOutdated(absl::string_view reason, std::string detail = {}) {
+  const absl::Status error =
+      SqlError({.sqlstate = sqlstate::kSerializationFailure,
+                .message = absl::StrCat("could not serialize access due to concurrent ", reason),
+                .detail = std::move(detail)});
+  absl::Status final = absl::FailedPreconditionError(error.message());
+  error.ForEachPayload(
+      [&](absl::string_view type, const absl::Cord& payload) { final.SetPayload(type, payload); });
+  return final;
+}
+
+absl::Status DefinitionOutdated(const Table& table) {
+  return SnapshotOutdated("schema change",
+                          absl::StrCat("Another transaction has altered or dropped \"", table.name,
+                                       "\" since this one took its snapshot."));
+}
+
+}  // namespace
+
+absl::Status ReadOnlyViolation(absl::string_view command) {
+  return SqlError(sqlstate::kReadOnlyTransaction,
+                  absl::StrCat("cannot execute ", command, " in a read-only transaction"));
+}
+
+SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
+    : schema_(*schema), options_(options), catalog_(&schema->catalogs()) {
+  if (options_.lost_age != nullptr) age_ = *options_.lost_age;
+  if (options_.time.is_past()) past_ = options_.time.Choose(schema_.catalogs().truetime());
+}
+
+SqlTransaction::~SqlTransaction() {
+  if (transaction_ == nullptr) return;
+  if (options_.shown_id != nullptr) options_.shown_id->reset();
+  if (options_.lost_age == nullptr) return;
+  options_.lost_age->reset();
+  if (lost_ || transaction_->lost()) *options_.lost_age = transaction_->age();
+}
+
+std::optional<txn::TransactionId> SqlTransaction::id() const {
+  if (transaction_ == nullptr) return std::nullopt;
+  return transaction_->id();
+}
+
+absl::Status SqlTransaction::NoteLoss(absl::Status status) {
+  lost_ = lost_ || absl::IsAborted(status);
+  return status;
+}
+
+RowAccess& SqlTransaction::Rows() {
+  if (rows_ != nullptr) return *rows_;
+  if (is_snapshot()) {
+    txn::ReadBound bound{.single = one_read_};
+    if (past_.has_value()) {
+      // If no timestamp could be chosen, the gateway tries again and reports its failure.
+      bound = past_->ok() ? txn::ReadBound::At(**past_)
+                          : txn::ReadBound::Stale(*options_.time.staleness);
+    } else if (lease_.catalog != nullptr &&
+               lease_.through <= schema_.catalogs().truetime().Now().latest) {
+      // The catalog is known up to this timestamp, which was not in the past when the statement
+      // began.
+      bound = txn::ReadBound::At(lease_.through);
+    }
+    snapshot_ = schema_.gateway().BeginReadOnly(bound);
+    rows_ = std::make_unique<SnapshotRows>(snapshot_.get());
+  } else {
+    transaction_ = schema_.gateway().Begin(age_);
+    age_ = transaction_->age();
+    transaction_->WaitPatiently([session = options_.session, node = transaction_->id().gateway] {
+      return session == nullptr ? std::string() : DescribeSession(*session, node);
+    });
+    if (options_.timeline != nullptr) transaction_->KeepTimeline();
+    if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
+    if (speculates_) Speculate();
+    beginning_ = transaction_->Save();
+    rows_ = std::make_unique<TransactionRows>(transaction_.get());
+    ReadForUpdate(for_update_);
+  }
+  return *rows_;
+}
+
+// --- Queries ---
+
+Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::BeginQuery() {
+  queried_ = true;
+  query_only_reads_ = false;
+  if (!takes_snapshots()) co_return co_await Catalog();
+  if (!block_snapshot_.has_value()) {
+    if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
+    const std::optional<Timestamp> repeated = std::exchange(repeat_at_, std::nullopt);
+    CO_RETURN_IF_ERROR(co_await TakeSnapshot(repeated));
+    if (isolation() == Isolation::kRepeatableRead) {
+      block_snapshot_ = query_snapshot_;
+    } else if (repeated && snapshot_catalog_->version() != catalog_.committed()->version()) {
+      // An earlier statement of this attempt already uses newer definitions.
+      CO_RETURN_IF_ERROR(co_await TakeSnapshot(std::nullopt));
+    }
+  }
+  co_return catalog_.current();
+}
+
+Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeated) {
+  VersionedCatalog& catalogs = schema_.catalogs();
+  const Timestamp snapshot = repeated.value_or(catalogs.truetime().Now().latest);
+  if (absl::Status safe = catalogs.truetime().CheckSafe(); !safe.ok()) {
+    co_return txn::ReadError(safe);
+  }
+  catalogs.Leased();  // Asks for the lease, with which At() needs no message.
+  CO_ASSIGN_OR_RETURN(snapshot_catalog_, co_await catalogs.At(snapshot));
+  query_snapshot_ = snapshot;
+  co_return NoteLoss(catalog_.Advance(snapshot_catalog_));
+}
+
+// SC-VERSIONED: a snapshot is read with the definitions of its time, and rows are written with
+// those of the commit. At REPEATABLE READ these can differ.
+Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
+  query_only_reads_ = !plan->writes;
+  if (plan->writes || !takes_snapshots()) {
+    for (const TableId relation : plan->relations) Use(relation);
+  }
+  if (!block_snapshot_.has_value()) co_return absl::OkStatus();
+  std::shared_ptr<const sql::Catalog> newest = catalog_.committed();
+  if (plan->writes) {
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await schema_.catalogs().Newest());
+    newest = std::move(lease.catalog);
+  }
+  for (const TableId id : plan->relations) {
+    const Table* const then = snapshot_catalog_->FindTable(id);
+    if (then == nullptr || catalog_.changes().contains(id)) continue;
+    const Table* const now = newest->FindTable(id);
+    if (now == nullptr || now->revision != then->revision) co_return DefinitionOutdated(*then);
+  }
+  co_return absl::OkStatus();
+}
+
+std::optional<Timestamp> SqlTransaction::statement_snapshot() const {
+  if (block_snapshot_.has_value()) return block_snapshot_;
+  if (takes_snapshots() && query_only_reads_) return query_snapshot_;
+  return std::nullopt;
+}
+
+// --- The schema ---
+
+Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalog() {
+  if (block_snapshot_.has_value()) co_return catalog_.current();
+  if (!is_snapshot()) {
+    if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
+    CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.Refresh()));
+    co_return catalog_.current();
+  }
+  // A snapshot has one catalog from beginning to end.
+  if (lease_.catalog != nullptr && (begun() || past_.has_value())) co_return lease_.catalog;
+  VersionedCatalog& catalogs = schema_.catalogs();
+  if (past_.has_value()) {
+    CO_RETURN_IF_ERROR(past_->status());
+    CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(**past_));
+  } else if (std::optional<CatalogLease> leased = catalogs.Leased()) {
+    lease_ = *std::move(leased);
+  } else {
+    CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.ReadNewest());
+  }
+  co_return lease_.catalog;
+}
+
+void SqlTransaction::Use(TableId object) {
+  if (catalog_.committed() != nullptr && object.value() >= kFirstTableId) catalog_.Use(object);
+}
+
+Migration& SqlTransaction::migration() {
+  if (migration_ != nullptr) return *migration_;
+  // An online build takes its first lock late, but must be older than the writers of that time.
+  if (!age_.has_value()) age_ = schema_.gateway().Begin()->age();
+  migration_ = std::make_unique<Migration>(&schema_, &catalog_, this, *age_);
+  return *migration_;
+}
+
+Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
+  if (!begun() || (takes_snapshots() && !plan->writes)) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckSnapshot());
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> current, co_await Catalog());
+  // The transaction may have begun after the plan was made.
+  for (const TableId id : plan->relations) {
+    const Table& planned = *plan->catalog->FindTable(id);
+    const Table* const table = current->FindTable(id);
+    if (table != nullptr && table->revision == planned.revision) continue;
+    co_return NoteLoss(absl::AbortedError(
+        absl::StrCat("table ", planned.name, " was altered or dropped while a cursor was open")));
+  }
+  co_return absl::OkStatus();
+}
+
+void SqlTransaction::Speculate() {
+  speculates_ = !several_ && isolation() != Isolation::kRepeatableRead;
+  if (!speculates_ || transaction_ == nullptr) return;
+  transaction_->FollowWriters();
+  // A later attempt locks first, so that it cannot fail again for the same reason.
+  if (transaction_->age().first == transaction_->id()) transaction_->ReadAhead();
+}
+
+Task<absl::Status> SqlTransaction::ConfirmReads() {
+  if (!std::exchange(speculates_, false) || transaction_ == nullptr) co_return absl::OkStatus();
+  co_return NoteLoss(
+      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
+}
+
+// A locking read sees the newest rows, also those that a schema change has written or removed.
+Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
+  // After Speculate(), the error may come from a row that is out of date or never committed.
+  const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
+                       HasState(error, sqlstate::kLockNotAvailable) ||
+                       HasState(error, sqlstate::kQueryCancelled);
+  if (!absl::IsAborted(error) && !stopped) {
+    if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
+  }
+  const std::string state = ReportOf(error).sqlstate;
+  const bool about_rows =
+      state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");
+  if (transaction_ != nullptr && about_rows) {
+    absl::Status refreshed = co_await catalog_.Refresh();
+    if (absl::IsAborted(refreshed)) error = std::move(refreshed);
+  }
+  co_return NoteLoss(std::move(error));
+}
+
+void SqlTransaction::NoteRead(const txn::Key& key) {
+  if (is_snapshot()) return;
+  const TableId table = TableOfKey(key);
+  Use(table);
+  if (migration_ != nullptr && migration_->builds().IsUnfinished(table) &&
+      !key.starts_with(IndexPrefix(table, IndexId(0)))) {
+    reads_unfinished_build_ = true;
+  }
+}
+
+absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
+  const TableId table = TableOfKey(key);
+  if (table == TableId(0)) catalog_.NoteSystemWrite(key);
+  if (catalog_.committed() == nullptr || table.value() < kFirstTableId) return absl::OkStatus();
+  TransactionCatalog::Usage& usage = catalog_.Use(table);
+  usage.written = true;
+  if (usage.build_claim == 0) return absl::OkStatus();
+  // SC-BUILD: another transaction's build must learn of each changed row.
+  const IndexId primary = catalog_.committed()->FindTable(table)->primary().id;
+  if (!key.starts_with(IndexPrefix(table, primary))) return absl::OkStatus();
+  schema_.Supervise(usage.build_claim);
+  Begin();
+  return transaction_->Put(ChangeLogKey(usage.build_claim, key, transaction_->id()), "");
+}
+
+// --- Reads ---
+
+void SqlTransaction::ReadForUpdate(bool on) {
+  for_update_ = on && isolation() == Isolation::kSerializable;
+  if (transaction_ != nullptr) static_cast<TransactionRows&>(*rows_).ReadForUpdate(for_update_);
+}
+
+// A schema change works on the newest rows, so its index entries fit no snapshot.
+bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
+  return lock == RowLock::kPlain && takes_snapshots() &&
+         !catalog_.changes().contains(TableOfKey(key));
+}
+
+template <typename T, typename Call>
+Task<absl::StatusOr<T>> SqlTransaction::InSnapshot(Call call) {
+  const txn::ReadBound bound = txn::ReadBound::At(read_at_);
+  // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
+  if (speculates_) CO_RETURN_IF_ERROR(co_await ConfirmReads());
+  // If a lock was lost, a later snapshot may have a version that contradicts an own write.
+  if (transaction_ != nullptr && isolation() == Isolation::kReadCommitted) {
+    CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(read_at_));
+  }
+  const std::unique_ptr<txn::ReadOnly> snapshot = transaction_ != nullptr
+                                                      ? transaction_->Snapshot(bound)
+                                                      : schema_.gateway().BeginReadOnly(bound);
+  SnapshotRows rows(snapshot.get());
+  co_return co_await call(&rows);
+}
+
+absl::Status SqlTransaction::CheckSnapshot() const {
+  if (snapshot_ == nullptr || past_.has_value()) return absl::OkStatus();
+  const std::optional<Timestamp> timestamp = snapshot_->timestamp();
+  if (!timestamp.has_value() || lease_.Covers(*timestamp)) return absl::OkStatus();
+  return absl::AbortedError("the snapshot is newer than this node's schema lease");
+}
+
+Task<absl::Status> SqlTransaction::FixSnapshot() {
+  if (!is_snapshot() || begun()) co_return absl::OkStatus();
+  const truetime::TrueTime& truetime = schema_.catalogs().truetime();
+  const Timestamp now = truetime.Now().latest;
+  if (lease_.term != nullptr && truetime.TimeSafe() && lease_.Covers(now)) {
+    lease_ = {lease_.catalog, now};  // Rows() reads at the end of a lease that has passed.
+    Begin();
+    co_return absl::OkStatus();
+  }
+  std::vector<txn::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
+  CO_RETURN_IF_ERROR((co_await Get(std::move(any_key), RowLock::kShared)).status());
+  co_return CheckSnapshot();
+}
+
+std::shared_ptr<const txn::WriteBuffer> SqlTransaction::CopyWrites() const {
+  if (transaction_ == nullptr) return std::make_shared<const txn::WriteBuffer>(0);
+  return std::make_shared<const txn::WriteBuffer>(transaction_->writes());
+}
+
+void SqlTransaction::ReadWith(const txn::WriteBuffer* writes) {
+  visible_writes_ = writes;
+  if (transaction_ != nullptr) transaction_->ReadWith(writes);
+}
+
+Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
+  for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
+    txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
+    rest = std::move(page.rest);
+  }
+  co_return absl::OkStatus();
+}
+
+// --- Large objects and notifications ---
+
+Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(std::string name, Row arguments,
+                                                              const SessionFacts* session) {
+  if (read_only() && WritesLargeObjects(name)) co_return ReadOnlyViolation(name + "()");
+  // The call sees all writes so far, even in a cursor that hides the later ones from its scans.
+  const txn::WriteBuffer* const visible = visible_writes_;
+  ReadWith(nullptr);
+  absl::StatusOr<Datum> result =
+      co_await large_objects_.Call(std::move(name), std::move(arguments), session);
+  ReadWith(visible);
+  co_return result;
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelCommands() {
+  if (channel_commands_.notifies()) {
+    SqlTransaction writer(&schema_, {});
+    writer.channel_commands_ = std::move(channel_commands_);
+    writer.Begin();
+    co_return co_await writer.Commit(/*format=*/nullptr);
+  }
+  CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(nullptr));
+  co_await channel_commands_.AfterCommit();
+  co_return std::nullopt;
+}
+
+// --- The end ---
+
+Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
+  if (!pending_checks_.empty()) {
+    const CheckContext context{.rows = this, .catalog = catalog_.current().get(), .format = format};
+    CO_RETURN_IF_ERROR(co_await pending_checks_.RunAll(context));
+  }
+  if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
+  if (lock_timeout_.has_value()) {
+    transaction_->LimitLockWaits(
+        *lock_timeout_,
+        SqlError(sqlstate::kLockNotAvailable, "canceling statement due to lock timeout"));
+    // A commit request would wait a little before that limit applies.
+    CO_RETURN_IF_ERROR(co_await transaction_->Flush());
+    CO_RETURN_IF_ERROR(
+        co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));
+  }
+  if (!channel_commands_.empty()) {
+    CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
+  }
+  if (!catalog_.changes().empty()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
+  CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
+  co_return LimitCommit(lease);
+}
+
+absl::Status SqlTransaction::LimitCommit(Timestamp schema_lease) {
+  Timestamp held_until = Timestamp::Max();
+  if (options_.advisory_locks != nullptr && !transaction_->writes().empty()) {
+    ASSIGN_OR_RETURN(held_until, options_.advisory_locks->CommitLimit());
+  }
+  transaction_->CommitBy(std::min(schema_lease, held_until));
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Timestamp>> SqlTransaction::CommitAgain() {
+  if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
+  CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
+  CO_RETURN_IF_ERROR(LimitCommit(lease));
+  co_return co_await transaction_->Commit();
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
+  if (transaction_ == nullptr) {
+    if (channel_commands_.empty()) co_return std::nullopt;
+    co_return co_await CommitChannelCommands();
+  }
+  absl::Status prepared = co_await PrepareCommit(format);
+  if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
+  if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.wait.schema_commit");
+  absl::StatusOr<Timestamp> committed = co_await transaction_->Commit();
+  while (absl::IsAborted(committed.status())) {
+    if (!co_await transaction_->Reopen()) break;
+    committed = co_await CommitAgain();
+  }
+  if (absl::IsUnknown(committed.status())) {
+    if (migration_ != nullptr) schema_.gateway().experiments().Probe("sql.schema_commit_unknown");
+    committed = co_await runtime::Shielded(
+        ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));
+  }
+  catalog_.AfterCommit(committed);
+  if (migration_ != nullptr) migration_->AfterCommit();
+  CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
+  if (options_.timeline != nullptr) KeepTimeline();
+  if (!channel_commands_.empty()) co_await channel_commands_.AfterCommit();
+  co_return *committed;
+}
+
+void SqlTransaction::KeepTimeline() {
+  *options_.timeline = transaction_->timeline()->steps();
+  for (txn::TimelineStep& step : *options_.timeline) {
+    if (catalog_.current() != nullptr) step.detail = NameKeysIn(*catalog_.current(), step.detail);
+  }
+}
+
+SqlTransaction::Savepoint SqlTransaction::Save() {
+  Savepoint savepoint{.definitions = catalog_.changes(),
+                      .checks = pending_checks_.Save(),
+                      .channel_commands = channel_commands_.Save(),
+                      .large_objects = large_objects_.Save()};
+  if (transaction_ != nullptr) savepoint.writes = transaction_->Save();
+  if (migration_ != nullptr) savepoint.migration = migration_->Save();
+  return savepoint;
+}
+
+void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
+  catalog_.RollBackTo(savepoint.definitions);
+  pending_checks_.RollBackTo(savepoint.checks);
+  channel_commands_.RollBackTo(savepoint.channel_commands);
+  large_objects_.RollBackTo(savepoint.large_objects);
+  if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes.value_or(beginning_));
+  if (migration_ != nullptr) migration_->RollBackTo(savepoint.migration);
+}
+
+// --- The RowAccess interface ---
+
+template <typename T>
+Task<absl::StatusOr<T>> SqlTransaction::Read(Task<absl::StatusOr<T>> read) {
+  if (is_snapshot() || (!lock_timeout_.has_value() && !reads_unfinished_build_)) return read;
+  return ReadWithCare(std::move(read));
+}
+
+template <typename T>
+Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> read) {
+  if (std::exchange(reads_unfinished_build_, false)) {
+    CO_RETURN_IF_ERROR(co_await migration_->builds().Finish());
+  }
+  // The timeout covers the whole read, since lock waits are the part that can take long.
+  co_return co_await WithLockTimeout(lock_timeout_, options_.lock_waited, std::move(read));
+}
+
+Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
+  if (!keys.empty() && ReadsSnapshot(keys.front(), lock)) {
+    return InSnapshot<txn::Values>([keys = std::move(keys)](RowAccess* rows) mutable {
+      return rows->Get(std::move(keys), RowLock::kPlain);
+    });
+  }
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().Get(std::move(keys), lock));
+}
+
+Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
+  if (ReadsSnapshot(query.range.start, lock)) {
+    return InSnapshot<txn::ScanPage>([query = std::move(query)](RowAccess* rows) mutable {
+      return rows->Scan(std::move(query), RowLock::kPlain);
+    });
+  }
+  NoteRead(query.range.start);
+  return Read(Rows().Scan(std::move(query), lock));
+}
+
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  if (!queries.empty() && ReadsSnapshot(queries.front().range.start, lock)) {
+    return InSnapshot<std::vector<txn::ScanPage>>(
+        [queries = std::move(queries), program](RowAccess* rows) mutable {
+          return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
+        });
+  }
+  for (const txn::ScanQuery& query : queries) NoteRead(query.range.start);
+  return Read(Rows().ScanEach(std::move(queries), lock, std::move(program)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::LockExistence(std::vector<txn::Key> keys) {
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().LockExistence(std::move(keys)));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::TryLock(std::vector<txn::Key> keys,
+                                                                RowLock lock) {
+  for (const txn::Key& key : keys) NoteRead(key);
+  return Read(Rows().TryLock(std::move(keys), lock));
+}
+
+Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  if (!block_snapshot_.has_value() || keys.empty()) co_return absl::OkStatus();
+  const Timestamp since = *block_snapshot_;
+  // The rows of such a table were read with locks, so they are the newest.
+  if (!ReadsSnapshot(keys.front(), RowLock::kPlain)) {
+    co_return (co_await Get(std::move(keys), lock)).status();
+  }
+  std::vector<txn::Lock> locks;
+  locks.reserve(keys.size());
+  for (txn::Key& key : keys) {
+    NoteRead(key);
+    locks.push_back({txn::PointRange(std::move(key)), ModeOf(lock)});
+  }
+  Begin();
+  CO_ASSIGN_OR_RETURN(std::optional<txn::Key> changed,
+                      co_await Read(transaction_->LockUnchanged(std::move(locks), since)));
+  if (!changed.has_value()) co_return absl::OkStatus();
+  // As in PostgreSQL, only a writer is told that the row is gone.
+  if (ModeOf(lock) < txn::LockMode::kExclusive) co_return SnapshotOutdated("update");
+  std::vector<txn::Key> key = {*std::move(changed)};
+  CO_ASSIGN_OR_RETURN(const txn::Values newest, co_await Get(std::move(key), lock));
+  co_return SnapshotOutdated(newest.front().has_value() ? "update" : "delete");
+}
+
+std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+  std::vector<txn::KeyRange> cut;
+  for (txn::KeyRange& range : ranges) {
+    for (;;) {
+      const std::optional<txn::ShardLocation> shard = schema_.gateway().map().Find(range.start);
+      if (!shard || shard->range.Contains(range)) break;
+      cut.push_back({range.start, shard->range.end});
+      range.start = shard->range.end;
+    }
+    cut.push_back(std::move(range));
+  }
+  return cut;
+}
+
+void SqlTransaction::Foresee(std::vector<txn::Lock>&& locks) {
+  // An unfinished build has not written its index entries yet.
+  if (is_snapshot() || migration_ != nullptr) return;
+  Begin();
+  transaction_->Foresee(std::move(locks));
+}
+
+absl::Status SqlTransaction::Put(txn::Key key, std::string value) {
+  RETURN_IF_ERROR(NoteWrite(key));
+  return Rows().Put(std::move(key), std::move(value));
+}
+
+absl::Status SqlTransaction::Delete(txn::Key key) {
+  RETURN_IF_ERROR(NoteWrite(key));
+  return Rows().Delete(std::move(key));
+}
+
+}  // namespace sql

@@ -1,0 +1,261 @@
+// SqlTransaction: the state that one transaction's statements share: locks and writes or a
+// snapshot, the catalog, schema changes and deferred constraints.
+//
+// Begins:      at the first read or write of a row. Reading the catalog does not begin it.
+// Catalog:     the definitions that it uses must be in force at its commit timestamp
+//              (SC-VERSIONED). Otherwise the transaction fails with ABORTED and can be retried.
+// Read only:   rows come from snapshots, without locks. Writes fail with 25006.
+// Isolation:   at SERIALIZABLE, all reads lock. At the weaker levels, plain reads see a snapshot
+//              under the transaction's own writes: one for each query at READ COMMITTED, and one
+//              for all at REPEATABLE READ (TX-LEVELS).
+// Ends:        with Commit(), or with a rollback in the destructor.
+// Concurrency: one loop, one call at a time.
+#ifndef SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
+#define SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/exec/row_access.h"
+#include "sql/exec/write/pending_checks.h"
+#include "sql/frame/transaction/channels.h"
+#include "sql/frame/transaction/large_object_calls.h"
+#include "sql/frame/transaction/read_time.h"
+#include "sql/migration/migration.h"
+#include "txn/gateway/gateway.h"
+#include "txn/gateway/timeline.h"
+
+namespace sql {
+
+class HeldLocks;
+struct SessionRecord;
+
+struct SqlTransactionOptions {
+  bool read_only = false;
+  ReadTime time = {};  // Applies only to a read-only transaction.
+  Isolation isolation = Isolation::kSerializable;
+  bool one_query = false;  // If read-only, the transaction needs just one snapshot at any level.
+  // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
+  // stores its own if it is aborted. If null, it starts as the youngest transaction.
+  std::optional<txn::Age>* lost_age = nullptr;
+  // If not null, receives the timeline of a read-write transaction's commit.
+  std::vector<txn::TimelineStep>* timeline = nullptr;
+  // If not null, holds the transaction's id while it has one, for the session views.
+  std::optional<txn::TransactionId>* shown_id = nullptr;
+  // If not null, the session that the error of a deadlock names for this transaction.
+  const SessionRecord* session = nullptr;
+  // If not null, writes commit only while these advisory locks are held.
+  const HeldLocks* advisory_locks = nullptr;
+  // If not null, the time that the statement's aborted attempts have waited for locks. It counts
+  // against lock_timeout, which would otherwise start anew with each attempt.
+  runtime::Duration* lock_waited = nullptr;
+};
+
+// Returns the error 25006 (read-only transaction) for a command such as "INSERT".
+absl::Status ReadOnlyViolation(absl::string_view command);
+
+class SqlTransaction final : public RowAccess {
+ public:
+  // All pointers, including those in `options`, must outlive this object.
+  SqlTransaction(SchemaService* schema, SqlTransactionOptions options);
+  ~SqlTransaction() override;
+
+  bool read_only() const { return options_.read_only || writes_refused_; }
+  // Whether the transaction is a single snapshot that can take no lock.
+  bool is_snapshot() const {
+    return options_.read_only && (isolation() == Isolation::kSerializable || options_.one_query ||
+                                  options_.time.is_past());
+  }
+  // Whether it reads snapshots and can take locks too, as at the weaker levels.
+  bool takes_snapshots() const { return isolation() != Isolation::kSerializable && !is_snapshot(); }
+  // Makes a transaction that takes locks read-only, or read-write again.
+  void RefuseWrites(bool refuse) { writes_refused_ = refuse; }
+  // Whether a new attempt would lose something: locks, writes or the snapshot of all queries.
+  bool begun() const { return rows_ != nullptr || block_snapshot_.has_value(); }
+  bool queried() const { return queried_; }
+  // For a statement that touches no row, but whose effect a new attempt would lose.
+  void Begin() { Rows(); }
+  // Returns nullopt for a snapshot, and before the transaction has begun.
+  std::optional<txn::TransactionId> id() const;
+
+  // --- Queries ---
+
+  // Takes the snapshot of the next query, if the level has one, and returns the catalog for it.
+  runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> BeginQuery();
+  // Call with the query's plan before it runs. Fails with 40001 if a definition that it uses is too
+  // new for the snapshot, or too old for a write.
+  runtime::Task<absl::Status> Admit(const PlannedStatement* plan);
+  // The timestamp that the last BeginQuery() chose. Meaningless unless takes_snapshots().
+  runtime::Timestamp query_snapshot() const { return query_snapshot_; }
+  // Makes plain reads see this result of query_snapshot(). Returns the previous one.
+  runtime::Timestamp ReadAt(runtime::Timestamp snapshot) {
+    return std::exchange(read_at_, snapshot);
+  }
+  // The snapshot at which another attempt must repeat the last query. Nullopt means a new one.
+  std::optional<runtime::Timestamp> statement_snapshot() const;
+  // Makes the next query use this result of an earlier attempt's statement_snapshot().
+  void RepeatStatementAt(std::optional<runtime::Timestamp> snapshot) { repeat_at_ = snapshot; }
+
+  // --- The schema ---
+
+  // Returns the catalog with which to plan the next statement.
+  runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Catalog();
+  // Declares that a statement relies on this definition. Reading or writing a table implies that.
+  void Use(TableId object);
+  // Requires a read-write transaction, and an earlier call of Catalog().
+  Migration& migration();
+  // Call after each read of a plan that outlives its statement. Fails with ABORTED if one of its
+  // tables has changed, because the rows may be gone.
+  runtime::Task<absl::Status> CheckReadsOf(const PlannedStatement* plan);
+  // Returns ABORTED if `error` may stem from an outdated definition, and otherwise `error`.
+  runtime::Task<absl::Status> Reconsider(absl::Status error);
+
+  // --- Reads ---
+
+  // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
+  void ExpectOneRead() { one_read_ = !several_; }
+  void ExpectSeveral() { several_ = true; }
+  // Lets the transaction's only statement read keys before it locks them (TX-READ-AHEAD), and build
+  // on commits that are still being replicated (TX-FOLLOW). Has no effect after ExpectSeveral().
+  // The caller must then call ConfirmReads() before anything leaves the transaction other than by
+  // Commit() or Reconsider().
+  void Speculate();
+  runtime::Task<absl::Status> ConfirmReads();
+  // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
+  void SetLockTimeout(std::optional<runtime::Duration> timeout) { lock_timeout_ = timeout; }
+  // While this is on, reads at SERIALIZABLE take update locks in place of shared ones.
+  void ReadForUpdate(bool on);
+  // Fails with ABORTED if the snapshot's timestamp is past the end of the schema lease. Call it
+  // after the first read.
+  absl::Status CheckSnapshot() const;
+  // Chooses the timestamp of a snapshot now instead of at its first read.
+  runtime::Task<absl::Status> FixSnapshot();
+  // After ReadWith() of a copy, reads see only the writes in that copy. ReadWith(nullptr) undoes
+  // this.
+  std::shared_ptr<const txn::WriteBuffer> CopyWrites() const;
+  void ReadWith(const txn::WriteBuffer* writes);
+  // Locks a range of keys, with its gaps, until the transaction ends.
+  runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
+
+  // --- Large objects and notifications ---
+
+  runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(std::string name, Row arguments,
+                                                         const SessionFacts* session);
+  ChannelCommands& channel_commands() { return channel_commands_; }
+
+  // --- The end ---
+
+  // Checks the deferred constraints, completes the schema changes and commits. Only the last part
+  // ignores cancellation. Returns the timestamp, or nullopt if there was nothing to commit. Fails
+  // with 40003 only if the outcome cannot be determined.
+  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
+      const FormatOptions* format);
+
+  // The default value is the beginning of the transaction.
+  struct Savepoint {
+    std::optional<txn::Transaction::Savepoint> writes = {};
+    CatalogChanges definitions = {};
+    Migration::State migration = {};
+    PendingChecks::Mark checks = {};
+    size_t channel_commands = 0;
+    uint64_t large_objects = 0;
+  };
+  Savepoint Save();
+  void RollBackTo(const Savepoint& savepoint);
+
+  // --- The RowAccess interface ---
+
+  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
+  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
+      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
+      std::vector<txn::Key> keys) override;
+  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
+                                                           RowLock lock) override;
+  std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
+  Isolation isolation() const override { return Served(options_.isolation); }
+  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
+  void Foresee(std::vector<txn::Lock>&& locks) override;
+  PendingChecks* pending_checks() override { return &pending_checks_; }
+  absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Delete(txn::Key key) override;
+
+ private:
+  RowAccess& Rows();
+  // Whether a read of `key` with this lock goes to the query's snapshot.
+  bool ReadsSnapshot(const txn::Key& key, RowLock lock) const;
+  // Runs `call`, which makes one read of the RowAccess that it gets, on that snapshot.
+  template <typename T, typename Call>
+  runtime::Task<absl::StatusOr<T>> InSnapshot(Call call);
+  runtime::Task<absl::Status> TakeSnapshot(std::optional<runtime::Timestamp> repeated);
+  void NoteRead(const txn::Key& key);
+  absl::Status NoteWrite(const txn::Key& key);
+  // Runs a read after the builds that NoteRead() found unfinished, and under `lock_timeout_`.
+  template <typename T>
+  runtime::Task<absl::StatusOr<T>> Read(runtime::Task<absl::StatusOr<T>> read);
+  template <typename T>
+  runtime::Task<absl::StatusOr<T>> ReadWithCare(runtime::Task<absl::StatusOr<T>> read);
+
+  runtime::Task<absl::Status> PrepareCommit(const FormatOptions* format);
+  // Limits the commit timestamp to `schema_lease` and to the lease of the advisory locks.
+  absl::Status LimitCommit(runtime::Timestamp schema_lease);
+  // Commits a transaction that was reopened (TX-REOPEN).
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitAgain();
+  // Commits the LISTEN and NOTIFY of a read-only transaction.
+  runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> CommitChannelCommands();
+  void KeepTimeline();
+  // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
+  absl::Status NoteLoss(absl::Status status);
+
+  SchemaService& schema_;
+  const SqlTransactionOptions options_;
+  bool one_read_ = false;
+  bool several_ = false;
+  bool speculates_ = false;
+  bool lost_ = false;
+  bool writes_refused_ = false;
+  bool reads_unfinished_build_ = false;
+  std::optional<runtime::Duration> lock_timeout_;
+
+  // The state of a read-only transaction.
+  // The timestamp of a read of the past, or the reason why this node could not choose it.
+  std::optional<absl::StatusOr<runtime::Timestamp>> past_;
+  CatalogLease lease_;
+  std::unique_ptr<txn::ReadOnly> snapshot_;
+
+  // The state of a transaction that takes snapshots.
+  bool queried_ = false;
+  bool query_only_reads_ = false;
+  runtime::Timestamp query_snapshot_ = runtime::Timestamp::Min();
+  runtime::Timestamp read_at_ = runtime::Timestamp::Min();
+  std::optional<runtime::Timestamp> block_snapshot_;      // Set only at REPEATABLE READ.
+  std::shared_ptr<const sql::Catalog> snapshot_catalog_;  // In force at `query_snapshot_`.
+  std::optional<runtime::Timestamp> repeat_at_;
+
+  // The state of a read-write transaction.
+  bool for_update_ = false;
+  TransactionCatalog catalog_;
+  std::optional<txn::Age> age_;
+  std::unique_ptr<txn::Transaction> transaction_;
+  txn::Transaction::Savepoint beginning_ = {};
+  std::unique_ptr<Migration> migration_;
+  PendingChecks pending_checks_;
+  const txn::WriteBuffer* visible_writes_ = nullptr;  // The argument of ReadWith().
+
+  ChannelCommands channel_commands_;
+  LargeObjectCalls large_objects_{this};
+  std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
