@@ -13,6 +13,7 @@ add_floor(
     expression.cc
     nesting.cc
     parse.cc
+    resolved.cc
     pg_tree.cc
     convert_role.cc
     convert_utility.cc
@@ -24,5 +25,5 @@ add_floor(
     convert_view.cc
     do_block.cc
     keywords.cc
-  FLOORS sql/types
+  FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -1,7 +1,10 @@
-// Syntax trees of expressions. Names and types are not resolved yet.
+// Syntax trees of expressions.
 //
 // Parse() (parse.h) builds the tree, and the binder (sql/plan) reads it. A `position` is a
 // zero-based byte offset in the statement's text, or -1 if the node has no source text.
+//
+// A parsed tree has names and untyped literals. The tree of a view, a default or another stored
+// definition is *resolved* (resolved.h): it has ids and typed values in their place.
 #ifndef SQL_SYNTAX_EXPRESSION_H_
 #define SQL_SYNTAX_EXPRESSION_H_
 
@@ -11,6 +14,9 @@
 #include <string>
 #include <variant>
 #include <vector>
+
+#include "sql/types/datum.h"
+#include "sql/types/type.h"
 
 namespace sql::syntax {
 
@@ -28,6 +34,7 @@ struct TypeName {
   std::vector<int32_t> modifiers = {};
   bool array = false;
   int position = -1;
+  Type resolved = {};  // In a resolved tree, it replaces the other members.
 };
 
 struct Literal {
@@ -40,6 +47,22 @@ struct Literal {
 
 struct ColumnName {
   Name name;  // Has the form `column`, `table.column` or `schema.table.column`.
+};
+
+// The resolved form of a Literal. Its type is unknown only where no context gave it one.
+struct TypedValue {
+  Type type;
+  Datum value;
+};
+
+// The resolved form of a ColumnName.
+struct ColumnKey {
+  static constexpr uint32_t kWholeRow = 0;
+
+  uint32_t range = 0;  // See FromItem::range.
+  uint32_t column = kWholeRow;
+
+  friend auto operator<=>(const ColumnKey&, const ColumnKey&) = default;
 };
 
 // A wildcard for all columns: `*` or `table.*`.
@@ -174,6 +197,7 @@ struct CurrentValue {
 struct Cast {
   ExpressionPtr operand;
   TypeName type;
+  bool implicit = false;  // The binder added it to a resolved tree.
 };
 
 // An explicit collation: `operand COLLATE name`.
@@ -216,21 +240,27 @@ struct Subscript {
 struct Field {
   ExpressionPtr row;
   std::string name;
+  uint32_t id = 0;  // In a resolved tree, the RecordField::id, which replaces the name.
 };
 // DEFAULT, as a value of INSERT and UPDATE.
 struct DefaultValue {};
 
 struct Expression {
-  using Node =
-      std::variant<Literal, ColumnName, Star, Parameter, FunctionCall, Operator, ArrayComparison,
-                   And, Or, Not, IsTest, DistinctFrom, InList, Case, Special, CurrentValue, Cast,
-                   Collate, Subquery, ArrayOf, RowOf, Subscript, Field, DefaultValue>;
+  // Stored trees have the index of each alternative, so new ones are added at the end.
+  using Node = std::variant<Literal, ColumnName, Star, Parameter, FunctionCall, Operator,
+                            ArrayComparison, And, Or, Not, IsTest, DistinctFrom, InList, Case,
+                            Special, CurrentValue, Cast, Collate, Subquery, ArrayOf, RowOf,
+                            Subscript, Field, DefaultValue, TypedValue, ColumnKey>;
 
   Expression(Node node, int position);
   ~Expression();
 
   Node node;
   int position = -1;
+  uint32_t serial = 0;  // Identifies the node while its tree is being resolved, and is 0 otherwise.
+  // In a resolved tree, the type of the result. It is unknown for a node that is bound as a part of
+  // its parent, such as a row in a comparison or a function in FROM.
+  Type type = {};
 };
 
 }  // namespace sql::syntax

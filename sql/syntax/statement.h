@@ -1,4 +1,4 @@
-// Syntax trees of statements. Names and types are not resolved yet.
+// Syntax trees of statements, as parsed or, for the queries of views, resolved (resolved.h).
 #ifndef SQL_SYNTAX_STATEMENT_H_
 #define SQL_SYNTAX_STATEMENT_H_
 
@@ -23,6 +23,7 @@ struct TableName {
   Name name;
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
+  uint64_t id = 0;  // In a resolved tree, it replaces the name, except for a WITH query.
 };
 
 struct SubqueryTable {
@@ -53,11 +54,25 @@ struct Join {
   bool natural = false;
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
+  // In a resolved tree, the inputs of each of `using_columns`, which also lists those of NATURAL.
+  std::vector<ColumnKey> left_keys = {};
+  std::vector<ColumnKey> right_keys = {};
+};
+
+// A column of a FROM item, with the name that it had when the tree was resolved.
+struct RangeColumn {
+  ColumnKey key;
+  std::string name;
 };
 
 struct FromItem {
   std::variant<TableName, SubqueryTable, FunctionTable, Join> node;
   int position = -1;
+  // In a resolved tree, a number that no other FROM item in the tree has.
+  uint32_t range = 0;
+  // In a resolved tree, the item's columns. A relation of the catalog lists only those with an
+  // alias. A join lists its merged columns, and then the keys of its inputs' other columns.
+  std::vector<RangeColumn> columns = {};
 };
 
 struct SelectItem {

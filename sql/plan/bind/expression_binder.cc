@@ -156,6 +156,14 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
   return MakeExpression(info.type, ColumnRef{attribute, std::string(info.name)}, position);
 }
 
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::TypedValue& node, int) {
+  return binding_.resolver().WithDomainChecks(MakeConstant(node.type, node.value));
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnKey&, int position) {
+  return NotSupported("a resolved column", position);
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Parameter& node,
                                                          int position) {
   return binding_.resolver().Parameter(node.number, position);

@@ -89,8 +89,9 @@ class ExpressionBinder {
 
   // Defined in expression_binder.cc.
   Bound BindNode(const syntax::Literal& node, int position);
+  Bound BindNode(const syntax::TypedValue& node, int position);
   Bound BindNode(const syntax::ColumnName& node, int position);
-
+  Bound BindNode(const syntax::ColumnKey& node, int position);
   Bound BindNode(const syntax::Parameter& node, int position);
   Bound BindNode(const syntax::Operator& node, int position);
   Bound BindNode(const syntax::ArrayComparison& node, int position);

@@ -124,6 +124,8 @@ struct Printer {
     return absl::StrCat("(", Print(field.row), ").", field.name);
   }
   std::string operator()(const DefaultValue&) const { return "default"; }
+  std::string operator()(const TypedValue&) const { return "value"; }
+  std::string operator()(const ColumnKey&) const { return "key"; }
 };
 
 std::string Aliased(std::string printed, const std::string& alias,

@@ -1,0 +1,254 @@
+#include "sql/syntax/resolved.h"
+
+#include <optional>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/types/stack_depth.h"
+#include "storage/coding.h"
+
+namespace sql::syntax {
+namespace {
+
+// The stored members of each kind of node. The order is the format: add members only at the end.
+auto Members(Tree& n) { return std::tie(n.expression, n.query); }
+auto Members(TypeName& n) { return std::tie(n.resolved); }
+auto Members(Literal& n) { return std::tie(n.kind, n.text); }
+auto Members(ColumnName& n) { return std::tie(n.name); }
+auto Members(ColumnKey& n) { return std::tie(n.range, n.column); }
+auto Members(Star& n) { return std::tie(n.table); }
+auto Members(Parameter& n) { return std::tie(n.number); }
+auto Members(OrderBy& n) { return std::tie(n.expression, n.descending, n.nulls_first); }
+auto Members(WindowFrame& n) { return std::tie(n.unit, n.start, n.end); }
+auto Members(WindowDefinition::Spelling& n) {
+  return std::tie(n.name, n.base, n.own_order, n.frame, n.between);
+}
+auto Members(WindowDefinition& n) {
+  return std::tie(n.partition_by, n.order_by, n.frame, n.start_offset, n.end_offset, n.spelling);
+}
+auto Members(FunctionCall& n) {
+  return std::tie(n.name, n.arguments, n.star, n.distinct, n.order_by, n.filter, n.over,
+                  n.argument_names, n.sql_syntax);
+}
+auto Members(Operator& n) { return std::tie(n.name, n.left, n.right); }
+auto Members(ArrayComparison& n) { return std::tie(n.operator_name, n.all, n.left, n.array); }
+auto Members(And& n) { return std::tie(n.terms); }
+auto Members(Or& n) { return std::tie(n.terms); }
+auto Members(Not& n) { return std::tie(n.term); }
+auto Members(IsTest& n) { return std::tie(n.kind, n.negated, n.operand); }
+auto Members(DistinctFrom& n) { return std::tie(n.negated, n.left, n.right); }
+auto Members(InList& n) { return std::tie(n.negated, n.operand, n.values); }
+auto Members(Case::When& n) { return std::tie(n.condition, n.result); }
+auto Members(Case& n) { return std::tie(n.operand, n.whens, n.otherwise); }
+auto Members(Special& n) { return std::tie(n.kind, n.arguments); }
+auto Members(CurrentValue& n) { return std::tie(n.name, n.precision); }
+auto Members(Cast& n) { return std::tie(n.operand, n.type, n.implicit); }
+auto Members(Collate& n) { return std::tie(n.operand, n.collation); }
+auto Members(Subquery& n) { return std::tie(n.kind, n.left, n.operator_name, n.select); }
+auto Members(ArrayOf& n) { return std::tie(n.elements); }
+auto Members(RowOf& n) { return std::tie(n.elements); }
+auto Members(Subscript& n) { return std::tie(n.array, n.index, n.lower, n.slice, n.continues); }
+auto Members(Field& n) { return std::tie(n.row, n.name, n.id); }
+auto Members(DefaultValue&) { return std::tie(); }
+auto Members(TableName& n) { return std::tie(n.name, n.alias, n.column_aliases, n.id); }
+auto Members(SubqueryTable& n) { return std::tie(n.select, n.lateral, n.alias, n.column_aliases); }
+auto Members(FunctionTable& n) {
+  return std::tie(n.call, n.lateral, n.with_ordinality, n.alias, n.column_aliases, n.column_types);
+}
+auto Members(Join& n) {
+  return std::tie(n.kind, n.left, n.right, n.on, n.using_columns, n.natural, n.alias,
+                  n.column_aliases, n.left_keys, n.right_keys);
+}
+auto Members(RangeColumn& n) { return std::tie(n.key, n.name); }
+auto Members(FromItem& n) { return std::tie(n.node, n.range, n.columns); }
+auto Members(SelectItem& n) { return std::tie(n.expression, n.alias); }
+auto Members(CommonTable& n) {
+  return std::tie(n.name, n.column_aliases, n.select, n.recursive, n.materialized,
+                  n.not_materialized);
+}
+auto Members(Select& n) {
+  return std::tie(n.with, n.operation, n.all, n.left, n.right, n.values, n.items, n.distinct,
+                  n.distinct_on, n.from, n.where, n.group_by, n.having, n.order_by, n.limit,
+                  n.offset, n.locking, n.lock_wait, n.locked_names);
+}
+
+template <typename T>
+concept HasMembers = requires(T& node) { Members(node); };
+template <typename T>
+concept IsScalar = std::is_integral_v<T> || std::is_enum_v<T>;
+
+class TreeWalker {
+ public:
+  explicit TreeWalker(TreeVisitor* visitor) : visitor_(*visitor) {}
+
+  void operator()(ExpressionPtr& expression) {
+    if (expression == nullptr) return;
+    std::visit(*this, expression->node);
+    visitor_.Visit(&expression);
+  }
+  template <typename T>
+  void operator()(std::unique_ptr<T>& node) {
+    if (node != nullptr) (*this)(*node);
+  }
+  template <typename T>
+  void operator()(std::vector<T>& nodes) {
+    for (T& node : nodes) (*this)(node);
+  }
+  template <typename... T>
+  void operator()(std::variant<T...>& node) {
+    std::visit(*this, node);
+  }
+  template <typename T>
+  void operator()(T& node) {
+    if constexpr (HasMembers<T>)
+      std::apply([&](auto&... members) { ((*this)(members), ...); }, Members(node));
+    if constexpr (requires { visitor_.Visit(&node); }) visitor_.Visit(&node);
+  }
+
+ private:
+  TreeVisitor& visitor_;
+};
+
+// It takes nodes as Members() does, but changes none.
+class TreeWriter {
+ public:
+  TreeWriter(const LeafCoding* leaves, std::string* out) : leaves_(*leaves), out_(out) {}
+
+  void operator()(std::string& text) { storage::AppendBytes(text, out_); }
+  void operator()(Type& type) { storage::AppendBytes(leaves_.Encode(type), out_); }
+  void operator()(TypedValue& node) {
+    (*this)(node.type);
+    storage::AppendBytes(leaves_.Encode(node.type, node.value), out_);
+  }
+  void operator()(Expression& expression) {
+    (*this)(expression.node);
+    (*this)(expression.type);
+  }
+  template <IsScalar T>
+  void operator()(T& number) {
+    storage::AppendVarint(static_cast<uint64_t>(number), out_);
+  }
+  template <typename T>
+  void operator()(std::unique_ptr<T>& node) {
+    storage::AppendVarint(node == nullptr ? 0 : 1, out_);
+    if (node != nullptr) (*this)(*node);
+  }
+  template <typename T>
+  void operator()(std::optional<T>& value) {
+    storage::AppendVarint(value.has_value() ? 1 : 0, out_);
+    if (value.has_value()) (*this)(*value);
+  }
+  template <typename T>
+  void operator()(std::vector<T>& nodes) {
+    storage::AppendVarint(nodes.size(), out_);
+    for (T& node : nodes) (*this)(node);
+  }
+  template <typename... T>
+  void operator()(std::variant<T...>& node) {
+    storage::AppendVarint(node.index(), out_);
+    std::visit(*this, node);
+  }
+  template <HasMembers T>
+  void operator()(T& node) {
+    storage::AppendVarint(std::tuple_size_v<decltype(Members(node))>, out_);
+    std::apply([&](auto&... members) { ((*this)(members), ...); }, Members(node));
+  }
+
+ private:
+  const LeafCoding& leaves_;
+  std::string* out_;
+};
+
+class TreeReader {
+ public:
+  TreeReader(const LeafCoding* leaves, absl::string_view bytes) : leaves_(*leaves), in_(bytes) {}
+
+  absl::Status Finish() const { return status_.ok() ? in_.Finish("a definition") : status_; }
+
+  void Read(std::string& text) { text = std::string(in_.TakeBytes()); }
+  void Read(Type& type) { Keep(leaves_.DecodeType(in_.TakeBytes()), &type); }
+  void Read(TypedValue& node) {
+    Read(node.type);
+    Keep(leaves_.DecodeValue(node.type, in_.TakeBytes()), &node.value);
+  }
+  void Read(ExpressionPtr& expression) {
+    if (TakeCount(1) == 0) return;
+    expression = std::make_unique<Expression>(DefaultValue(), -1);
+    Read(expression->node);
+    // Nothing depends on the type of a result, so it may have been dropped.
+    expression->type = leaves_.DecodeType(in_.TakeBytes()).value_or(kUnknownType);
+  }
+  template <IsScalar T>
+  void Read(T& number) {
+    number = static_cast<T>(in_.TakeVarint());
+  }
+  template <typename T>
+  void Read(std::unique_ptr<T>& node) {
+    if (TakeCount(1) > 0) Read(*(node = std::make_unique<T>()));
+  }
+  template <typename T>
+  void Read(std::optional<T>& value) {
+    if (TakeCount(1) > 0) Read(value.emplace());
+  }
+  template <typename T>
+  void Read(std::vector<T>& nodes) {
+    nodes.resize(TakeCount(in_.rest().size()));
+    for (T& node : nodes) Read(node);
+  }
+  template <typename... T>
+  void Read(std::variant<T...>& node) {
+    const uint64_t wanted = TakeCount(sizeof...(T) - 1);
+    uint64_t index = 0;
+    ((index++ == wanted ? Read(node.template emplace<T>()) : void()), ...);
+  }
+  // Members that an earlier release did not write keep their initial values.
+  template <HasMembers T>
+  void Read(T& node) {
+    status_.Update(CheckStackDepth());
+    [[maybe_unused]] const uint64_t count = TakeCount(std::tuple_size_v<decltype(Members(node))>);
+    [[maybe_unused]] uint64_t index = 0;
+    std::apply([&](auto&... members) { ((index++ < count ? Read(members) : void()), ...); },
+               Members(node));
+  }
+
+ private:
+  // Returns 0 after any error, which ends the recursion.
+  uint64_t TakeCount(uint64_t most) {
+    const uint64_t count = in_.TakeVarint();
+    if (count > most) status_.Update(absl::DataLossError("a definition is corrupt"));
+    return status_.ok() ? count : 0;
+  }
+  template <typename T>
+  void Keep(absl::StatusOr<T> decoded, T* place) {
+    status_.Update(decoded.status());
+    if (decoded.ok()) *place = *std::move(decoded);
+  }
+
+  const LeafCoding& leaves_;
+  storage::Decoder in_;
+  absl::Status status_;
+};
+
+}  // namespace
+
+void Walk(Tree* tree, TreeVisitor* visitor) { TreeWalker{visitor}(*tree); }
+
+std::string EncodeTree(Tree* tree, const LeafCoding& leaves) {
+  std::string bytes;
+  TreeWriter{&leaves, &bytes}(*tree);
+  return bytes;
+}
+
+absl::StatusOr<Tree> DecodeTree(absl::string_view bytes, const LeafCoding& leaves) {
+  Tree tree;
+  TreeReader reader(&leaves, bytes);
+  reader.Read(tree);
+  RETURN_IF_ERROR(reader.Finish());
+  return tree;
+}
+
+}  // namespace sql::syntax

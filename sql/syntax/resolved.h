@@ -1,0 +1,68 @@
+// Resolved syntax trees: the form in which the catalog keeps a query or an expression.
+//
+// A resolved tree has the shape that the user wrote, so it can be printed. The binder makes it
+// (sql/plan/definition_binder.h), and binds it again without looking up a name of the catalog or
+// reading a setting. It differs from a parsed tree as follows.
+//
+//   Literal      Is a TypedValue. A Literal remains only as a key of ORDER BY, GROUP BY or
+//                DISTINCT ON, where it is the position of an output, from 1.
+//   ColumnName   Is a ColumnKey. Its `column` is the id in a relation of the catalog
+//                (ColumnNumberOf() in sql/catalog/definition.h), the field's id in the result of a
+//                function, and otherwise the position from 1. A join owns only its merged columns.
+//   Star         Is expanded, or is the ColumnKey of a whole row. So is `(row).*`.
+//   Cast         Is added for each implicit conversion of an operand or an argument, so a name and
+//                the types of the arguments select exactly one function. A cast that changes
+//                nothing is left out.
+//   SelectItem   Always has an alias.
+//
+// The expressions of a table or a domain read its columns as range kOwnRange.
+#ifndef SQL_SYNTAX_RESOLVED_H_
+#define SQL_SYNTAX_RESOLVED_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "sql/syntax/statement.h"
+
+namespace sql::syntax {
+
+inline constexpr uint32_t kOwnRange = 1;
+
+// A query or an expression. Exactly one member is set.
+struct Tree {
+  ExpressionPtr expression = {};
+  std::unique_ptr<Select> query = {};
+};
+
+// Walk() shows it each node after the node's children. It may change or replace the node.
+class TreeVisitor {
+ public:
+  virtual ~TreeVisitor() = default;
+  virtual void Visit(ExpressionPtr* /*expression*/) {}
+  virtual void Visit(FromItem* /*item*/) {}
+  virtual void Visit(Select* /*query*/) {}
+  virtual void Visit(TypeName* /*type*/) {}
+};
+void Walk(Tree* tree, TreeVisitor* visitor);
+
+// Encodes the types and values in a tree, which takes the catalog.
+class LeafCoding {
+ public:
+  virtual ~LeafCoding() = default;
+  virtual std::string Encode(const Type& type) const = 0;
+  virtual std::string Encode(const Type& type, const Datum& value) const = 0;
+  virtual absl::StatusOr<Type> DecodeType(absl::string_view bytes) const = 0;
+  virtual absl::StatusOr<Datum> DecodeValue(const Type& type, absl::string_view bytes) const = 0;
+};
+
+// The format is stable (docs/formats.md, "Definitions"). It omits positions. `tree` is unchanged.
+std::string EncodeTree(Tree* tree, const LeafCoding& leaves);
+// Fails with DATA_LOSS on malformed input.
+absl::StatusOr<Tree> DecodeTree(absl::string_view bytes, const LeafCoding& leaves);
+
+}  // namespace sql::syntax
+
+#endif  // SQL_SYNTAX_RESOLVED_H_
