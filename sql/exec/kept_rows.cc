@@ -35,6 +35,26 @@ class CommonTableCursor final : public Cursor {
   size_t next_ = 0;
 };
 
+class WithCursor final : public Cursor {
+ public:
+  WithCursor(const WithPlan* plan, ExecutionContext* context)
+      : kept_(*context->kept), input_(OpenPlan(*plan->input, context)) {
+    for (const CommonTablePlan& query : plan->queries)
+      queries_.try_emplace(query.table, *query.query, context);
+  }
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    for (auto& [table, query] : queries_) kept_.Lend(table, &query);
+    return input_->Next();
+  }
+  void Expect(size_t rows) override { input_->Expect(rows); }
+
+ private:
+  KeptRows& kept_;
+  std::map<size_t, MaterializedQuery> queries_;
+  const CursorPtr input_;
+};
+
 class HashedScanCursor final : public Cursor {
  public:
   HashedScanCursor(const ScanPlan* plan, ExecutionContext* context)
@@ -176,6 +196,10 @@ CursorPtr OpenHashedScan(const ScanPlan& node, ExecutionContext* context) {
 
 CursorPtr OpenStep(const CommonTablePlan& node, ExecutionContext* context) {
   return std::make_unique<CommonTableCursor>(&node, context);
+}
+
+CursorPtr OpenStep(const WithPlan& node, ExecutionContext* context) {
+  return std::make_unique<WithCursor>(&node, context);
 }
 
 }  // namespace sql

@@ -71,8 +71,11 @@ class HashedRows {
 class KeptRows {
  public:
   MaterializedQuery& Of(const CommonTablePlan& plan, ExecutionContext* context) {
+    if (plan.query == nullptr) return *lent_[plan.table];
     return queries_.try_emplace(plan.table, *plan.query, context).first->second;
   }
+  // A WithPlan owns the runs of its queries, and names them before each read of its input.
+  void Lend(size_t table, MaterializedQuery* query) { lent_[table] = query; }
   HashedRows& Of(const HashedScan& plan, ExecutionContext* context) {
     return scans_.try_emplace(plan.number, &plan, context).first->second;
   }
@@ -80,6 +83,7 @@ class KeptRows {
  private:
   std::map<size_t, HashedRows> scans_;
   std::map<size_t, MaterializedQuery> queries_;
+  std::map<size_t, MaterializedQuery*> lent_;
 };
 
 // Opens a scan that has a HashedScan.

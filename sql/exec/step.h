@@ -46,6 +46,7 @@ CursorPtr OpenStep(const LateralJoinPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const RecursionPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const WorkingTablePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const CommonTablePlan& node, ExecutionContext* context);
+CursorPtr OpenStep(const WithPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context);

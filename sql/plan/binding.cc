@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
@@ -60,16 +61,10 @@ TableColumns Binding::ColumnsOf(const Table& table, Attribute first) const {
 
 absl::Status Binding::CountQuery() {
   constexpr size_t kQueriesMax = 20'000;
-  if (++queries_ <= kQueriesMax) return absl::OkStatus();
+  if (++queries_ <= kQueriesMax) return runtime::CheckInterrupt();
   return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
                    .message = "statement too complex",
                    .detail = "It expands to more than 20000 queries."});
-}
-
-bool Binding::UseFirst(const syntax::CommonTable* table) {
-  if (std::find(used_.begin(), used_.end(), table) != used_.end()) return false;
-  used_.push_back(table);
-  return true;
 }
 
 ExpressionPtr Binding::Ref(Attribute attribute) const {

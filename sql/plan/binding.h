@@ -86,15 +86,13 @@ class Binding {
   // Stores a generated name for the lifetime of the binding.
   std::string_view Keep(std::string name) { return names_.emplace_back(std::move(name)); }
 
-  // Counts one bound query and fails with 54001 if there are too many. WITH queries are inlined at
-  // each use, so a short statement can expand enormously.
+  // Counts one bound query and fails with 54001 if there are too many. Views are inlined at each
+  // use, so a short statement can expand enormously. Also checks for an interrupt.
   absl::Status CountQuery();
 
   // Counts the calls of volatile functions bound so far.
   void CountVolatileCall() { ++volatile_calls_; }
   size_t volatile_calls() const { return volatile_calls_; }
-  // Records a use of a WITH query and returns whether it is the first.
-  bool UseFirst(const syntax::CommonTable* table);
 
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
@@ -147,7 +145,6 @@ class Binding {
   std::deque<std::string> names_;
   size_t queries_ = 0;
   size_t volatile_calls_ = 0;
-  std::vector<const syntax::CommonTable*> used_;
   bool locks_rows_ = false;
   bool holds_writes_ = false;
   std::deque<Materialized> materialized_;

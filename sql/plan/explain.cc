@@ -234,7 +234,12 @@ class Explainer {
   void operator()(const WorkingTablePlan&) { Title("Scan of what was found last"); }
   void operator()(const CommonTablePlan& plan) {
     Title("CTE Scan");
-    AddOnce(plan);
+    if (plan.query != nullptr) AddOnce(plan);
+  }
+  void operator()(const WithPlan& plan) {
+    Title("With");
+    for (const CommonTablePlan& query : plan.queries) AddOnce(query);
+    Add(plan.input);
   }
   void operator()(const InsertPlan& plan) {
     Title(absl::StrCat("Insert on ", NameOf(*plan.table)));

@@ -157,6 +157,10 @@ struct References {
     Add(node.next);
   }
   void operator()(const WorkingTable&) const {}
+  void operator()(const With& node) const {
+    Add(node.input);
+    for (const With::Query& query : node.queries) Add(query.rows);
+  }
 
  private:
   void Add(const SetOperation::Input& input) const {

@@ -150,14 +150,25 @@ struct Recursion {
 struct WorkingTable {
   size_t table = 0;
   std::vector<Attribute> columns;
-  double rows = 100;   // An estimate.
-  PlanPtr query = {};  // Set for a materialized query.
+  double rows = 100;  // An estimate.
+  bool materialized = false;
+  PlanPtr query = {};  // The materialized query, unless a With step supplies it.
+};
+// Passes on the rows of `input`, and supplies it with materialized queries that depend on an outer
+// row or on the iteration of a recursion.
+struct With {
+  struct Query {
+    size_t table = 0;
+    SetOperation::Input rows;
+  };
+  RelationPtr input;
+  std::vector<Query> queries;
 };
 
 struct Relation {
-  using Node =
-      std::variant<Values, Scan, FunctionScan, Subquery, Join, PairJoin, Extend, Apply, Aggregation,
-                   Window, Distinct, Sort, Limit, LockRows, SetOperation, Recursion, WorkingTable>;
+  using Node = std::variant<Values, Scan, FunctionScan, Subquery, Join, PairJoin, Extend, Apply,
+                            Aggregation, Window, Distinct, Sort, Limit, LockRows, SetOperation,
+                            Recursion, WorkingTable, With>;
   Node node;
   AttributeSet attributes;  // The output attributes.
 };

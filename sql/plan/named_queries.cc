@@ -1,7 +1,8 @@
 // Binds the uses of WITH queries and of views.
 //
-// Both are bound again at each use, so each use gets its own best plan. A WITH query that writes or
-// is volatile is materialized instead: it is planned once, and all uses read the same rows.
+// A view is bound again at each use, so each use gets its own best plan. So is a WITH query that is
+// used once or is NOT MATERIALIZED, unless it writes or is volatile. Any other WITH query is
+// materialized, as in PostgreSQL: it is planned once, and all uses read the same rows.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/query_binder.h"
+#include "sql/plan/estimates.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/write/change_planner.h"
 #include "sql/types/error.h"
@@ -33,26 +35,56 @@ const CommonTablePlan& Materialize(Binding* binding, const syntax::CommonTable& 
   return binding->materialized().back().plan;
 }
 
-Query ReadMaterialized(Binding* binding, const CommonTablePlan& plan) {
-  logical::WorkingTable rows{
-      .table = plan.table, .columns = {}, .rows = plan.query->rows, .query = plan.query};
+template <typename Columns, typename TypeOf>
+Query ReadKept(Binding* binding, logical::WorkingTable rows, const Columns& columns,
+               TypeOf type_of) {
+  // The estimates of queries that each join the one before with itself would overflow.
+  constexpr double kEstimateMax = 1e9;
+  rows.rows = std::min(rows.rows, kEstimateMax);
   Query query;
-  for (const OutputColumn& column : plan.query->output) {
-    rows.columns.push_back(binding->Add(column.name, column.type));
+  for (const auto& column : columns) {
+    rows.columns.push_back(binding->Add(column.name, type_of(column)));
     query.columns.push_back({column.name, binding->Ref(rows.columns.back())});
   }
   query.relation = logical::Make(std::move(rows));
   return query;
 }
 
-// Whether the query depends neither on an outer row nor on the iteration of a recursion.
-bool RunsOncePerStatement(const Query& query, const CommonTables& with) {
+Query ReadMaterialized(Binding* binding, const CommonTablePlan& plan) {
+  return ReadKept(binding,
+                  {.table = plan.table,
+                   .columns = {},
+                   .rows = plan.query->rows,
+                   .materialized = true,
+                   .query = plan.query},
+                  plan.query->output, [](const OutputColumn& column) { return column.type; });
+}
+
+Query ReadDependent(Binding* binding, const DependentQueries::Entry& entry, DependentQueries* all) {
+  ++all->uses;
+  return ReadKept(binding,
+                  {.table = entry.table,
+                   .columns = {},
+                   .rows = RowsOf(*entry.query.relation),
+                   .materialized = true},
+                  entry.query.columns,
+                  [](const Query::Column& column) { return column.value->type; });
+}
+
+// Counts the uses so far of the visible tables whose rows change while the statement runs.
+size_t UsesOfChangingTables(const CommonTables& with) {
+  size_t uses = 0;
   for (const CommonTables* around = &with; around != nullptr; around = around->outer) {
-    if (around->working != nullptr) return false;
+    if (around->working != nullptr) uses += around->working->uses;
+    if (around->dependent != nullptr) uses += around->dependent->uses;
   }
-  return OuterAttributesOf(*query.relation).empty() &&
-         std::ranges::all_of(query.columns, [&](const Query::Column& column) {
-           return query.relation->attributes.HasAll(AttributesOf(*column.value));
+  return uses;
+}
+
+bool IsCorrelated(const Query& query) {
+  return !OuterAttributesOf(*query.relation).empty() ||
+         std::ranges::any_of(query.columns, [&](const Query::Column& column) {
+           return !query.relation->attributes.HasAll(AttributesOf(*column.value));
          });
 }
 
@@ -87,8 +119,19 @@ absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::Commo
   return absl::OkStatus();
 }
 
+void DependentQueries::Enclose(Query* query) && {
+  if (entries.empty()) return;
+  logical::With with{.input = std::move(query->relation), .queries = {}};
+  for (Entry& entry : entries) {
+    with.queries.push_back({entry.table, {std::move(entry.query.relation), {}}});
+    for (Query::Column& column : entry.query.columns)
+      with.queries.back().rows.values.push_back(std::move(column.value));
+  }
+  query->relation = logical::Make(std::move(with));
+}
+
 absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
-                                      int position) {
+                                      bool repeated, int position) {
   const syntax::CommonTable& table = (*with.tables)[index];
   if (const CommonTablePlan* const plan = FindMaterialized(binding, table)) {
     if (table.change == nullptr || !plan->query->output.empty())
@@ -97,29 +140,42 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
         sqlstate::kFeatureNotSupported,
         absl::StrCat("WITH query \"", table.name, "\" does not have a RETURNING clause"), position);
   }
+  DependentQueries* const dependent = with.dependent;
+  if (dependent != nullptr) {
+    const auto entry =
+        std::ranges::find(dependent->entries, &table, &DependentQueries::Entry::source);
+    if (entry != dependent->entries.end()) return ReadDependent(binding, *entry, dependent);
+  }
   const CommonTables before{.tables = with.tables,
                             .visible = index,
                             .scope = with.scope,
                             .outer = with.outer,
+                            .dependent = dependent,
                             .defining = table.recursive ? &table : nullptr};
   const size_t volatile_calls = binding->volatile_calls();
+  const size_t changing_uses = UsesOfChangingTables(with);
   ASSIGN_OR_RETURN(std::optional<Query> query, BindRecursion(binding, table, with.scope, before));
-  if (!query.has_value()) {
+  const bool recursion = query.has_value();
+  if (!recursion) {
     ASSIGN_OR_RETURN(query, BindQuery(binding, *table.select, with.scope, &before));
   }
-  const bool is_volatile = binding->volatile_calls() != volatile_calls;
-  if ((is_volatile || table.materialized) && RunsOncePerStatement(*query, with)) {
-    RETURN_IF_ERROR(ResolveUnknown(binding, &query->columns));
-    query->relation = Simplify(std::move(query->relation));
-    PhysicalPlanner planner(binding);
-    const Step step = planner.Build(*query);
-    RETURN_IF_ERROR(planner.status());
-    return ReadMaterialized(binding, Materialize(binding, table, step.plan));
+  // No condition can move into a recursion, so it gains nothing from a plan for each use.
+  const bool shared =
+      recursion ? table.used_twice || repeated : table.used_twice && !table.not_materialized;
+  if (!shared && !table.materialized && binding->volatile_calls() == volatile_calls)
+    return *std::move(query);
+
+  RETURN_IF_ERROR(ResolveUnknown(binding, &query->columns));
+  if (dependent != nullptr &&
+      (UsesOfChangingTables(with) != changing_uses || IsCorrelated(*query))) {
+    dependent->entries.push_back({&table, binding->AddWorkingTable(), *std::move(query)});
+    return ReadDependent(binding, dependent->entries.back(), dependent);
   }
-  if (!binding->UseFirst(&table) && is_volatile)
-    return NotSupported("using a correlated WITH query twice that calls volatile functions",
-                        position);
-  return *std::move(query);
+  query->relation = Simplify(std::move(query->relation));
+  PhysicalPlanner planner(binding);
+  const Step step = planner.Build(*query);
+  RETURN_IF_ERROR(planner.status());
+  return ReadMaterialized(binding, Materialize(binding, table, step.plan));
 }
 
 absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position) {

@@ -240,7 +240,12 @@ struct WorkingTablePlan {
 // Reads a materialized WITH query. All steps with the same `table` share one run of `query`.
 struct CommonTablePlan {
   size_t table = 0;
-  PlanPtr query;
+  PlanPtr query;  // Null if a WithPlan above supplies it.
+};
+// Passes on the rows of `input`. Each run of this step has its own run of each of `queries`.
+struct WithPlan {
+  PlanPtr input;
+  std::vector<CommonTablePlan> queries;
 };
 
 // Joins preserve the order of the left rows. Unmatched right rows of kRight and kFull come last.
@@ -359,7 +364,7 @@ struct Plan {
                    SortPlan, LimitPlan, LockRowsPlan, DistinctPlan, AggregatePlan, WindowPlan,
                    AppendPlan, SetOperationPlan, HashJoinPlan, MergeJoinPlan, NestedLoopPlan,
                    LookupJoinPlan, SubqueryPlan, LateralJoinPlan, RecursionPlan, WorkingTablePlan,
-                   CommonTablePlan, InsertPlan, UpdatePlan, DeletePlan>;
+                   CommonTablePlan, WithPlan, InsertPlan, UpdatePlan, DeletePlan>;
 
   Node node;
   std::vector<OutputColumn> output;

@@ -45,6 +45,29 @@ class Conversion {
   absl::Status SeeParameter(int32_t number, int position);
   int parameters() const { return parameters_; }
 
+  // Records a use of the innermost WITH query of this name, if there is one.
+  void SeeTable(const std::string& name);
+
+  // The WITH queries that are in scope, innermost last.
+  struct VisibleQuery {
+    CommonTable* table = nullptr;
+    bool complete = false;  // False within its own definition.
+    bool used = false;
+  };
+  std::vector<VisibleQuery> with = {};
+  // Ends the scope of the WITH queries that were added during its life.
+  class WithScope {
+   public:
+    explicit WithScope(Conversion* conversion) : with_(conversion->with), outer_(with_.size()) {}
+    ~WithScope() { with_.resize(outer_); }
+    WithScope(const WithScope&) = delete;
+    WithScope& operator=(const WithScope&) = delete;
+
+   private:
+    std::vector<VisibleQuery>& with_;
+    const size_t outer_;
+  };
+
   // The WINDOW clause of the query that is being converted.
   PgNodes windows = {};
   // Collected for Statement::functions and Statement::names_with_database.

@@ -108,6 +108,7 @@ absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* 
   } else if (written.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
     insert.overriding = Insert::Overriding::kUserValue;
   }
+  const Conversion::WithScope with_scope(conversion);
   ASSIGN_OR_RETURN(insert.with, ToCommonTables(written.with_clause, conversion));
   for (const PgQuery__Node* node : List(written.n_cols, written.cols)) {
     RETURN_IF_ERROR(RefuseParts(*node->res_target, conversion));
@@ -127,6 +128,7 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& written, Conversion* 
   Update update{.table = ToTableName(*written.relation, conversion),
                 .assignments = {},
                 .position = conversion->At(written.relation->location)};
+  const Conversion::WithScope with_scope(conversion);
   ASSIGN_OR_RETURN(update.with, ToCommonTables(written.with_clause, conversion));
   ASSIGN_OR_RETURN(update.assignments,
                    ToAssignments(List(written.n_target_list, written.target_list), conversion));
@@ -142,6 +144,7 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& written, Conversion* 
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& written, Conversion* conversion) {
   Delete remove{.table = ToTableName(*written.relation, conversion),
                 .position = conversion->At(written.relation->location)};
+  const Conversion::WithScope with_scope(conversion);
   ASSIGN_OR_RETURN(remove.with, ToCommonTables(written.with_clause, conversion));
   ASSIGN_OR_RETURN(remove.using_tables,
                    ToFrom(List(written.n_using_clause, written.using_clause), conversion));

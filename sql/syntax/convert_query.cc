@@ -90,6 +90,7 @@ absl::StatusOr<FromItemPtr> FromJoin(const PgQuery__JoinExpr& written, Conversio
 absl::StatusOr<FromItemPtr> ToFromItem(const PgQuery__Node& node, Conversion* conversion) {
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_RANGE_VAR:
+      if (*node.range_var->schemaname == '\0') conversion->SeeTable(node.range_var->relname);
       return MakeFromItem(ToTableName(*node.range_var, conversion),
                           conversion->At(node.range_var->location));
     case PG_QUERY__NODE__NODE_RANGE_SUBSELECT: {
@@ -280,6 +281,7 @@ absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__SelectStmt& writ
   RETURN_IF_ERROR(CheckWindowNames(*conversion));
 
   auto select = std::make_unique<Select>();
+  const Conversion::WithScope with_scope(conversion);
   ASSIGN_OR_RETURN(select->with, ToCommonTables(written.with_clause, conversion));
   if (written.op > PG_QUERY__SET_OPERATION__SETOP_NONE) {
     RETURN_IF_ERROR(ReadSetOperation(written, select.get(), conversion));
@@ -305,10 +307,24 @@ absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__Node* node, absl
   return ToSelect(*node->select_stmt, conversion);
 }
 
+void Conversion::SeeTable(const std::string& name) {
+  for (size_t i = with.size(); i-- > 0;) {
+    auto& [table, complete, used] = with[i];
+    if (table->name != name || (!complete && !table->recursive)) continue;
+    if (complete) {
+      table->used_twice = std::exchange(used, true);
+    } else {
+      table->refers_to_itself = true;
+    }
+    return;
+  }
+}
+
 absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClause* with,
                                                         Conversion* conversion) {
   std::vector<CommonTable> result;
   if (with == nullptr) return result;
+  result.reserve(with->n_ctes);  // Conversion::with points to the elements.
   for (const PgQuery__Node* node : List(with->n_ctes, with->ctes)) {
     const PgQuery__CommonTableExpr& written = *node->common_table_expr;
     if (written.search_clause != nullptr) {
@@ -325,11 +341,15 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
     table.materialized = written.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeAlways;
     table.not_materialized =
         written.ctematerialized == PG_QUERY__CTEMATERIALIZE__CTEMaterializeNever;
+    conversion->with.push_back({.table = &table});
     ASSIGN_OR_RETURN(table.change, ToWithChange(*written.ctequery, conversion));
-    if (table.change != nullptr) continue;
-    absl::StatusOr<std::unique_ptr<Select>> select = ToSelect(written.ctequery, "WITH", conversion);
-    if (!select.ok()) return At(table.position, std::move(select).status());
-    table.select = *std::move(select);
+    if (table.change == nullptr) {
+      absl::StatusOr<std::unique_ptr<Select>> select =
+          ToSelect(written.ctequery, "WITH", conversion);
+      if (!select.ok()) return At(table.position, std::move(select).status());
+      table.select = *std::move(select);
+    }
+    conversion->with.back().complete = true;
   }
   return result;
 }

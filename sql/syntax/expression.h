@@ -85,9 +85,11 @@ struct OrderBy {
 struct WindowFrame {
   enum class Unit : uint8_t { kRange, kRows, kGroups };
   enum class Bound : uint8_t { kUnbounded, kPreceding, kCurrentRow, kFollowing };
+  enum class Exclusion : uint8_t { kNone, kCurrentRow, kGroup, kTies };
   Unit unit = Unit::kRange;
   Bound start = Bound::kUnbounded;
   Bound end = Bound::kCurrentRow;
+  Exclusion exclusion = Exclusion::kNone;
 
   friend bool operator==(const WindowFrame&, const WindowFrame&) = default;
 };

@@ -89,6 +89,8 @@ struct CommonTable {
   std::unique_ptr<Statement> change = {};  // An INSERT, UPDATE or DELETE in place of `select`.
   bool materialized = false;
   bool not_materialized = false;
+  bool refers_to_itself = false;
+  bool used_twice = false;  // The rest of the statement names it more than once.
 };
 
 // A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.

@@ -74,7 +74,7 @@ class FromBinder {
 
   absl::StatusOr<From> BindWorkingTable(WorkingTable* working, const syntax::TableName& node,
                                         int position);
-  absl::StatusOr<From> BindCommonTable(const CommonTables& with, size_t index,
+  absl::StatusOr<From> BindCommonTable(const CommonTables& with, size_t index, bool repeated,
                                        const syntax::TableName& node, int position);
   absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
                                  const std::vector<std::string>& aliases,
@@ -94,10 +94,11 @@ class FromBinder {
 
 // --- Tables and queries ---
 
-absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int position, const Scope*,
-                                          const Scope*) {
+absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int position,
+                                          const Scope* outer, const Scope*) {
   if (node.name.size() == 1) {
     const char* within = nullptr;
+    bool iterates = false;
     for (const CommonTables* with = with_; with != nullptr; with = with->outer) {
       if (within == nullptr) within = with->no_recursion_within;
       if (with->working != nullptr && with->working->name == node.name[0]) {
@@ -105,9 +106,10 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
         return BindWorkingTable(with->working, node, position);
       }
       RETURN_IF_ERROR(CheckNotBeingDefined(*with, node.name[0], position));
+      iterates = iterates || with->working != nullptr;
       for (size_t i = with->visible; i-- > 0;) {
         if ((*with->tables)[i].name == node.name[0])
-          return BindCommonTable(*with, i, node, position);
+          return BindCommonTable(*with, i, iterates || outer != with->scope, node, position);
       }
     }
   }
@@ -147,9 +149,10 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
 }
 
 absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_t index,
-                                                 const syntax::TableName& node, int position) {
+                                                 bool repeated, const syntax::TableName& node,
+                                                 int position) {
   const syntax::CommonTable& table = (*with.tables)[index];
-  ASSIGN_OR_RETURN(Query query, BindCommonQuery(&binding_, with, index, position));
+  ASSIGN_OR_RETURN(Query query, BindCommonQuery(&binding_, with, index, repeated, position));
   return NameQuery(std::move(query), {.name = node.alias.empty() ? table.name : node.alias},
                    node.column_aliases, table.column_aliases, position);
 }

@@ -171,16 +171,8 @@ absl::Status SortByColumns(const syntax::Select& select, Query* query) {
   return absl::OkStatus();
 }
 
-}  // namespace
-
-absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
-                                const CommonTables* with) {
-  RETURN_IF_ERROR(CheckStackDepth());
-  RETURN_IF_ERROR(binding->CountQuery());
-  RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
-  const CommonTables own{
-      .tables = &select.with, .visible = select.with.size(), .scope = outer, .outer = with};
-  const CommonTables* const in_force = select.with.empty() ? with : &own;
+absl::StatusOr<Query> BindAfterWith(Binding* binding, const syntax::Select& select,
+                                    const Scope* outer, const CommonTables* in_force) {
   if (select.operation == SetOperation::kNone && select.values.empty())
     return SelectBinder(binding, &select, outer, in_force).Bind();
   if (select.locking != syntax::Select::Locking::kNone) {
@@ -195,6 +187,25 @@ absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, 
   RETURN_IF_ERROR(SortByColumns(select, &query));
   ASSIGN_OR_RETURN(query.relation,
                    BindLimit(binding, select, Scope(outer, in_force), std::move(query.relation)));
+  return query;
+}
+
+}  // namespace
+
+absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, const Scope* outer,
+                                const CommonTables* with) {
+  RETURN_IF_ERROR(CheckStackDepth());
+  RETURN_IF_ERROR(binding->CountQuery());
+  RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
+  DependentQueries dependent;
+  const CommonTables own{.tables = &select.with,
+                         .visible = select.with.size(),
+                         .scope = outer,
+                         .outer = with,
+                         .dependent = &dependent};
+  const CommonTables* const in_force = select.with.empty() ? with : &own;
+  ASSIGN_OR_RETURN(Query query, BindAfterWith(binding, select, outer, in_force));
+  std::move(dependent).Enclose(&query);
   return query;
 }
 

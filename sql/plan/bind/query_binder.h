@@ -68,13 +68,28 @@ logical::RelationPtr ApplySubqueries(logical::RelationPtr relation,
 
 // --- WITH queries and views (named_queries.cc) ---
 
+// The materialized queries of one WITH clause that depend on an outer row, or on the iteration of a
+// recursion. They run once for each run of the query that has the clause.
+struct DependentQueries {
+  struct Entry {
+    const syntax::CommonTable* source = nullptr;
+    size_t table = 0;
+    Query query;
+  };
+  std::vector<Entry> entries;
+  size_t uses = 0;
+
+  // Makes them available to `query`.
+  void Enclose(Query* query) &&;
+};
+
 // Plans the INSERT, UPDATE and DELETE queries in the WITH clause of a whole statement.
 absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable>& with);
 // Fails on a duplicate name, and on a data-modifying query that BindChanges() has not seen.
 absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::CommonTable>& with);
-// Binds one use of the query at `index`.
+// Binds one use of the query at `index`. `repeated` says that this use may run many times.
 absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
-                                      int position);
+                                      bool repeated, int position);
 absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position);
 
 // --- FROM (from_binder.cc) ---

@@ -65,15 +65,21 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
                                                    const syntax::CommonTable& table,
                                                    const Scope* scope, const CommonTables& before) {
   const syntax::Select& select = *table.select;
-  if (!table.recursive || select.operation != syntax::Select::SetOperation::kUnion)
+  if (!table.refers_to_itself || select.operation != syntax::Select::SetOperation::kUnion)
     return std::nullopt;
   RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
   WorkingTable working{.name = table.name};
   CommonTables around = before;
-  const CommonTables own{
-      .tables = &select.with, .visible = select.with.size(), .scope = scope, .outer = &around};
+  DependentQueries dependent;
+  const CommonTables own{.tables = &select.with,
+                         .visible = select.with.size(),
+                         .scope = scope,
+                         .outer = &around,
+                         .dependent = &dependent};
   ASSIGN_OR_RETURN(Query first, BindQuery(binding, *select.left, scope, &own));
   RETURN_IF_ERROR(ResolveUnknown(binding, &first.columns));
+  // The recursive term runs its dependent queries anew in each iteration.
+  std::exchange(dependent, {}).Enclose(&first);
   for (size_t i = 0; i < first.columns.size(); ++i) {
     const Query::Column& column = first.columns[i];
     const std::string_view name =
@@ -83,6 +89,7 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   working.number = binding->AddWorkingTable();
   around.working = &working;
   ASSIGN_OR_RETURN(Query next, BindQuery(binding, *select.right, scope, &own));
+  std::move(dependent).Enclose(&next);
   if (working.uses == 0) return std::nullopt;  // The query does not refer to itself.
   if (working.uses > 1) {
     return SqlError(kInvalidRecursion,

@@ -83,9 +83,18 @@ class SubqueryShape {
     AddAll(node.first, node.next, node.distinct, node.columns);
   }
   void Add(const logical::WorkingTable& node) {
-    AddWorkingTable(node.table);
-    if (node.query != nullptr) numbers_.push_back(node.table);
+    if (node.materialized && !working_tables_.contains(node.table)) {
+      numbers_.push_back(node.table);  // The query is defined outside.
+    } else {
+      AddWorkingTable(node.table);
+    }
+    Add(node.materialized);
     Add(node.columns);
+  }
+  void Add(const logical::With& node) { AddAll(node.queries, node.input); }
+  void Add(const logical::With::Query& node) {
+    AddWorkingTable(node.table);
+    Add(node.rows);
   }
   void Add(const logical::Computed& node) { AddAll(node.attribute, node.value); }
   void Add(const logical::Values& node) { AddAll(node.rows, node.columns); }
@@ -107,7 +116,7 @@ class SubqueryShape {
   void Add(const logical::Window::Call& node) {
     AddAll(node.result, node.plan.function, node.plan.arguments, node.plan.partition_by,
            node.plan.order_by, node.plan.frame.unit, node.plan.frame.start, node.plan.frame.end,
-           node.plan.bounds, node.plan.filter);
+           node.plan.frame.exclusion, node.plan.bounds, node.plan.filter);
   }
   void Add(const logical::Distinct& node) { AddAll(node.input, node.keys); }
   void Add(const logical::Sort& node) { AddAll(node.input, node.keys); }

@@ -17,6 +17,7 @@
 namespace sql {
 
 class Scope;
+struct DependentQueries;  // Defined in query_binder.h.
 
 // The table that a recursive WITH query's own name refers to while the query is bound.
 struct WorkingTable {
@@ -36,7 +37,8 @@ struct CommonTables {
   size_t visible = 0;            // The number of leading `tables` that are visible.
   const Scope* scope = nullptr;  // The scope that encloses the WITH clause.
   const CommonTables* outer = nullptr;
-  WorkingTable* working = nullptr;  // Null unless a recursive term is being bound here.
+  DependentQueries* dependent = nullptr;  // Null if nothing encloses the WITH clause.
+  WorkingTable* working = nullptr;        // Null unless a recursive term is being bound here.
   // The WITH RECURSIVE query that is being defined here, or null.
   const syntax::CommonTable* defining = nullptr;
   // If set, recursive references are forbidden here. The text names the place for the error

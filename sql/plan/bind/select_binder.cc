@@ -34,6 +34,8 @@ void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
     CollectScans(&sort->input, scans);
   } else if (auto* limit = logical::As<logical::Limit>(*relation)) {
     CollectScans(&limit->input, scans);
+  } else if (auto* with = logical::As<logical::With>(*relation)) {
+    CollectScans(&with->input, scans);
   } else if (auto* locks = logical::As<logical::LockRows>(*relation)) {
     if (locks->wait != LockRowsPlan::Wait::kSkip) CollectScans(&locks->input, scans);
   }

@@ -68,6 +68,10 @@ class RecheckBuilder {
     node.input = Of(node.input);
     return logical::Make(std::move(node));
   }
+  logical::RelationPtr Of(logical::With node, const Relation&) const {
+    node.input = Of(node.input);
+    return logical::Make(std::move(node));
+  }
   logical::RelationPtr Of(logical::Apply node, const Relation& step) const {
     if (!Changes(OuterAttributesOf(node.subquery))) return KeepResults(node.input, step);
     node.input = Of(node.input);

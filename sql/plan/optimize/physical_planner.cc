@@ -476,8 +476,17 @@ Step PhysicalPlanner::BuildNode(const logical::Recursion& node, const Wanted&) {
 }
 
 Step PhysicalPlanner::BuildNode(const logical::WorkingTable& node, const Wanted&) {
-  if (node.query == nullptr) return MakeStep(WorkingTablePlan{node.table}, node.columns, node.rows);
+  if (!node.materialized) return MakeStep(WorkingTablePlan{node.table}, node.columns, node.rows);
   return MakeStep(CommonTablePlan{node.table, node.query}, node.columns, node.rows);
+}
+
+Step PhysicalPlanner::BuildNode(const logical::With& node, const Wanted& wanted) {
+  Step input = Build(*node.input, wanted);
+  WithPlan with{.input = input.plan, .queries = {}};
+  for (const logical::With::Query& query : node.queries)
+    with.queries.push_back({query.table, BuildInput(query.rows, {})});
+  return MakeStep(std::move(with), std::move(input.layout), input.plan->rows,
+                  std::move(input.ordering));
 }
 
 Step PhysicalPlanner::BuildNode(const logical::SetOperation& node, const Wanted& above) {

@@ -116,6 +116,7 @@ class PhysicalPlanner {
   Step BuildNode(const logical::SetOperation& node, const Wanted& wanted);
   Step BuildNode(const logical::Recursion& node, const Wanted& wanted);
   Step BuildNode(const logical::WorkingTable& node, const Wanted& wanted);
+  Step BuildNode(const logical::With& node, const Wanted& wanted);
   // Plans one input of a set operation. The attributes in `wanted` are derived from `input.values`.
   PlanPtr BuildInput(const logical::SetOperation::Input& input, Wanted wanted);
 

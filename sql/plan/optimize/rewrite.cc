@@ -214,6 +214,12 @@ class PushDown {
     node.next.relation = Into(std::move(node.next.relation), {});
     return Make(std::move(node));
   }
+  RelationPtr operator()(logical::With node) {
+    for (logical::With::Query& query : node.queries)
+      query.rows.relation = Into(std::move(query.rows.relation), {});
+    node.input = Into(std::move(node.input), std::exchange(conditions_, {}));
+    return Make(std::move(node));
+  }
   template <typename Leaf>
   RelationPtr operator()(Leaf node) {
     return Make(std::move(node));
