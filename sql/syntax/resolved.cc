@@ -23,7 +23,7 @@ auto Members(ColumnKey& n) { return std::tie(n.range, n.column); }
 auto Members(Star& n) { return std::tie(n.table); }
 auto Members(Parameter& n) { return std::tie(n.number); }
 auto Members(OrderBy& n) { return std::tie(n.expression, n.descending, n.nulls_first); }
-auto Members(WindowFrame& n) { return std::tie(n.unit, n.start, n.end); }
+auto Members(WindowFrame& n) { return std::tie(n.unit, n.start, n.end, n.exclusion); }
 auto Members(WindowDefinition::Spelling& n) {
   return std::tie(n.name, n.base, n.own_order, n.frame, n.between);
 }
@@ -68,7 +68,7 @@ auto Members(FromItem& n) { return std::tie(n.node, n.range, n.columns); }
 auto Members(SelectItem& n) { return std::tie(n.expression, n.alias); }
 auto Members(CommonTable& n) {
   return std::tie(n.name, n.column_aliases, n.select, n.recursive, n.materialized,
-                  n.not_materialized);
+                  n.not_materialized, n.refers_to_itself, n.used_twice);
 }
 auto Members(Select& n) {
   return std::tie(n.with, n.operation, n.all, n.left, n.right, n.values, n.items, n.distinct,
