@@ -12,9 +12,7 @@
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
 #include "server/cluster_functions.h"
-#include "sql/expression/functions/aggregates.h"
-#include "sql/expression/functions/function_tables.h"
-#include "sql/plan/bind/function_signatures.h"
+#include "sql/expression/function_library.h"
 
 namespace cli {
 namespace {
@@ -78,25 +76,13 @@ std::string ShownSignature(absl::string_view signature) {
 
 std::map<std::string, SignaturesByName> SignaturesBySubject() {
   std::map<std::string, SignaturesByName> subjects;
-  const auto add = [&](absl::string_view subject, absl::string_view signature) {
-    subjects[std::string(subject)][NameInSignature(signature)].push_back(ShownSignature(signature));
-  };
-  for (const std::string& signature : sql::RowFunctionSignatures())
-    add("Series and sets", signature);
-  // The binder's signature hides that of a table's function with the same name.
-  const SignaturesByName of_binder = subjects.begin()->second;
-  for (const sql::FunctionTable& table : sql::FunctionTables()) {
+  for (const sql::FunctionTable& table : sql::CoreFunctions().tables()) {
     for (const sql::FunctionEntry& entry : table.entries) {
-      if (!of_binder.contains(NameInSignature(entry.signature)))
-        add(table.subject, entry.signature);
+      if (table.schema != "pg_catalog") continue;
+      subjects[std::string(table.subject)][NameInSignature(entry.signature)].push_back(
+          ShownSignature(entry.signature));
     }
   }
-  for (const auto& entries :
-       {sql::PlainAggregates(), sql::StatisticAggregates(), sql::JsonAggregates()}) {
-    for (const sql::AggregateEntry& entry : entries) add("Aggregates", entry.signature);
-  }
-  for (const std::string& signature : sql::WindowFunctionSignatures()) add("Windows", signature);
-  add("Session and server", sql::kSleepSignature);
   return subjects;
 }
 

@@ -31,8 +31,8 @@ AggregateCalls::AggregateCalls(const std::vector<AggregateCallPlan>* calls,
 
 absl::Status AggregateCalls::AddGroup() {
   for (Call& call : calls_) {
-    const Aggregate& aggregate = *call.plan->aggregate;
-    call.states.push_back({.accumulator = aggregate.make(aggregate)});
+    const Function& aggregate = *call.plan->aggregate;
+    call.states.push_back({.accumulator = aggregate.accumulate()});
     RETURN_IF_ERROR(Count(&call.states.back()));
   }
   return absl::OkStatus();

@@ -11,7 +11,6 @@
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/value_budget.h"
 #include "sql/plan/attribute.h"
-#include "sql/plan/bind/row_function.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -49,7 +48,7 @@ class WaitingEvaluator {
     if (const auto* all = std::get_if<AndExpression>(&node)) return Decide(&all->terms, false);
     if (const auto* any = std::get_if<OrExpression>(&node)) return Decide(&any->terms, true);
     const Call* const call = std::get_if<Call>(&node);
-    if (call != nullptr && call->function->waits) return Invoke(call);
+    if (call != nullptr && call->function->waits()) return Invoke(call);
     if (call != nullptr && call->function == &kWithOperands) return WithOperands(call);
     return AfterParts(expression);
   }
@@ -90,16 +89,13 @@ class WaitingEvaluator {
                         co_await EvaluateAllWaiting(&call->arguments, row_, context_));
     if (call->function->strict && std::ranges::any_of(arguments, &Datum::is_null))
       co_return Datum();
-    std::string name = absl::StrCat("pg_catalog.", call->function->name);
-    if (call->function == &ClusterCall()) {
-      name = arguments.front().text();
-      arguments.erase(arguments.begin());
-    }
+    const std::string name = absl::StrCat(call->function->schema, ".", call->function->name);
     CO_ASSIGN_OR_RETURN(std::vector<Row> rows, co_await context_->views->Call(
                                                    name, std::move(arguments), context_->session));
-    if (rows.size() > 1) {
-      co_return SqlError(sqlstate::kCardinalityViolation,
-                         absl::StrCat("more than one row returned by ", name, "()"));
+    if (call->function->returns_set) {
+      Array all;
+      for (Row& row : rows) all.elements.push_back(std::move(row[0]));
+      co_return Datum(std::move(all));
     }
     co_return rows.empty() ? Datum() : std::move(rows[0][0]);
   }

@@ -3,7 +3,7 @@ find_package(ICU REQUIRED COMPONENTS uc)
 add_floor(
   sql/expression
   SOURCES evaluate.cc expression.cc expression_text.cc fold.cc function.cc letters.cc
-          numbered_functions.cc registered.cc type_category.cc
+          function_library.cc function_text.cc registered.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
@@ -13,9 +13,11 @@ add_floor(
           functions/functions_network.cc functions/functions_number.cc
           functions/functions_number_text.cc functions/functions_privilege.cc
           functions/functions_range.cc functions/functions_regex.cc functions/functions_row_id.cc
+          functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc
-          functions/functions_unicode.cc functions/functions_waiting.cc functions/identifier.cc
+          functions/functions_unicode.cc functions/functions_waiting.cc
+          functions/functions_window.cc functions/identifier.cc
           functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
           functions/object_text.cc functions/operators_comparison.cc functions/operators_number.cc
           functions/operators_text.cc functions/operators_time.cc functions/records.cc

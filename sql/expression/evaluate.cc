@@ -128,7 +128,7 @@ class Evaluator {
 
   const Datum* RunCall(const Call& call, const Type& type, Datum* place) {
     if (call.function->comparison != Comparison::kNone) return Put(place, DecideNode(call));
-    if (call.function->evaluate == nullptr) return RunBuiltIn(call, place);
+    if (call.function->plain() == nullptr) return RunBuiltIn(call, place);
     const size_t count = call.arguments.size();
     std::array<const Datum*, 3> few;
     if (count > few.size()) {
@@ -215,7 +215,7 @@ class Evaluator {
     // Not every function checks for interrupts, so other sessions must not wait for a long call.
     std::optional<runtime::SelfContained> alone;
     if (large && function.volatility == Volatility::kImmutable) alone.emplace().LeaveLoop();
-    absl::Status status = function.evaluate(function, Arguments(values, &type), in_, place);
+    absl::Status status = function.plain()(function, Arguments(values, &type), in_, place);
     if (status.ok()) return place;
     error_ = std::move(status);
     return nullptr;
@@ -232,7 +232,7 @@ class Evaluator {
     }
     const std::array<const Datum*, 2> values = {&left, &right};
     Datum result;
-    error_ = function.evaluate(function, Arguments(values), in_, &result);
+    error_ = function.plain()(function, Arguments(values), in_, &result);
     if (!error_.ok()) return Truth::kError;
     return result.is_null() ? Truth::kNull : TruthOf(result.boolean());
   }

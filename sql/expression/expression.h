@@ -38,7 +38,8 @@ struct VariableRef {
   size_t index = 0;
 };
 struct Call {
-  const Function* function = nullptr;  // Lives as long as the process.
+  // It belongs to the catalog in which the call was resolved, and a plan holds its catalog.
+  const Function* function = nullptr;
   std::vector<ExpressionPtr> arguments;
 };
 // AND, OR and NOT use SQL's three-valued logic.

@@ -1,19 +1,17 @@
 #include "sql/expression/function.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
-#include "sql/expression/functions/function_tables.h"
 #include "sql/expression/registry.h"
 #include "sql/types/range.h"
 #include "sql/types/type_definition.h"
@@ -44,9 +42,11 @@ Type TypeOf(absl::string_view written, TypeId element) {
     type.id = element;
   } else if (written == "E") {
     type.id = SubtypeOf(element).id;
+  } else if (written == "anyarray") {
+    type.array = true;
   } else if (written == "anyenum") {
     type.id = TypeId::kEnum;
-  } else if (written == "any") {
+  } else if (written == "any" || written == "anyelement") {
     type.id = TypeId::kUnknown;
   } else {
     const std::optional<TypeId> id = FindType(written);
@@ -69,7 +69,15 @@ void SetResult(absl::string_view written, TypeId element, Function* function) {
   }
   if (columns.size() == 1) function->column = columns[0].name;
   function->result = columns.size() == 1 ? columns[0].type : AnonymousRecordType(columns);
-  if (function->returns_set) function->result.array = true;
+}
+
+// Parses "text", "node text" or "days int4 = 0".
+void AddArgument(absl::string_view written, TypeId element, Function* function) {
+  const std::vector<absl::string_view> words = absl::StrSplit(written, ' ');
+  function->arguments.push_back(TypeOf(words[words.size() == 1 ? 0 : 1], element));
+  if (words.size() == 1) return;
+  function->parameters.push_back({.name = std::string(words[0])});
+  if (words.size() > 2) function->parameters.back().default_text = std::string(words.back());
 }
 
 Function FunctionOf(const FunctionEntry& entry, TypeId element) {
@@ -83,75 +91,22 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   function.name = std::string(signature.substr(0, open));
   absl::string_view arguments = signature.substr(open + 1, close - open - 1);
   function.variadic = absl::ConsumeSuffix(&arguments, "...");
-  for (const absl::string_view type : absl::StrSplit(arguments, ", ", absl::SkipEmpty())) {
-    function.arguments.push_back(TypeOf(type, element));
+  function.polymorphic =
+      absl::StrContains(arguments, "anyelement") || absl::StrContains(arguments, "anyarray");
+  for (const absl::string_view argument : absl::StrSplit(arguments, ", ", absl::SkipEmpty())) {
+    AddArgument(argument, element, &function);
   }
   SetResult(signature.substr(close + 2), element, &function);
-  function.evaluate = entry.evaluate;
-  function.strict = (entry.traits & kTakesNulls) == 0;
-  if (entry.traits & kStable) function.volatility = Volatility::kStable;
-  if (entry.traits & (kVolatile | kWaits)) function.volatility = Volatility::kVolatile;
-  function.waits = (entry.traits & kWaits) != 0;
-  function.takes_json = (entry.traits & kTakesJson) != 0;
+  function.body = entry.body;
+  function.traits = entry.traits | (function.waits() ? kVolatile : 0U);
+  function.strict = !function.Has(kTakesNulls) && !function.is_aggregate() && !function.is_window();
+  if (function.Has(kStable)) function.volatility = Volatility::kStable;
+  if (function.Has(kVolatile)) function.volatility = Volatility::kVolatile;
   function.is_operator = IsOperatorName(function.name);
   return function;
 }
 
-std::vector<Function> BuildFunctions() {
-  std::vector<Function> functions = ComparisonOperators();
-  for (const FunctionTable& table : FunctionTables()) {
-    for (const FunctionEntry& entry : table.entries) {
-      std::vector<Function> some = FunctionsOf(entry);
-      std::move(some.begin(), some.end(), std::back_inserter(functions));
-    }
-  }
-  return functions;
-}
-
-using FunctionIndex = absl::flat_hash_map<std::string, std::vector<const Function*>>;
-
-FunctionIndex IndexFunctions(bool operators) {
-  FunctionIndex index;
-  for (const Function& function : AllFunctions()) {
-    if (function.is_operator == operators) index[function.name].push_back(&function);
-  }
-  return index;
-}
-
 }  // namespace
-
-std::vector<FunctionTable> FunctionTables() {
-  return {
-      {"Strings", TextFunctions()},
-      {"Strings", TextFormatFunctions()},
-      {"Strings", UnicodeFunctions()},
-      {"JSON", JsonBuildingFunctions()},
-      {"JSON", JsonReadingFunctions()},
-      {"JSON", JsonbFunctions()},
-      {"JSON", JsonPathFunctions()},
-      {"Enums", EnumFunctions()},
-      {"Ranges", RangeFunctions()},
-      {"Network addresses", NetworkFunctions()},
-      {"Bits and bytes", BitFunctions()},
-      {"UUIDs and digests", ExtensionFunctions()},
-      {"Regular expressions", RegexFunctions()},
-      {"Numbers", NumberFunctions()},
-      {"Dates and times", TimeFunctions()},
-      {"Formatting", MomentTextFunctions()},
-      {"Formatting", MomentReadingFunctions()},
-      {"Formatting", NumberTextFunctions()},
-      {"Arrays", ArrayFunctions()},
-      {"Session and server", SystemFunctions()},
-      {"Catalog", CatalogFunctions()},
-      {"Privileges", PrivilegeFunctions()},
-      {"Sequences, locks, large objects and sizes", WaitingFunctions()},
-      {"Session and server", RowIdFunctions()},
-      {"Comparisons", ComparisonFunctions()},
-      {"Numbers", NumberOperators()},
-      {"Strings", TextOperators()},
-      {"Dates and times", TimeOperators()},
-  };
-}
 
 absl::Span<const TypeId> ElementTypes() { return kElementTypes; }
 
@@ -164,13 +119,15 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
     }
     return false;
   };
-  const auto optional = absl::c_count(signature.substr(signature.find('(')), '?');
+  const auto optional = absl::c_count_if(signature.substr(signature.find('(')),
+                                         [](char c) { return c == '?' || c == '='; });
   std::vector<Function> functions;
   const auto add = [&](TypeId element) {
     functions.push_back(FunctionOf(entry, element));
     for (int i = 0; i < optional; ++i) {
       functions.push_back(functions.back());
       functions.back().arguments.pop_back();
+      if (!functions.back().parameters.empty()) functions.back().parameters.pop_back();
     }
   };
   const bool all = names('T'), no_text = names('V'), ranges = names('R');
@@ -181,23 +138,9 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
   return functions;
 }
 
-const std::vector<Function>& AllFunctions() {
-  static const std::vector<Function> functions = BuildFunctions();
-  return functions;
-}
-
-absl::Span<const Function* const> FunctionsNamed(absl::string_view name, bool is_operator) {
-  static const FunctionIndex functions = IndexFunctions(false);
-  static const FunctionIndex operators = IndexFunctions(true);
-  const FunctionIndex& index = is_operator ? operators : functions;
-  const auto found = index.find(name);
-  if (found == index.end()) return {};
-  return found->second;
-}
-
-bool ReturnsSet(absl::string_view name) {
-  const absl::Span<const Function* const> functions = FunctionsNamed(name, /*is_operator=*/false);
-  return !functions.empty() && functions[0]->returns_set;
+std::string QualifiedName(const Function& function) {
+  if (function.schema == "pg_catalog") return function.name;
+  return absl::StrCat(function.schema, ".", function.name);
 }
 
 }  // namespace sql

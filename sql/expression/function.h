@@ -1,4 +1,5 @@
-// Functions, operators, casts and aggregates, and the resolution of calls to them.
+// Function: the one record for functions, operators, casts, aggregates and window functions.
+// Resolver: finds the record for a call, and converts the arguments.
 #ifndef SQL_EXPRESSION_FUNCTION_H_
 #define SQL_EXPRESSION_FUNCTION_H_
 
@@ -7,13 +8,16 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "runtime/task.h"
 #include "sql/expression/expression.h"
 #include "sql/types/datum.h"
 #include "sql/types/format.h"
@@ -21,6 +25,10 @@
 
 namespace sql {
 
+class Catalog;
+class Frame;  // The running statement. Only bodies on the floors above the executor can use it.
+class FunctionLibrary;
+class WindowPlace;
 struct Evaluation;  // Defined in evaluate.h.
 
 // Determines how early a call may be evaluated.
@@ -79,32 +87,6 @@ class Arguments {
   const Type* result_type_;
 };
 
-struct Function {
-  std::string name;
-  std::vector<Type> arguments;
-  Type result;
-  // A `strict` function is never called with a null argument; its result is then null. `result` may
-  // alias an argument.
-  absl::Status (*evaluate)(const Function& self, Arguments arguments, const Evaluation& in,
-                           Datum* result) = nullptr;
-  bool strict = true;
-  bool variadic = false;  // The last argument's type repeats.
-  Volatility volatility = Volatility::kImmutable;
-  // The operands may be numbers of different widths with the same representation (integer =
-  // bigint). One operand's value may therefore be out of range for the other's type.
-  Comparison comparison = Comparison::kNone;
-  bool is_operator = false;
-  bool is_cast = false;
-  bool takes_json = false;  // Arguments of type `any` are passed as JSON instead of text.
-  // For an array cast, the cast that is applied to each element.
-  const Function* element = nullptr;
-  // The function may wait, like nextval(). The executor runs it instead of `evaluate`.
-  bool waits = false;
-  // A set-returning function returns its rows as an array, which the planner expands.
-  bool returns_set = false;
-  std::string column = {};  // The name of its only result column, if that is not `name`.
-};
-
 // The state of one aggregate over one group of rows.
 class Accumulator {
  public:
@@ -122,11 +104,119 @@ class Accumulator {
   virtual absl::Status Merge(absl::Span<const Datum> /*values*/) { return absl::OkStatus(); }
 };
 
-struct Aggregate {
+// The rows of one call of a set-returning function.
+class RowSource {
+ public:
+  virtual ~RowSource() = default;
+  // Appends the values of the next row to `row`. Returns false if there is none.
+  virtual absl::StatusOr<bool> Next(const Evaluation& in, Row* row) = 0;
+};
+
+// --- Bodies ---
+
+// Computes a value without waiting. `result` may alias an argument.
+using PlainBody = absl::Status (*)(const Function& self, Arguments arguments, const Evaluation& in,
+                                   Datum* result);
+// May wait for other nodes or for time to pass. The frame runs it (SessionFacts::Call).
+using WaitingBody = runtime::Task<absl::StatusOr<Datum>> (*)(const Function* self, Row arguments,
+                                                             Frame* frame);
+// Produces a set row by row. If the function is variadic, a row has one value for each argument.
+using SetBody = absl::StatusOr<std::unique_ptr<RowSource>> (*)(const Function& self, Row arguments);
+using AggregateBody = std::unique_ptr<Accumulator> (*)(const Function& self);
+using WindowBody = absl::StatusOr<Datum> (*)(const WindowPlace& at);
+using FunctionBody = std::variant<PlainBody, WaitingBody, SetBody, AggregateBody, WindowBody>;
+
+// How a function differs from the default, which is an immutable and strict function that every
+// release has. A plan collects the traits of all its calls.
+enum FunctionTrait : unsigned {
+  kStable = 1 << 0,
+  kVolatile = 1 << 1,  // A function that waits is always volatile.
+  kTakesNulls = 1 << 2,
+  // Nodes of level 1 lack it. It is never sent to a shard, and a definition that calls it needs
+  // level 2.
+  kSinceLevel2 = 1 << 3,
+
+  // How calls are resolved.
+  kTakesJson = 1 << 4,    // Arguments of type `any` are passed as JSON instead of text.
+  kCommonType = 1 << 5,   // The arguments are first cast to their common type, as in CASE.
+  kNamesType = 1 << 6,    // The result is the OID of the argument's type.
+  kMakesFields = 1 << 7,  // It makes the fields of a record, so their domains must be checked.
+  kPreferred = 1 << 8,    // This overload wins if the call would be ambiguous.
+
+  // What the planner may assume of an aggregate.
+  kIgnoresOrder = 1 << 9,  // Any order of the rows gives the same result.
+  kCollects = 1 << 10,     // The result lists the values, so DISTINCT sorts them.
+  kLeast = 1 << 11,        // The result is the least value, which an index can supply.
+  kGreatest = 1 << 12,
+
+  // What a function that waits needs from its statement.
+  kInTransaction = 1 << 13,  // It acts in the statement's transaction.
+  kReadsRows = 1 << 14,      // It reads rows in that transaction.
+  kWritesRows = 1 << 15,     // It writes rows, so the transaction must be a read-write one.
+  // No rollback undoes its effect, so the statement's reads are confirmed before the call.
+  kLastingEffect = 1 << 16,
+  kRecorded = 1 << 17,      // A replay of the block reuses the result instead of calling again.
+  kUnrepeatable = 1 << 18,  // After a call, the statement is not retried, nor the block replayed.
+};
+
+struct Function {
+  struct Parameter {
+    std::string name;
+    // The literal that stands for an omitted argument in a call with named arguments.
+    std::optional<std::string> default_text = {};
+  };
+
   std::string name;
   std::vector<Type> arguments;  // Empty for count(*).
-  Type result;
-  std::unique_ptr<Accumulator> (*make)(const Aggregate& self) = nullptr;
+  Type result;                  // For a set-returning function, the type of one row.
+  FunctionBody body = {};
+  // A `strict` function is never called with a null argument; its result is then null or empty.
+  bool strict = true;
+  bool variadic = false;  // The last argument's type repeats.
+  Volatility volatility = Volatility::kImmutable;
+  // The operands may be numbers of different widths with the same representation (integer =
+  // bigint). One operand's value may therefore be out of range for the other's type.
+  Comparison comparison = Comparison::kNone;
+  bool is_operator = false;
+  bool is_cast = false;
+  // For an array cast, the cast that is applied to each element.
+  const Function* element = nullptr;
+  unsigned traits = 0;
+  // The types that are kUnknown stand for anyelement and anyarray instead of `any`.
+  bool polymorphic = false;
+  // A plain or waiting body of a set-returning function returns all rows as one array.
+  bool returns_set = false;
+  std::string column = {};                 // The name of its only result column, if not `name`.
+  std::vector<Parameter> parameters = {};  // Empty unless the arguments have names.
+  absl::string_view schema = "pg_catalog";
+  uint32_t oid = 0;  // 0 if pg_proc does not list it.
+
+  bool Has(FunctionTrait trait) const { return (traits & trait) != 0; }
+  bool waits() const { return std::holds_alternative<WaitingBody>(body); }
+  bool is_aggregate() const { return std::holds_alternative<AggregateBody>(body); }
+  bool is_window() const { return std::holds_alternative<WindowBody>(body); }
+
+  // Returns null if the body is of another kind.
+  PlainBody plain() const {
+    const PlainBody* const found = std::get_if<PlainBody>(&body);
+    return found == nullptr ? nullptr : *found;
+  }
+  // Starts a group. Requires is_aggregate().
+  std::unique_ptr<Accumulator> accumulate() const { return std::get<AggregateBody>(body)(*this); }
+};
+
+// Returns the name, with the schema unless that is pg_catalog.
+std::string QualifiedName(const Function& function);
+
+// The functions that a name can mean. They are all aggregates, all window functions, all
+// set-returning functions, or all none of these.
+struct Overloads {
+  std::string name;  // For error messages.
+  absl::Span<const Function* const> functions;
+
+  bool are_aggregates() const { return !functions.empty() && functions[0]->is_aggregate(); }
+  bool are_windows() const { return !functions.empty() && functions[0]->is_window(); }
+  bool return_sets() const { return !functions.empty() && functions[0]->returns_set; }
 };
 
 enum class CastContext : uint8_t { kImplicit, kAssignment, kExplicit };
@@ -157,8 +247,17 @@ struct LiteralDates {
 //              mismatch), 42846 (no cast).
 class Resolver {
  public:
-  // `parameters` must outlive the resolver.
-  explicit Resolver(ParameterTypes* parameters) : parameters_(*parameters) {}
+  // The arguments must outlive the resolver. Without a catalog, it knows only CoreFunctions().
+  explicit Resolver(ParameterTypes* parameters, const Catalog* catalog = nullptr);
+
+  // Finds the functions of a name, in its schema or along the search path. The result is empty if
+  // a name of pg_catalog is unknown. Fails with 3F000 or 42883 for the names of other schemas.
+  absl::StatusOr<Overloads> FindFunctions(absl::Span<const std::string> name, int position) const;
+  // Finds functions of pg_catalog.
+  Overloads BuiltIn(absl::string_view name) const;
+  // The union of the traits of all functions that were resolved or added so far.
+  unsigned traits() const { return traits_; }
+  void AddTraits(unsigned traits) { traits_ |= traits; }
 
   // Binds the text of a domain's CHECK to a condition in which VALUE is `value`.
   using CheckBinder = std::function<absl::StatusOr<ExpressionPtr>(const std::string& text,
@@ -172,10 +271,15 @@ class Resolver {
   LiteralDates& dates() { return dates_; }
 
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
-  absl::StatusOr<ExpressionPtr> MakeCall(absl::string_view name,
+  // The call of a set-returning function has the type of an array of its rows.
+  absl::StatusOr<ExpressionPtr> MakeCall(const Overloads& overloads,
                                          std::vector<ExpressionPtr> arguments, int position);
+  absl::StatusOr<ExpressionPtr> MakeCall(absl::string_view name,
+                                         std::vector<ExpressionPtr> arguments, int position) {
+    return MakeCall(BuiltIn(name), std::move(arguments), position);
+  }
   // `names` belong to the last arguments, as in make_interval(1, days => 2).
-  absl::StatusOr<ExpressionPtr> MakeNamedCall(absl::string_view name,
+  absl::StatusOr<ExpressionPtr> MakeNamedCall(const Overloads& overloads,
                                               std::vector<ExpressionPtr> arguments,
                                               const std::vector<std::string>& names, int position);
   // A unary operator has one argument. array[index] is the operator "[]".
@@ -222,15 +326,14 @@ class Resolver {
   absl::StatusOr<ExpressionPtr> AssignField(ExpressionPtr record, absl::string_view name,
                                             ExpressionPtr value, int position);
 
-  // An aggregate with its arguments cast to its argument types. `aggregate` is null if no aggregate
-  // has the name.
+  // An aggregate with its arguments cast to its argument types.
   struct AggregateCall {
-    const Aggregate* aggregate = nullptr;
+    const Function* aggregate = nullptr;
     std::vector<ExpressionPtr> arguments;
-    Type result = {};  // Aggregate::result, with the definition of an enum or a record.
+    Type result = {};  // Function::result, with the definition of an enum or a record.
   };
   // With `distinct`, the arguments start with the values that DISTINCT compares.
-  absl::StatusOr<AggregateCall> MakeAggregate(absl::string_view name,
+  absl::StatusOr<AggregateCall> MakeAggregate(const Overloads& overloads,
                                               std::vector<ExpressionPtr> arguments, int position,
                                               bool distinct = false);
 
@@ -240,27 +343,26 @@ class Resolver {
   ExpressionPtr Decided(ExpressionPtr expression) const;
   absl::StatusOr<ExpressionPtr> CallOf(const Function* function,
                                        std::vector<ExpressionPtr> arguments, int position);
+  // Returns the type that anyelement stands for in a call of a polymorphic function.
+  absl::StatusOr<Type> ElementTypeFor(const Function& function,
+                                      const std::vector<ExpressionPtr>& arguments,
+                                      int position) const;
   // Casts all expressions to their common type.
   absl::StatusOr<Type> Unite(std::vector<ExpressionPtr*> expressions, absl::string_view of_what,
                              int position);
 
   ParameterTypes& parameters_;
+  const Catalog* const catalog_;
+  const FunctionLibrary& library_;
+  unsigned traits_ = 0;
   CheckBinder check_binder_;
   LiteralDates dates_;
 };
-
-bool IsAggregate(absl::string_view name);
-// Whether the functions of this name have `returns_set`.
-bool ReturnsSet(absl::string_view name);
 
 // Builds a record of `type` from expressions that have the types of its fields.
 ExpressionPtr MakeRecord(const Type& type, std::vector<ExpressionPtr> fields);
 // Selects a field by its position in FieldsOf(record->type).
 ExpressionPtr MakeFieldAt(ExpressionPtr record, size_t index);
-
-// All built-in functions and aggregates, for pg_proc and the shell's completion.
-const std::vector<Function>& AllFunctions();
-const std::vector<Aggregate>& AllAggregates();
 
 }  // namespace sql
 

@@ -14,10 +14,11 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -98,7 +99,7 @@ absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view te
   return type.status();
 }
 
-absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
+absl::StatusOr<int64_t> FindProcedure(const FunctionLibrary& library, absl::string_view text) {
   if (!absl::StrContains(text, '(')) {
     return SqlError(sqlstate::kInvalidText, "expected a left parenthesis");
   }
@@ -108,27 +109,28 @@ absl::StatusOr<int64_t> FindProcedure(absl::string_view text) {
   for (const KnownFunction& function : kKnownFunctions) {
     if (SignatureOf(function) == signature) return function.oid;
   }
-  return FindFunctionOid(text);
+  return FindFunctionOid(library, text);
 }
 
 // regprocedure shows the argument types. regproc shows the schema if the name is overloaded.
-std::string RegisteredName(TypeId type, const NumberedFunction& function) {
-  const std::string name = QuoteIdentifier(function.name);
+std::string RegisteredName(const FunctionLibrary& library, TypeId type, const Function& function) {
+  std::string name = QuoteIdentifier(function.name);
+  if (function.schema != "pg_catalog") name = absl::StrCat(function.schema, ".", name);
   if (type == TypeId::kRegproc) {
-    return FindFunctionOid(name).ok() ? name : absl::StrCat("pg_catalog.", name);
+    return FindFunctionOid(library, name).ok() ? name : absl::StrCat("pg_catalog.", name);
   }
   return absl::StrCat(
       name, "(", absl::StrReplaceAll(ArgumentsText(function), {{", ", ","}, {"VARIADIC ", ""}}),
       ")");
 }
 
-absl::StatusOr<int64_t> FindFunction(absl::string_view text) {
+absl::StatusOr<int64_t> FindFunction(const FunctionLibrary& library, absl::string_view text) {
   absl::string_view name = text;
   absl::ConsumePrefix(&name, "pg_catalog.");
   for (const KnownFunction& function : kKnownFunctions) {
     if (function.name == name) return function.oid;
   }
-  return FindFunctionOid(text);
+  return FindFunctionOid(library, text);
 }
 
 absl::StatusOr<int64_t> FindSchema(const Catalog& catalog, absl::string_view text) {
@@ -161,8 +163,8 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   if (text == "-") return 0;
   if (absl::SimpleAtoi(text, &number)) return number;
   if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
-  if (type == TypeId::kRegproc) return FindFunction(text);
-  if (type == TypeId::kRegprocedure) return FindProcedure(text);
+  if (type == TypeId::kRegproc) return FindFunction(LibraryOf(in), text);
+  if (type == TypeId::kRegprocedure) return FindProcedure(LibraryOf(in), text);
   if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
   return FindRelation(*in.session, text);
 }
@@ -187,8 +189,8 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
     if (found != std::end(kKnownFunctions)) {
       return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
     }
-    const NumberedFunction* const numbered = FindNumberedFunction(oid);
-    return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(type, *numbered);
+    const Function* const numbered = LibraryOf(in).Find(oid);
+    return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(LibraryOf(in), type, *numbered);
   }
   return in.session == nullptr ? absl::StrCat(oid) : RelationName(in.session->catalog(), oid);
 }

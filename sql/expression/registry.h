@@ -3,12 +3,17 @@
 //   {"lpad(text, int4, text) text", Wrap<LeftPad>},
 //   {"now() timestamptz", Wrap<Now>, kStable},
 //
+// The type of the body (function.h) determines the kind of the function.
+//
 // Signatures use PostgreSQL's short type names. `T` expands to every type and `V` to every
-// non-string type; all occurrences in one line are the same type. `any` accepts any type and passes
-// the value as text. `...` makes the last argument variadic, and `?` makes an argument optional.
-// `R` expands to every range type, and `E` is the type of its bounds. `anyenum` and `record` accept
-// every enum and every record. The result of a set-returning function is `setof text`, or with
-// named columns `setof key text, value json`.
+// non-string type; all occurrences in one line are the same type. `R` expands to every range type,
+// and `E` is the type of its bounds. `anyenum` and `record` accept every enum and every record.
+// `anyelement` and `anyarray` accept every type or array without an overload for each. `any`
+// accepts every type and passes the value as text, except to an aggregate.
+//
+// `...` makes the last argument variadic, and `?` makes an argument optional. An argument may have
+// a name, and then a default: `days int4 = 0`. The result of a set-returning function is
+// `setof text`, or with named columns `setof key text, value json`.
 #ifndef SQL_EXPRESSION_REGISTRY_H_
 #define SQL_EXPRESSION_REGISTRY_H_
 
@@ -21,21 +26,18 @@
 
 namespace sql {
 
-// Exceptions to the default: functions are immutable, and return null if any argument is null.
-enum FunctionTrait : unsigned {
-  kStable = 1,
-  kVolatile = 2,
-  kTakesNulls = 4,
-  kTakesJson = 8,  // Arguments of type `any` are passed as JSON.
-  kWaits = 16,     // See Function::waits. Implies kVolatile.
-};
-
 struct FunctionEntry {
   const char* signature;
-  decltype(Function::evaluate) evaluate;
+  FunctionBody body;
   unsigned traits = 0;
 };
 using FunctionEntries = absl::Span<const FunctionEntry>;
+
+struct FunctionTable {
+  absl::string_view subject;  // A heading in the manual. Several tables may share one.
+  FunctionEntries entries;
+  absl::string_view schema = "pg_catalog";
+};
 
 FunctionEntries TextFunctions();
 FunctionEntries TextFormatFunctions();
@@ -65,6 +67,13 @@ FunctionEntries ComparisonFunctions();
 FunctionEntries NumberOperators();
 FunctionEntries TextOperators();
 FunctionEntries TimeOperators();
+FunctionEntries ClusterFunctionStubs();
+FunctionEntries SetFunctions();
+FunctionEntries WindowFunctions();
+FunctionEntries PlainAggregates();
+FunctionEntries StatisticAggregates();
+// These receive their arguments as JSON text, after any values that only DISTINCT needs.
+FunctionEntries JsonAggregates();
 // =, <>, <, <=, >, >= of all types that have an order.
 std::vector<Function> ComparisonOperators();
 
@@ -72,9 +81,6 @@ std::vector<Function> ComparisonOperators();
 std::vector<Function> FunctionsOf(const FunctionEntry& entry);
 // Returns all non-array types that a column can have.
 absl::Span<const TypeId> ElementTypes();
-
-// All functions, or operators, of this name.
-absl::Span<const Function* const> FunctionsNamed(absl::string_view name, bool is_operator);
 
 }  // namespace sql
 

@@ -1,4 +1,4 @@
-// Wrap: adapts an ordinary C++ function to the signature of Function::evaluate.
+// Wrap: adapts an ordinary C++ function to a PlainBody.
 //
 //   std::string Repeat(const std::string& text, int64_t count);   ->   Wrap<Repeat>
 //

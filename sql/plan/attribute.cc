@@ -126,7 +126,7 @@ Volatility VolatilityOf(const Expression& expression) {
 
 bool Waits(const Expression& expression) {
   if (const auto* call = std::get_if<Call>(&expression.node))
-    return call->function->waits || AnyWaits(call->arguments);
+    return call->function->waits() || AnyWaits(call->arguments);
   return AnyWaits(PartsOf(expression));
 }
 

@@ -32,7 +32,7 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       sizes_(sizes),
       isolation_(isolation),
       parameters_{std::move(parameter_types)},
-      resolver_(&parameters_) {
+      resolver_(&parameters_, &catalog) {
   resolver_.dates().order = catalog.scope().date_order;
   resolver_.set_check_binder([this](const std::string& text, const ExpressionPtr& value) {
     return BindDomainCheck(catalog_, text, value);

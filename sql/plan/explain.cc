@@ -117,8 +117,8 @@ class Explainer {
     Title(absl::StrCat("System View Scan on ", NameOf(*plan.view)));
   }
   void operator()(const FunctionScanPlan& plan) {
-    Title(absl::StrCat("Function Scan on ", plan.function));
-    Detail("Function Call", absl::StrCat(plan.function, "(", Join(plan.arguments), ")"));
+    Title(absl::StrCat("Function Scan on ", plan.function->name));
+    Detail("Function Call", absl::StrCat(plan.function->name, "(", Join(plan.arguments), ")"));
   }
   void operator()(const FilterPlan& plan) {
     Title("Filter");
@@ -166,7 +166,7 @@ class Explainer {
       if (!call.partition_by.empty())
         over.push_back(absl::StrCat("PARTITION BY ", Join(call.partition_by)));
       if (!call.order_by.empty()) over.push_back(absl::StrCat("ORDER BY ", Join(call.order_by)));
-      Detail("Call", absl::StrCat(call.function, "(", Join(call.arguments), ") OVER (",
+      Detail("Call", absl::StrCat(call.function->name, "(", Join(call.arguments), ") OVER (",
                                   absl::StrJoin(over, " "), ")"));
     }
     Add(plan.input);

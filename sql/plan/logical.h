@@ -43,7 +43,7 @@ struct Scan {
   RowLock lock = RowLock::kPlain;
 };
 struct FunctionScan {
-  std::string function;
+  const Function* function = nullptr;
   std::vector<ExpressionPtr> arguments;
   bool with_ordinality = false;
   std::vector<Attribute> columns;

@@ -30,8 +30,9 @@ absl::StatusOr<RelationPtr> SideBySide(Binding* binding,
                                        std::vector<logical::FunctionScan> functions) {
   logical::FunctionScan& first = functions.front();
   const bool only_arrays =
-      std::all_of(functions.begin(), functions.end(), [](const auto& function) {
-        return function.function == "unnest" && !function.with_ordinality;
+      std::all_of(functions.begin(), functions.end(), [&first](const auto& function) {
+        return function.function == first.function && function.function->variadic &&
+               !function.with_ordinality;
       });
   if (only_arrays || functions.size() == 1) {
     // unnest() takes several arrays itself.

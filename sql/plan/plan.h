@@ -125,11 +125,10 @@ struct SystemViewPlan {
   std::vector<size_t> columns;
 };
 
-// A function in FROM, such as generate_series() or unnest(). unnest() returns one column per array
-// and pads shorter arrays with nulls. Functions of schema isochron have qualified names here. They
-// take text arguments and return one text column.
+// The rows of a function with a SetBody, such as generate_series(). For any other set-returning
+// function, `function` is unnest() and the call is its argument.
 struct FunctionScanPlan {
-  std::string function;
+  const Function* function = nullptr;
   std::vector<ExpressionPtr> arguments;
   bool with_ordinality = false;
 };
@@ -179,7 +178,7 @@ struct DistinctPlan {
 };
 
 struct AggregateCallPlan {
-  const Aggregate* aggregate = nullptr;
+  const Function* aggregate = nullptr;
   std::vector<ExpressionPtr> arguments;
   ExpressionPtr filter = {};
   bool distinct = false;
@@ -198,8 +197,7 @@ struct AggregatePlan {
 
 // A window function call. WindowPlan outputs the input's columns, then one column per call.
 struct WindowCallPlan {
-  std::string function;  // The name of a window function, such as rank, or of an aggregate.
-  const Aggregate* aggregate = nullptr;
+  const Function* function = nullptr;  // A window function or an aggregate.
   std::vector<ExpressionPtr> arguments;
   std::vector<ExpressionPtr> partition_by;
   std::vector<SortKey> order_by;

@@ -9,8 +9,8 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/define/named_objects.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/expression/resolver/missing_functions.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/roles/roles.h"
@@ -42,7 +42,10 @@ Task<absl::Status> RequireRole(std::string name, const SessionFacts* session,
 // Every node must be able to evaluate what a definition calls.
 Task<absl::Status> RequireLevelOfFunctions(const syntax::Statement* statement,
                                            runtime::World* world) {
-  const auto newer = std::ranges::find_if(statement->functions, IsFunctionOfLevel2);
+  const auto newer = std::ranges::find_if(statement->functions, [](const std::string& name) {
+    const FunctionLibrary::List functions = CoreFunctions().Named("pg_catalog", name);
+    return !functions.empty() && functions[0]->Has(kSinceLevel2);
+  });
   if (newer == statement->functions.end()) co_return absl::OkStatus();
   co_return co_await world->level().Require(runtime::Level::k2, *newer + "() in a definition");
 }

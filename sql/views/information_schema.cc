@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
@@ -272,30 +272,31 @@ void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillRoutines(const SessionFacts& session, ViewRows* rows) {
-  for (const NumberedFunction& function : NumberedFunctions()) {
+  for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
+    const bool is_plain = !function->is_aggregate() && !function->is_window();
     rows->Add({{"specific_catalog", Text(session.database())},
-               {"specific_schema", Datum("pg_catalog")},
-               {"specific_name", Text(absl::StrCat(function.name, "_", function.oid))},
+               {"specific_schema", Text(function->schema)},
+               {"specific_name", Text(absl::StrCat(function->name, "_", function->oid))},
                {"routine_catalog", Text(session.database())},
-               {"routine_schema", Datum("pg_catalog")},
-               {"routine_name", Text(function.name)},
-               {"routine_type", function.function != nullptr ? Datum("FUNCTION") : Datum()},
-               {"data_type", Text(function.result.array ? "ARRAY" : TypeName(function.result))},
-               {"type_udt_name", Text(InternalNameOf(function.result))},
+               {"routine_schema", Text(function->schema)},
+               {"routine_name", Text(function->name)},
+               {"routine_type", is_plain ? Datum("FUNCTION") : Datum()},
+               {"data_type", Text(function->result.array ? "ARRAY" : TypeName(function->result))},
+               {"type_udt_name", Text(InternalNameOf(function->result))},
                {"routine_body", Datum("EXTERNAL")},
                {"external_language", Datum("INTERNAL")}});
   }
 }
 
 void FillParameters(const SessionFacts& session, ViewRows* rows) {
-  for (const NumberedFunction& function : NumberedFunctions()) {
-    for (int64_t position = 0; const Type& type : function.arguments) {
+  for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
+    for (int64_t position = 0; const Type& type : function->arguments) {
       rows->Add({{"specific_catalog", Text(session.database())},
-                 {"specific_schema", Datum("pg_catalog")},
-                 {"specific_name", Text(absl::StrCat(function.name, "_", function.oid))},
+                 {"specific_schema", Text(function->schema)},
+                 {"specific_name", Text(absl::StrCat(function->name, "_", function->oid))},
                  {"ordinal_position", Number(++position)},
                  {"parameter_mode", Datum("IN")}});
-      AmendWithType(session, type, rows);
+      AmendWithType(session, type.id == TypeId::kUnknown ? kUnknownType : type, rows);
     }
   }
 }

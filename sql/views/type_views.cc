@@ -8,9 +8,10 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/function_text.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/types/type_definition.h"
@@ -271,29 +272,35 @@ void FillOperatorClasses(const SessionFacts&, ViewRows* rows) {
 
 // Returns the function's volatility code for pg_proc.provolatile.
 const char* VolatilityOf(const Function* function) {
-  if (function == nullptr || function->volatility == Volatility::kImmutable) return "i";
+  if (function->volatility == Volatility::kImmutable) return "i";
   return function->volatility == Volatility::kStable ? "s" : "v";
 }
 
-void FillProc(const SessionFacts&, ViewRows* rows) {
-  for (const NumberedFunction& function : NumberedFunctions()) {
+void FillProc(const SessionFacts& session, ViewRows* rows) {
+  for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
     std::vector<int64_t> types;
-    for (const Type& type : function.arguments) types.push_back(OidOf(type));
-    const bool is_aggregate = function.function == nullptr;
-    rows->Add({{"oid", Number(function.oid)},
-               {"proname", Text(function.name)},
-               {"pronamespace", Number(OidOfSchema("pg_catalog"))},
+    for (const Type& type : function->arguments) types.push_back(DeclaredTypeOid(*function, type));
+    Array names;
+    for (const Function::Parameter& parameter : function->parameters)
+      names.elements.emplace_back(parameter.name);
+    rows->Add({{"oid", Number(function->oid)},
+               {"proname", Text(function->name)},
+               {"pronamespace", Number(OidOfSchema(function->schema))},
                {"proowner", Number(kOwnerOid)},
                {"prolang", Number(kInternalLanguage)},
                {"procost", Datum(1.0)},
-               {"prokind", Datum(is_aggregate ? "a" : "f")},
-               {"proisstrict", Datum(!is_aggregate && function.function->strict)},
-               {"provolatile", Datum(VolatilityOf(function.function))},
+               {"prokind", Datum(function->is_aggregate() ? "a"
+                                 : function->is_window()  ? "w"
+                                                          : "f")},
+               {"proisstrict", Datum(function->strict)},
+               {"proretset", Datum(function->returns_set)},
+               {"provolatile", Datum(VolatilityOf(function))},
                {"proparallel", Datum("s")},
-               {"pronargs", Number(static_cast<int64_t>(function.arguments.size()))},
-               {"prorettype", Number(OidOf(function.result))},
+               {"pronargs", Number(static_cast<int64_t>(function->arguments.size()))},
+               {"prorettype", Number(DeclaredTypeOid(*function, function->result))},
                {"proargtypes", Numbers(types)},
-               {"prosrc", Text(function.name)}});
+               {"proargnames", names.elements.empty() ? Datum() : Datum(std::move(names))},
+               {"prosrc", Text(function->name)}});
   }
 }
 
@@ -302,9 +309,10 @@ constexpr int64_t kFirstOperator = 10'000;
 
 void FillOperator(const SessionFacts&, ViewRows* rows) {
   int64_t number = 0;
-  for (const Function& function : AllFunctions()) {
+  for (const Function* const listed : CoreFunctions().operators()) {
+    const Function& function = *listed;
     // PostgreSQL does not treat subscripting as an operator.
-    if (!function.is_operator || function.name == "[]") continue;
+    if (function.name == "[]") continue;
     const bool is_prefix = function.arguments.size() == 1;
     rows->Add({{"oid", Number(kFirstOperator + number++)},
                {"oprname", Text(function.name)},

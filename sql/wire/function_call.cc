@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/wire/conversation.h"
 
@@ -17,8 +17,9 @@ using runtime::Task;
 
 namespace {
 
-std::string QueryThatCalls(const NumberedFunction& function) {
-  std::string text = absl::StrCat("SELECT pg_catalog.", QuoteIdentifier(function.name), "(");
+std::string QueryThatCalls(const Function& function) {
+  std::string text =
+      absl::StrCat("SELECT ", function.schema, ".", QuoteIdentifier(function.name), "(");
   for (size_t i = 0; i < function.arguments.size(); ++i)
     absl::StrAppend(&text, i == 0 ? "$" : ", $", i + 1);
   return text + ")";
@@ -44,8 +45,8 @@ Task<absl::Status> Conversation::CallAs(std::string name, ClientMessage message)
   if (message.dropped_bytes > 0) co_return TooLarge(message);
   const absl::StatusOr<FunctionCallMessage> call = ReadFunctionCall(message.body);
   if (!call.ok()) co_return channel_.End(call.status());
-  const NumberedFunction* const function = FindNumberedFunction(call->function);
-  if (function == nullptr || function->function == nullptr) {
+  const Function* const function = CoreFunctions().Find(call->function);
+  if (function == nullptr || function->is_aggregate() || function->is_window()) {
     co_return SqlError(sqlstate::kUndefinedFunction,
                        absl::StrCat("function with OID ", call->function, " does not exist"));
   }

@@ -22,12 +22,7 @@ std::unique_ptr<Groups> NewGroups(const AggregatePlan& plan, const ExecutionCont
 }
 
 // Other aggregates, such as string_agg() and sums of floats, show the order of a sorted subquery.
-bool TakesAnyOrder(const AggregateCallPlan& call) {
-  const auto& name = call.aggregate->name;
-  if (name == "count" || name == "min" || name == "max") return true;
-  return (name == "sum" || name == "avg") &&
-         RepresentationOf(call.arguments.front()->type) != Datum::Kind::kReal;
-}
+bool TakesAnyOrder(const AggregateCallPlan& call) { return call.aggregate->Has(kIgnoresOrder); }
 
 // For input that is sorted by the grouping keys. A group is complete when the next one begins, so
 // only the groups of one batch are in memory.

@@ -14,6 +14,7 @@
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
+#include "sql/expression/window_place.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -24,102 +25,18 @@ using runtime::Task;
 
 namespace {
 
-// The current row and the bounds of its partition, as positions in the sorted input.
-struct WindowPlace {
+// Evaluates a call's arguments on the stored rows.
+struct StoredPlace final : WindowPlace {
   // Separate readers, so that the current row and a distant row do not evict each other's page.
   RowStore::Reader* current = nullptr;
   RowStore::Reader* other = nullptr;
   const std::vector<ExpressionPtr>* arguments = nullptr;
   const ExecutionContext* context = nullptr;
-  size_t begin = 0;
-  size_t end = 0;
-  size_t row = 0;
-  // The current row's peers: the rows with equal sort keys.
-  size_t peers_begin = 0;
-  size_t peers_end = 0;
-  int64_t peer_groups = 0;  // The number of peer groups so far, including the current one.
-  size_t frame_begin = 0;
-  size_t frame_end = 0;  // Not below `frame_begin`.
 
-  absl::StatusOr<Datum> Argument(size_t index, size_t of_row) const {
+  absl::StatusOr<Datum> Argument(size_t index, size_t of_row) const override {
     ASSIGN_OR_RETURN(const Row* const values, (of_row == row ? current : other)->Get(of_row));
     return Evaluate(*(*arguments)[index], On(context, values));
   }
-  // Returns the first argument on the row at `place` in the frame, or null if there is no such row.
-  absl::StatusOr<Datum> InFrame(size_t place) const {
-    return place < frame_end - frame_begin ? Argument(0, frame_begin + place) : Datum();
-  }
-  int64_t rank() const { return static_cast<int64_t>(peers_begin - begin) + 1; }
-  int64_t number() const { return static_cast<int64_t>(row - begin) + 1; }
-  int64_t size() const { return static_cast<int64_t>(end - begin); }
-};
-
-using WindowFunction = absl::StatusOr<Datum> (*)(const WindowPlace& at);
-
-// Implements lag() and lead(). Returns the default if the offset leaves the partition.
-absl::StatusOr<Datum> Shifted(const WindowPlace& at, int direction) {
-  int64_t by = 1;
-  if (at.arguments->size() > 1) {
-    ASSIGN_OR_RETURN(const Datum offset, at.Argument(1, at.row));
-    if (offset.is_null()) return Datum();
-    by = offset.integer();
-  }
-  // Clamping the offset to the partition size prevents overflow and does not change the result.
-  const int64_t place =
-      at.number() - 1 + direction * std::clamp<int64_t>(by, -at.size(), at.size());
-  if (place >= 0 && place < at.size()) return at.Argument(0, at.begin + static_cast<size_t>(place));
-  return at.arguments->size() > 2 ? at.Argument(2, at.row) : Datum();
-}
-
-absl::StatusOr<Datum> NthValue(const WindowPlace& at) {
-  ASSIGN_OR_RETURN(const Datum n, at.Argument(1, at.row));
-  if (n.is_null()) return Datum();
-  if (n.integer() <= 0) {
-    return SqlError("22016", "argument of nth_value must be greater than zero");
-  }
-  const auto place = static_cast<uint64_t>(n.integer()) - 1;
-  return at.InFrame(place);
-}
-
-// The first rows % n buckets have one row more than the others.
-absl::StatusOr<Datum> NTile(const WindowPlace& at) {
-  ASSIGN_OR_RETURN(const Datum n, at.Argument(0, at.begin));
-  if (n.is_null()) return Datum();
-  if (n.integer() <= 0) return SqlError("22014", "argument of ntile must be greater than zero");
-  const int64_t small = at.size() / n.integer();
-  const int64_t large_buckets = at.size() % n.integer();
-  const int64_t in_large = large_buckets * (small + 1);
-  const int64_t place = at.number() - 1;
-  if (place < in_large) return Datum(place / (small + 1) + 1);
-  return Datum(large_buckets + (place - in_large) / small + 1);
-}
-
-struct NamedWindowFunction {
-  absl::string_view name;
-  WindowFunction function;
-};
-constexpr NamedWindowFunction kWindowFunctions[] = {
-    {"row_number",
-     [](const WindowPlace& at) -> absl::StatusOr<Datum> { return Datum(at.number()); }},
-    {"rank", [](const WindowPlace& at) -> absl::StatusOr<Datum> { return Datum(at.rank()); }},
-    {"dense_rank",
-     [](const WindowPlace& at) -> absl::StatusOr<Datum> { return Datum(at.peer_groups); }},
-    {"percent_rank",
-     [](const WindowPlace& at) -> absl::StatusOr<Datum> {
-       const auto others = static_cast<double>(at.size() - 1);
-       return Datum(others == 0 ? 0.0 : static_cast<double>(at.rank() - 1) / others);
-     }},
-    {"cume_dist",
-     [](const WindowPlace& at) -> absl::StatusOr<Datum> {
-       return Datum(static_cast<double>(at.peers_end - at.begin) / static_cast<double>(at.size()));
-     }},
-    {"ntile", NTile},
-    {"lag", [](const WindowPlace& at) { return Shifted(at, -1); }},
-    {"lead", [](const WindowPlace& at) { return Shifted(at, 1); }},
-    {"first_value", [](const WindowPlace& at) { return at.InFrame(0); }},
-    {"last_value",
-     [](const WindowPlace& at) { return at.InFrame(at.frame_end - at.frame_begin - 1); }},
-    {"nth_value", NthValue},
 };
 
 std::vector<SortKey> KeysOfWindow(const WindowCallPlan& call) {
@@ -143,20 +60,15 @@ class WindowCursor final : public Cursor {
         keys_(KeysOfWindow(*call)),
         order_(&keys_, width, context),
         rows_(context->memory),
-        memory_(context),
-        at_{.current = &current_,
-            .other = &other_,
-            .arguments = &call->arguments,
-            .context = context} {
-    for (const NamedWindowFunction& named : kWindowFunctions) {
-      if (named.name == call->function) function_ = named.function;
-    }
+        memory_(context) {
+    at_.current = &current_;
+    at_.other = &other_;
+    at_.arguments = &call->arguments;
+    at_.argument_count = call->arguments.size();
+    at_.context = context;
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (call_.aggregate == nullptr && function_ == nullptr) {
-      co_return NotSupported(absl::StrCat("window function ", call_.function, "()"));
-    }
     if (input_ != nullptr) CO_RETURN_IF_ERROR(co_await ReadAll());
     co_return Guarded(
         [&] { return CollectBatch(rows_.size() - at_.row, [&] { return NextRow(); }); });
@@ -207,10 +119,10 @@ class WindowCursor final : public Cursor {
     ASSIGN_OR_RETURN(at_.frame_begin, Locate(row, &start_));
     ASSIGN_OR_RETURN(at_.frame_end, Locate(row, &end_));
     at_.frame_end = std::max(at_.frame_begin, at_.frame_end);
-    if (call_.aggregate != nullptr) {
+    if (call_.function->is_aggregate()) {
       RETURN_IF_ERROR(AggregateFrame());
     } else {
-      ASSIGN_OR_RETURN(value_, function_(at_));
+      ASSIGN_OR_RETURN(value_, std::get<WindowBody>(call_.function->body)(at_));
     }
     ++at_.row;
     row.resize(width_);
@@ -284,7 +196,7 @@ class WindowCursor final : public Cursor {
 
   absl::Status AggregateFrame() {
     if (at_.row == at_.begin || added_begin_ != at_.frame_begin) {
-      accumulator_ = call_.aggregate->make(*call_.aggregate);
+      accumulator_ = call_.function->accumulate();
       added_begin_ = added_end_ = at_.frame_begin;
     } else if (added_end_ == at_.frame_end) {
       return absl::OkStatus();
@@ -329,8 +241,7 @@ class WindowCursor final : public Cursor {
   RowStore::Reader other_{&rows_};
   RowStore::Reader ahead_{&rows_};
   MemoryHold memory_;
-  WindowPlace at_;
-  WindowFunction function_ = nullptr;
+  StoredPlace at_;
   std::unique_ptr<Accumulator> accumulator_;
   size_t added_begin_ = 0;  // The rows that `accumulator_` has seen.
   size_t added_end_ = 0;

@@ -10,8 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/resolver/missing_functions.h"
+#include "sql/expression/function_library.h"
 
 namespace sql {
 
@@ -30,8 +29,9 @@ enum class Source : uint8_t { kNone, kNamed, kCast, kModifier, kOutput };
 
 const Function* FindNamed(const std::string& name, bool is_operator,
                           const std::vector<Type>& arguments) {
-  for (const Function* const function : FunctionsNamed(name, is_operator)) {
-    if (function->arguments == arguments) return function;
+  for (const Function* const function :
+       is_operator ? CoreFunctions().Operators(name) : CoreFunctions().Named("pg_catalog", name)) {
+    if (function->arguments == arguments && function->plain() != nullptr) return function;
   }
   return nullptr;
 }
@@ -153,7 +153,7 @@ absl::StatusOr<ExpressionPtr> Take(Decoder* in, int depth) {
 struct PortableNode {
   static bool IsPortableFunction(const Function& function) {
     return function.volatility == Volatility::kImmutable && SourceOf(function) != Source::kNone &&
-           !IsFunctionOfLevel2(function.name);
+           !function.Has(kSinceLevel2);
   }
 
   bool operator()(const ParameterRef&) const { return false; }

@@ -10,6 +10,7 @@
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
+#include "sql/expression/function_library.h"
 #include "sql/plan/attribute.h"
 #include "sql/types/internal_error.h"
 
@@ -99,10 +100,10 @@ absl::Status Take(storage::Decoder* in, ExpressionPtr* expression) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<const Aggregate*> FindAggregate(absl::string_view name,
-                                               const std::vector<Type>& arguments) {
-  for (const Aggregate& aggregate : AllAggregates()) {
-    if (aggregate.name == name && aggregate.arguments == arguments) return &aggregate;
+absl::StatusOr<const Function*> FindAggregate(absl::string_view name,
+                                              const std::vector<Type>& arguments) {
+  for (const Function* const aggregate : CoreFunctions().Named("pg_catalog", name)) {
+    if (aggregate->is_aggregate() && aggregate->arguments == arguments) return aggregate;
   }
   return InvalidProgram();
 }

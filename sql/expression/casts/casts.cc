@@ -85,7 +85,7 @@ absl::StatusOr<Datum> CastElements(const Function& self, const Evaluation& in, c
     const Datum* const argument = &element;
     Datum made;
     RETURN_IF_ERROR(
-        self.element->evaluate(*self.element, Arguments({&argument, 1}, &type), in, &made));
+        self.element->plain()(*self.element, Arguments({&argument, 1}, &type), in, &made));
     return made;
   });
 }
@@ -185,9 +185,8 @@ class CastTable {
   }
 
   CastPath TextOfVector(const Type& type) {
-    return {
-        CastPath::Kind::kFunction, kAssignment,
-        Keep({.name = "text", .arguments = {type}, .result = kTextType, .evaluate = Wrap<Output>})};
+    return {CastPath::Kind::kFunction, kAssignment,
+            Keep({.name = "text", .arguments = {type}, .result = kTextType, .body = Wrap<Output>})};
   }
 
   // Adds casts to and from the string types, where no specific cast exists.
@@ -195,7 +194,7 @@ class CastTable {
     outputs_[IndexOf(type)] = Keep({.name = "text",
                                     .arguments = {type},
                                     .result = kTextType,
-                                    .evaluate = Wrap<Output>,
+                                    .body = Wrap<Output>,
                                     .volatility = TextVolatility(type)});
     for (const TypeId text : {TypeId::kText, TypeId::kVarchar, TypeId::kBpchar, TypeId::kName}) {
       if (!type.array && IsText(type.id)) continue;
@@ -207,7 +206,7 @@ class CastTable {
                 Keep({.name = KindName(type),
                       .arguments = {{text}},
                       .result = type,
-                      .evaluate = Wrap<Input>,
+                      .body = Wrap<Input>,
                       .volatility = InputVolatility(type)})};
       }
     }
@@ -217,7 +216,7 @@ class CastTable {
     modifiers_[IndexOf(type)] = Keep({.name = KindName(type),
                                       .arguments = {type, kIntegerType, kBooleanType},
                                       .result = type,
-                                      .evaluate = Wrap<FitModifier>});
+                                      .body = Wrap<FitModifier>});
   }
 
   void AddArrays(TypeId from, TypeId to) {
@@ -231,7 +230,7 @@ class CastTable {
     path.function = Keep({.name = absl::StrCat(element.function->name, "[]"),
                           .arguments = {{from, /*array=*/true}},
                           .result = {to, /*array=*/true},
-                          .evaluate = Wrap<CastElements>,
+                          .body = Wrap<CastElements>,
                           .volatility = element.function->volatility,
                           .element = element.function});
   }

@@ -45,7 +45,7 @@ const Function* JsonFunction(const Type& type);
 
 struct CastEntry {
   const char* signature;  // In the syntax of registry.h: "int4(float8) int4".
-  decltype(Function::evaluate) evaluate;
+  PlainBody evaluate;
   CastContext context = CastContext::kImplicit;
   unsigned traits = 0;
 };

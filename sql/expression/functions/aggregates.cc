@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/arithmetic.h"
@@ -25,7 +24,7 @@ using Values = absl::Span<const Datum>;
 
 class CountRows : public Accumulator {
  public:
-  explicit CountRows(const Aggregate&) {}
+  explicit CountRows(const Function&) {}
   absl::Status Add(Values) override {
     ++count_;
     return absl::OkStatus();
@@ -93,7 +92,7 @@ class OfValues : public Accumulator {
 // Sums integers of any width in 128 bits, which no number of bigint rows can overflow.
 class IntegerSum : public OfValues {
  public:
-  explicit IntegerSum(const Aggregate& aggregate) : result_(aggregate.result.id) {}
+  explicit IntegerSum(const Function& aggregate) : result_(aggregate.result.id) {}
 
   size_t saved_values() const final { return 3; }
   void Save(std::vector<Datum>* values) const final {
@@ -152,7 +151,7 @@ class IntegerAverage : public IntegerSum {
 
 class DecimalSum : public OfValues {
  public:
-  explicit DecimalSum(const Aggregate&) {}
+  explicit DecimalSum(const Function&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -179,7 +178,7 @@ class DecimalAverage : public DecimalSum {
 template <typename Width>
 class RealSum : public OfValues {
  public:
-  explicit RealSum(const Aggregate&) {}
+  explicit RealSum(const Function&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -203,7 +202,7 @@ class RealAverage : public RealSum<double> {
 
 class IntervalSum : public OfValues {
  public:
-  explicit IntervalSum(const Aggregate&) {}
+  explicit IntervalSum(const Function&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -232,7 +231,7 @@ class IntervalAverage : public IntervalSum {
 template <int kSign>
 class ExtremeOfValues : public OfValues {
  public:
-  explicit ExtremeOfValues(const Aggregate& aggregate) : type_(aggregate.result) {}
+  explicit ExtremeOfValues(const Function& aggregate) : type_(aggregate.result) {}
 
   size_t bytes() const override { return sizeof(*this) + extreme_.bytes(); }
 
@@ -252,7 +251,7 @@ class ExtremeOfValues : public OfValues {
 template <bool kAll>
 class TruthOfValues : public OfValues {
  public:
-  explicit TruthOfValues(const Aggregate&) {}
+  explicit TruthOfValues(const Function&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -269,7 +268,7 @@ class TruthOfValues : public OfValues {
 template <typename Operation>
 class BitsOfValues : public OfValues {
  public:
-  explicit BitsOfValues(const Aggregate&) {}
+  explicit BitsOfValues(const Function&) {}
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -288,7 +287,7 @@ class BitsOfValues : public OfValues {
 // Implements string_agg(). Each value but the first is preceded by its own separator.
 class Joined : public Accumulator {
  public:
-  explicit Joined(const Aggregate&) {}
+  explicit Joined(const Function&) {}
 
   absl::Status Add(Values values) override {
     if (values[0].is_null()) return absl::OkStatus();
@@ -308,7 +307,7 @@ class Joined : public Accumulator {
 // Implements array_agg(). It keeps nulls, and returns null if there were no rows.
 class Collected : public Accumulator {
  public:
-  explicit Collected(const Aggregate& aggregate) : of_arrays_(aggregate.arguments[0].array) {}
+  explicit Collected(const Function& aggregate) : of_arrays_(aggregate.arguments[0].array) {}
 
   absl::Status Add(Values values) override {
     elements_.push_back(values[0]);
@@ -329,61 +328,61 @@ class Collected : public Accumulator {
   size_t bytes_ = 0;
 };
 
-constexpr AggregateEntry kAggregates[] = {
-    {"count() int8", Make<CountRows>},
-    {"count(any) int8", Make<CountOfValues>},
+constexpr FunctionEntry kAggregates[] = {
+    {"count() int8", Make<CountRows>, kIgnoresOrder},
+    {"count(any) int8", Make<CountOfValues>, kIgnoresOrder},
 
-    {"sum(int2) int8", Make<IntegerSum>},
-    {"sum(int4) int8", Make<IntegerSum>},
-    {"sum(int8) numeric", Make<IntegerSum>},
-    {"sum(numeric) numeric", Make<DecimalSum>},
+    {"sum(int2) int8", Make<IntegerSum>, kIgnoresOrder},
+    {"sum(int4) int8", Make<IntegerSum>, kIgnoresOrder},
+    {"sum(int8) numeric", Make<IntegerSum>, kIgnoresOrder},
+    {"sum(numeric) numeric", Make<DecimalSum>, kIgnoresOrder},
     {"sum(float4) float4", Make<RealSum<float>>},
     {"sum(float8) float8", Make<RealSum<double>>},
-    {"sum(interval) interval", Make<IntervalSum>},
-    {"avg(int2) numeric", Make<IntegerAverage>},
-    {"avg(int4) numeric", Make<IntegerAverage>},
-    {"avg(int8) numeric", Make<IntegerAverage>},
-    {"avg(numeric) numeric", Make<DecimalAverage>},
+    {"sum(interval) interval", Make<IntervalSum>, kIgnoresOrder},
+    {"avg(int2) numeric", Make<IntegerAverage>, kIgnoresOrder},
+    {"avg(int4) numeric", Make<IntegerAverage>, kIgnoresOrder},
+    {"avg(int8) numeric", Make<IntegerAverage>, kIgnoresOrder},
+    {"avg(numeric) numeric", Make<DecimalAverage>, kIgnoresOrder},
     {"avg(float4) float8", Make<RealAverage>},
     {"avg(float8) float8", Make<RealAverage>},
-    {"avg(interval) interval", Make<IntervalAverage>},
+    {"avg(interval) interval", Make<IntervalAverage>, kIgnoresOrder},
 
-    {"min(int2) int2", Make<ExtremeOfValues<-1>>},
-    {"min(int4) int4", Make<ExtremeOfValues<-1>>},
-    {"min(int8) int8", Make<ExtremeOfValues<-1>>},
-    {"min(float4) float4", Make<ExtremeOfValues<-1>>},
-    {"min(float8) float8", Make<ExtremeOfValues<-1>>},
-    {"min(numeric) numeric", Make<ExtremeOfValues<-1>>},
-    {"min(text) text", Make<ExtremeOfValues<-1>>},
-    {"min(bpchar) bpchar", Make<ExtremeOfValues<-1>>},
-    {"min(date) date", Make<ExtremeOfValues<-1>>},
-    {"min(time) time", Make<ExtremeOfValues<-1>>},
-    {"min(timestamp) timestamp", Make<ExtremeOfValues<-1>>},
-    {"min(timestamptz) timestamptz", Make<ExtremeOfValues<-1>>},
-    {"min(interval) interval", Make<ExtremeOfValues<-1>>},
-    {"min(oid) oid", Make<ExtremeOfValues<-1>>},
-    {"min(timetz) timetz", Make<ExtremeOfValues<-1>>},
-    {"min(inet) inet", Make<ExtremeOfValues<-1>>},
-    {"min(anyenum) anyenum", Make<ExtremeOfValues<-1>>},
-    {"min(T[]) T[]", Make<ExtremeOfValues<-1>>},
-    {"max(int2) int2", Make<ExtremeOfValues<1>>},
-    {"max(int4) int4", Make<ExtremeOfValues<1>>},
-    {"max(int8) int8", Make<ExtremeOfValues<1>>},
-    {"max(float4) float4", Make<ExtremeOfValues<1>>},
-    {"max(float8) float8", Make<ExtremeOfValues<1>>},
-    {"max(numeric) numeric", Make<ExtremeOfValues<1>>},
-    {"max(text) text", Make<ExtremeOfValues<1>>},
-    {"max(bpchar) bpchar", Make<ExtremeOfValues<1>>},
-    {"max(date) date", Make<ExtremeOfValues<1>>},
-    {"max(time) time", Make<ExtremeOfValues<1>>},
-    {"max(timestamp) timestamp", Make<ExtremeOfValues<1>>},
-    {"max(timestamptz) timestamptz", Make<ExtremeOfValues<1>>},
-    {"max(interval) interval", Make<ExtremeOfValues<1>>},
-    {"max(oid) oid", Make<ExtremeOfValues<1>>},
-    {"max(timetz) timetz", Make<ExtremeOfValues<1>>},
-    {"max(inet) inet", Make<ExtremeOfValues<1>>},
-    {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>},
-    {"max(T[]) T[]", Make<ExtremeOfValues<1>>},
+    {"min(int2) int2", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(int4) int4", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(int8) int8", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(float4) float4", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(float8) float8", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(numeric) numeric", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(text) text", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(bpchar) bpchar", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(date) date", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(time) time", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(timestamp) timestamp", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(timestamptz) timestamptz", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(interval) interval", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(oid) oid", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(timetz) timetz", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(inet) inet", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(anyenum) anyenum", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(T[]) T[]", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"max(int2) int2", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(int4) int4", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(int8) int8", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(float4) float4", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(float8) float8", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(numeric) numeric", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(text) text", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(bpchar) bpchar", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(date) date", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(time) time", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(timestamp) timestamp", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(timestamptz) timestamptz", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(interval) interval", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(oid) oid", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(timetz) timetz", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(inet) inet", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(T[]) T[]", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
 
     {"bool_and(bool) bool", Make<TruthOfValues<true>>},
     {"every(bool) bool", Make<TruthOfValues<true>>},
@@ -398,44 +397,14 @@ constexpr AggregateEntry kAggregates[] = {
     {"bit_xor(int4) int4", Make<BitsOfValues<std::bit_xor<>>>},
     {"bit_xor(int8) int8", Make<BitsOfValues<std::bit_xor<>>>},
 
-    {"string_agg(text, text) text", Make<Joined>},
-    {"string_agg(bytea, bytea) bytea", Make<Joined>},
-    {"array_agg(T) T[]", Make<Collected>},
-    {"array_agg(T[]) T[]", Make<Collected>},
+    {"string_agg(text, text) text", Make<Joined>, kCollects},
+    {"string_agg(bytea, bytea) bytea", Make<Joined>, kCollects},
+    {"array_agg(T) T[]", Make<Collected>, kCollects},
+    {"array_agg(T[]) T[]", Make<Collected>, kCollects},
 };
-
-std::vector<Aggregate> BuildAggregates() {
-  std::vector<Aggregate> aggregates;
-  for (const auto& entries : {PlainAggregates(), StatisticAggregates(), JsonAggregates()}) {
-    for (const AggregateEntry& entry : entries) {
-      // Aggregate signatures have the same syntax as function signatures.
-      for (Function& function : FunctionsOf({entry.signature, nullptr})) {
-        aggregates.push_back({.name = std::move(function.name),
-                              .arguments = std::move(function.arguments),
-                              .result = function.result,
-                              .make = entry.make});
-      }
-    }
-  }
-  return aggregates;
-}
 
 }  // namespace
 
-absl::Span<const AggregateEntry> PlainAggregates() { return kAggregates; }
-
-const std::vector<Aggregate>& AllAggregates() {
-  static const std::vector<Aggregate> aggregates = BuildAggregates();
-  return aggregates;
-}
-
-bool IsAggregate(absl::string_view name) {
-  static const absl::flat_hash_set<std::string> names = [] {
-    absl::flat_hash_set<std::string> result;
-    for (const Aggregate& aggregate : AllAggregates()) result.insert(aggregate.name);
-    return result;
-  }();
-  return names.contains(name);
-}
+FunctionEntries PlainAggregates() { return kAggregates; }
 
 }  // namespace sql

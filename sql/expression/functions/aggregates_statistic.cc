@@ -27,7 +27,7 @@ constexpr bool IsDeviation(Spread spread) {
 template <Spread kSpread>
 class DecimalSpread : public Accumulator {
  public:
-  explicit DecimalSpread(const Aggregate& aggregate)
+  explicit DecimalSpread(const Function& aggregate)
       : of_integers_(IsInteger(aggregate.arguments[0].id)) {}
 
   absl::Status Add(Values values) override {
@@ -103,7 +103,7 @@ struct Moments {
 template <Spread kSpread>
 class RealSpread : public Accumulator {
  public:
-  explicit RealSpread(const Aggregate&) {}
+  explicit RealSpread(const Function&) {}
 
   absl::Status Add(Values values) override {
     if (!values[0].is_null()) return moments_.Add(values[0].real(), std::nullopt);
@@ -125,7 +125,7 @@ class RealSpread : public Accumulator {
 template <std::optional<double> (*kResult)(const Moments&)>
 class OfPairs : public Accumulator {
  public:
-  explicit OfPairs(const Aggregate&) {}
+  explicit OfPairs(const Function&) {}
 
   absl::Status Add(Values values) override {
     if (!values[0].is_null() && !values[1].is_null()) {
@@ -177,7 +177,7 @@ std::optional<double> MeanOf(const Moments& m) {
 
 class CountPairs : public Accumulator {
  public:
-  explicit CountPairs(const Aggregate&) {}
+  explicit CountPairs(const Function&) {}
 
   absl::Status Add(Values values) override {
     count_ += !values[0].is_null() && !values[1].is_null();
@@ -190,7 +190,7 @@ class CountPairs : public Accumulator {
   int64_t count_ = 0;
 };
 
-constexpr AggregateEntry kStatisticAggregates[] = {
+constexpr FunctionEntry kStatisticAggregates[] = {
     {"variance(int2) numeric", Make<DecimalSpread<Spread::kSampleVariance>>},
     {"variance(int4) numeric", Make<DecimalSpread<Spread::kSampleVariance>>},
     {"variance(int8) numeric", Make<DecimalSpread<Spread::kSampleVariance>>},
@@ -238,6 +238,6 @@ constexpr AggregateEntry kStatisticAggregates[] = {
 
 }  // namespace
 
-absl::Span<const AggregateEntry> StatisticAggregates() { return kStatisticAggregates; }
+FunctionEntries StatisticAggregates() { return kStatisticAggregates; }
 
 }  // namespace sql

@@ -275,7 +275,7 @@ Array SplitOptions(const Function& self, const Array& options) {
     const std::string& text = option.text();
     const size_t at = text.find('=');
     rows.elements.emplace_back(Record{
-        ElementTypeOf(self.result),
+        self.result,
         {Datum(text.substr(0, at)), at == text.npos ? Datum() : Datum(text.substr(at + 1))}});
   }
   return rows;
@@ -316,6 +316,8 @@ constexpr FunctionEntry kArrayFunctions[] = {
     {"array_to_string(T[], text, text) text", Wrap<JoinWithNulls>, kStable | kTakesNulls},
     {"string_to_array(text, text) text[]", Wrap<Split>, kTakesNulls},
     {"string_to_array(text, text, text) text[]", Wrap<SplitWithNulls>, kTakesNulls},
+    {"string_to_table(text, text) setof text", Wrap<Split>, kTakesNulls},
+    {"string_to_table(text, text, text) setof text", Wrap<SplitWithNulls>, kTakesNulls},
     {"pg_options_to_table(text[]) setof option_name text, option_value text", Wrap<SplitOptions>},
 };
 

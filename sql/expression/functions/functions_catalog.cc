@@ -11,10 +11,11 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/roles_and_comments.h"
 #include "sql/catalog/system_views.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -116,7 +117,7 @@ absl::StatusOr<Array> ExplodeAcl(const Function& self, const Evaluation& in, con
       const size_t at = item.find(letter, equals);
       if (at > slash) continue;
       rows.elements.emplace_back(
-          Record{ElementTypeOf(self.result),
+          Record{self.result,
                  {Datum(grantor), Datum(grantee), Datum(privilege), Datum(item[at + 1] == '*')}});
     }
   }
@@ -163,22 +164,22 @@ bool IsVisible(int64_t) { return true; }
 
 // --- Functions ---
 
-std::optional<std::string> FunctionArguments(int64_t oid) {
-  const NumberedFunction* const function = FindNumberedFunction(oid);
+std::optional<std::string> FunctionArguments(const Evaluation& in, int64_t oid) {
+  const Function* const function = LibraryOf(in).Find(oid);
   if (function == nullptr) return std::nullopt;
   return ArgumentsText(*function);
 }
 
-std::optional<std::string> FunctionResult(int64_t oid) {
-  const NumberedFunction* const function = FindNumberedFunction(oid);
+std::optional<std::string> FunctionResult(const Evaluation& in, int64_t oid) {
+  const Function* const function = LibraryOf(in).Find(oid);
   if (function == nullptr) return std::nullopt;
-  return TypeName(function->result);
+  return ResultText(*function);
 }
 
-absl::StatusOr<Datum> FunctionDefinition(int64_t oid) {
-  const NumberedFunction* const function = FindNumberedFunction(oid);
+absl::StatusOr<Datum> FunctionDefinition(const Evaluation& in, int64_t oid) {
+  const Function* const function = LibraryOf(in).Find(oid);
   if (function == nullptr) return Datum();
-  if (function->function == nullptr) {
+  if (function->is_aggregate()) {
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("\"", function->name, "\" is an aggregate function"));
   }
@@ -319,7 +320,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
     {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable},
     {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",
-     Wrap<ExplodeAcl>, kStable},
+     Wrap<ExplodeAcl>, kStable | kSinceLevel2},
     {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
     {"pg_char_to_encoding(name) int4", Wrap<EncodingOfName>, kStable},
 
@@ -356,7 +357,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_triggerdef(oid) text", Wrap<Unknown>, kStable},
     {"pg_get_triggerdef(oid, bool) text", Wrap<Unknown>, kStable},
     {"pg_get_partkeydef(oid) text", Wrap<Unknown>, kStable},
-    {"pg_partition_ancestors(regclass) regclass[]", Wrap<NoRelations>, kStable},
+    {"pg_partition_ancestors(regclass) setof regclass", Wrap<NoRelations>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
     {"pg_get_function_arguments(oid) text", Wrap<FunctionArguments>, kStable},
     {"pg_get_function_identity_arguments(oid) text", Wrap<FunctionArguments>, kStable},

@@ -13,10 +13,10 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/roles_and_comments.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/expression/numbered_functions.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -114,7 +114,7 @@ absl::StatusOr<bool> SecurableExists(Securable kind, const NameOrNumber& object,
   const auto is_given = [&object](const Table* entry) { return OidOf(*entry) == object.number; };
   if (kind == Securable::kSchema) return std::ranges::any_of(catalog.schemas(), is_given);
   if (kind == Securable::kDatabase) return std::ranges::any_of(catalog.databases(), is_given);
-  if (kind == Securable::kFunction) return FindNumberedFunction(object.number) != nullptr;
+  if (kind == Securable::kFunction) return LibraryOf(&catalog).Find(object.number) != nullptr;
   if (kind == Securable::kType)
     return object.number != 0 && TypeOfOid(catalog, object.number).has_value();
   return true;  // PostgreSQL does not look up a role's oid for a superuser.

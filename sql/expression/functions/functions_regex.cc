@@ -338,7 +338,7 @@ absl::StatusOr<std::string> SimilarPatternPlain(const std::string& pattern) {
 constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_match(text, text) text[]", Wrap<MatchFirstPlain>},
     {"regexp_match(text, text, text) text[]", Wrap<MatchFirst>},
-    {"regexp_matches(text, text, text?) setof text", Wrap<MatchEach>, kStable},
+    {"regexp_matches(text, text, text?) setof text[]", Wrap<MatchEach>, kStable},
     {"regexp_like(text, text) bool", Wrap<MatchesPlain>},
     {"regexp_like(text, text, text) bool", Wrap<MatchesWithFlags>},
     {"regexp_substr(text, text, int4?, int4?, text?, int4?) text", Wrap<TextOfNthMatch>},
@@ -351,6 +351,8 @@ constexpr FunctionEntry kRegexFunctions[] = {
     {"regexp_replace(text, text, text, int4, int4, text) text", Wrap<ReplaceFrom>},
     {"regexp_split_to_array(text, text) text[]", Wrap<SplitAtMatches>},
     {"regexp_split_to_array(text, text, text) text[]", Wrap<SplitWithFlags>},
+    {"regexp_split_to_table(text, text) setof text", Wrap<SplitAtMatches>},
+    {"regexp_split_to_table(text, text, text) setof text", Wrap<SplitWithFlags>},
     {"substring(text, text) text", Wrap<SubstringOfMatch>},
     {"substring(text, text, text) text", Wrap<SubstringSimilar>},
 

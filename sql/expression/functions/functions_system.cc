@@ -126,7 +126,7 @@ Array KeywordRows(const Function& self) {
   for (const auto& [word, use] : syntax::Keywords()) {
     const auto& [code, description] = kUses[static_cast<size_t>(use)];
     const bool bare = syntax::CanBeBareLabel(word);
-    rows.elements.emplace_back(Record{ElementTypeOf(self.result),
+    rows.elements.emplace_back(Record{self.result,
                                       {Datum(word), Datum(code), Datum(bare), Datum(description),
                                        Datum(bare ? "can be bare label" : "requires AS")}});
   }
@@ -153,8 +153,8 @@ constexpr FunctionEntry kSystemFunctions[] = {
      Wrap<KeywordRows>, kStable},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
-    {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls},
-    {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls},
+    {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
+    {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},
 };

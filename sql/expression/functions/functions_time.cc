@@ -234,19 +234,17 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"age(timestamp) interval", Wrap<AgeNow>, kStable},
     {"age(timestamptz) interval", Wrap<AgeOfMoment>, kStable},
 
-    {"make_date(int4, int4, int4) date", Wrap<DateOfParts>},
-    {"make_time(int4, int4, float8) time", Wrap<TimeOfParts>},
-    {"make_timestamp(int4, int4, int4, int4, int4, float8) timestamp", Wrap<TimestampOfParts>},
-    {"make_timestamptz(int4, int4, int4, int4, int4, float8) timestamptz", Wrap<TimestamptzOfParts>,
-     kStable},
-    {"make_interval() interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4, int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4, int4, int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4, int4, int4, int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4, int4, int4, int4, int4) interval", Wrap<IntervalOfParts>},
-    {"make_interval(int4, int4, int4, int4, int4, int4, float8) interval", Wrap<IntervalOfParts>},
+    {"make_date(year int4, month int4, day int4) date", Wrap<DateOfParts>},
+    {"make_time(hour int4, min int4, sec float8) time", Wrap<TimeOfParts>},
+    {"make_timestamp(year int4, month int4, mday int4, hour int4, min int4, sec float8) "
+     "timestamp",
+     Wrap<TimestampOfParts>},
+    {"make_timestamptz(year int4, month int4, mday int4, hour int4, min int4, sec float8) "
+     "timestamptz",
+     Wrap<TimestamptzOfParts>, kStable},
+    {"make_interval(years int4 = 0, months int4 = 0, weeks int4 = 0, days int4 = 0, "
+     "hours int4 = 0, mins int4 = 0, secs float8 = 0) interval",
+     Wrap<IntervalOfParts>},
     {"to_timestamp(float8) timestamptz", Wrap<TimestampOfUnix>},
 
     {"timezone(text, timestamptz) timestamp", Wrap<LocalInZone>},

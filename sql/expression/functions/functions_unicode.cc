@@ -44,10 +44,10 @@ absl::StatusOr<bool> IsInNormalForm(const std::string& text, const std::string& 
 absl::StatusOr<bool> IsInNfc(const std::string& text) { return IsInNormalForm(text, "NFC"); }
 
 constexpr FunctionEntry kUnicodeFunctions[] = {
-    {"normalize(text) text", Wrap<InNfc>},
-    {"normalize(text, text) text", Wrap<InNormalForm>},
-    {"is_normalized(text) bool", Wrap<IsInNfc>},
-    {"is_normalized(text, text) bool", Wrap<IsInNormalForm>},
+    {"normalize(text) text", Wrap<InNfc>, kSinceLevel2},
+    {"normalize(text, text) text", Wrap<InNormalForm>, kSinceLevel2},
+    {"is_normalized(text) bool", Wrap<IsInNfc>, kSinceLevel2},
+    {"is_normalized(text, text) bool", Wrap<IsInNormalForm>, kSinceLevel2},
 };
 
 }  // namespace

@@ -51,10 +51,10 @@ int64_t CountValues(Arguments values) {
 }
 
 constexpr FunctionEntry kFunctions[] = {
-    {"greatest(T...) T", Wrap<Extreme<1>>, kTakesNulls},
-    {"greatest(T[]...) T[]", Wrap<Extreme<1>>, kTakesNulls},
-    {"least(T...) T", Wrap<Extreme<-1>>, kTakesNulls},
-    {"least(T[]...) T[]", Wrap<Extreme<-1>>, kTakesNulls},
+    {"greatest(T...) T", Wrap<Extreme<1>>, kTakesNulls | kCommonType},
+    {"greatest(T[]...) T[]", Wrap<Extreme<1>>, kTakesNulls | kCommonType},
+    {"least(T...) T", Wrap<Extreme<-1>>, kTakesNulls | kCommonType},
+    {"least(T[]...) T[]", Wrap<Extreme<-1>>, kTakesNulls | kCommonType},
     {"num_nulls(any...) int4", Wrap<CountNulls>, kTakesNulls},
     {"num_nonnulls(any...) int4", Wrap<CountValues>, kTakesNulls},
 };
@@ -70,7 +70,7 @@ std::vector<Function> ComparisonOperators() {
       functions.push_back({.name = operation.name,
                            .arguments = {left, right},
                            .result = kBooleanType,
-                           .evaluate = Wrap<CompareValues>,
+                           .body = Wrap<CompareValues>,
                            .comparison = operation.comparison,
                            .is_operator = true});
     }

@@ -23,7 +23,7 @@ template <auto kFunction, bool kStrict>
 ExpressionPtr InternalCall(const char* name, const Type& type,
                            std::vector<ExpressionPtr> arguments) {
   static const auto* const function = new Function{
-      .name = name, .arguments = {}, .result = {}, .evaluate = Wrap<kFunction>, .strict = kStrict};
+      .name = name, .arguments = {}, .result = {}, .body = Wrap<kFunction>, .strict = kStrict};
   return MakeExpression(type, Call{function, std::move(arguments)});
 }
 

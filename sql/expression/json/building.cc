@@ -165,7 +165,7 @@ absl::StatusOr<Datum> BuildArray(const Function& self, Arguments values) {
 // Implements json_agg() and json_object_agg().
 class JsonCollector : public Accumulator {
  public:
-  explicit JsonCollector(const Aggregate& aggregate) : aggregate_(aggregate) {}
+  explicit JsonCollector(const Function& aggregate) : aggregate_(aggregate) {}
 
   absl::Status Add(absl::Span<const Datum> values) override {
     // Only the overloads for arrays and records name a type. They put each value on a new line.
@@ -186,7 +186,7 @@ class JsonCollector : public Accumulator {
  private:
   bool is_object() const { return aggregate_.arguments.size() == 2; }
 
-  const Aggregate& aggregate_;
+  const Function& aggregate_;
   std::string entries_;
 };
 
@@ -244,20 +244,20 @@ constexpr FunctionEntry kJsonBuildingFunctions[] = {
     {"jsonb_object(text[], text[]) jsonb", Wrap<ObjectOfArrays>},
 };
 
-constexpr AggregateEntry kJsonAggregates[] = {
-    {"json_agg(record) json", Make<JsonCollector>},
-    {"json_agg(T[]) json", Make<JsonCollector>},
-    {"json_agg(any) json", Make<JsonCollector>},
-    {"json_object_agg(any, any) json", Make<JsonCollector>},
+constexpr FunctionEntry kJsonAggregates[] = {
+    {"json_agg(record) json", Make<JsonCollector>, kCollects | kTakesJson},
+    {"json_agg(T[]) json", Make<JsonCollector>, kCollects | kTakesJson},
+    {"json_agg(any) json", Make<JsonCollector>, kCollects | kTakesJson},
+    {"json_object_agg(any, any) json", Make<JsonCollector>, kCollects | kTakesJson},
 
-    {"jsonb_agg(any) jsonb", Make<JsonCollector>},
-    {"jsonb_object_agg(any, any) jsonb", Make<JsonCollector>},
+    {"jsonb_agg(any) jsonb", Make<JsonCollector>, kCollects | kTakesJson},
+    {"jsonb_object_agg(any, any) jsonb", Make<JsonCollector>, kCollects | kTakesJson},
 };
 
 }  // namespace
 
 FunctionEntries JsonBuildingFunctions() { return kJsonBuildingFunctions; }
-absl::Span<const AggregateEntry> JsonAggregates() { return kJsonAggregates; }
+FunctionEntries JsonAggregates() { return kJsonAggregates; }
 
 const Function* JsonFunction(const Type& type) {
   static const std::vector<Function>* const functions = [] {
@@ -267,7 +267,7 @@ const Function* JsonFunction(const Type& type) {
         made->push_back({.name = "to_json",
                          .arguments = {{static_cast<TypeId>(id), array}},
                          .result = kTextType,
-                         .evaluate = Wrap<ToJson>,
+                         .body = Wrap<ToJson>,
                          .volatility = Volatility::kStable});
       }
     }

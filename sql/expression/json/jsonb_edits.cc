@@ -280,9 +280,15 @@ constexpr FunctionEntry kJsonbFunctions[] = {
     {"jsonb_concat(jsonb, jsonb) jsonb", Wrap<ConcatenateJsonb>},
     {"jsonb_delete(jsonb, text) jsonb", Wrap<DeleteKey>},
     {"jsonb_delete_path(jsonb, text[]) jsonb", Wrap<DeletePath>},
-    {"jsonb_set(jsonb, text[], jsonb, bool?) jsonb", Wrap<SetPath>},
-    {"jsonb_set_lax(jsonb, text[], jsonb, bool?, text?) jsonb", Wrap<SetPathLax>, kTakesNulls},
-    {"jsonb_insert(jsonb, text[], jsonb, bool?) jsonb", Wrap<InsertAtPath>},
+    {"jsonb_set(jsonb_in jsonb, path text[], replacement jsonb, "
+     "create_if_missing bool = true) jsonb",
+     Wrap<SetPath>},
+    {"jsonb_set_lax(jsonb_in jsonb, path text[], replacement jsonb, "
+     "create_if_missing bool = true, null_value_treatment text = use_json_null) jsonb",
+     Wrap<SetPathLax>, kTakesNulls},
+    {"jsonb_insert(jsonb_in jsonb, path text[], replacement jsonb, "
+     "insert_after bool = false) jsonb",
+     Wrap<InsertAtPath>},
     {"jsonb_pretty(jsonb) text", Wrap<PrettyJsonb>},
 };
 

@@ -335,7 +335,8 @@ absl::StatusOr<Datum> QueryPath(const Function& self, const Evaluation& in,
   if (arguments.size() > 2 && !variables.is_object())
     return SqlError(sqlstate::kInvalidParameter, "\"vars\" argument is not an object");
   const bool silent = self.is_operator || (arguments.size() > 3 && arguments[3].boolean());
-  const TimeZone* const zone = self.name.ends_with("_tz") ? &ZoneOf(in) : nullptr;
+  // Only the variants that end in _tz may depend on the session.
+  const TimeZone* const zone = self.Has(kStable) ? &ZoneOf(in) : nullptr;
   ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(text));
   PathItems items;
   const absl::Status status = PathEvaluator(path, Jsonb(document), variables, zone).Run(&items);
@@ -349,24 +350,31 @@ absl::StatusOr<Datum> QueryPath(const Function& self, const Evaluation& in,
 constexpr FunctionEntry kJsonPathFunctions[] = {
     {"@?(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kExists>>},
     {"@@(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kMatch>>},
-    {"jsonb_path_exists(jsonb, jsonpath, jsonb?, bool?) bool",
+    {"jsonb_path_exists(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",
      Wrap<QueryPath<PathResult::kExists>>},
-    {"jsonb_path_match(jsonb, jsonpath, jsonb?, bool?) bool", Wrap<QueryPath<PathResult::kMatch>>},
-    {"jsonb_path_query(jsonb, jsonpath, jsonb?, bool?) setof jsonb",
+    {"jsonb_path_match(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",
+     Wrap<QueryPath<PathResult::kMatch>>},
+    {"jsonb_path_query(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) setof "
+     "jsonb",
      Wrap<QueryPath<PathResult::kSet>>},
-    {"jsonb_path_query_array(jsonb, jsonpath, jsonb?, bool?) jsonb",
+    {"jsonb_path_query_array(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) "
+     "jsonb",
      Wrap<QueryPath<PathResult::kArray>>},
-    {"jsonb_path_query_first(jsonb, jsonpath, jsonb?, bool?) jsonb",
+    {"jsonb_path_query_first(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) "
+     "jsonb",
      Wrap<QueryPath<PathResult::kFirst>>},
-    {"jsonb_path_exists_tz(jsonb, jsonpath, jsonb?, bool?) bool",
+    {"jsonb_path_exists_tz(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",
      Wrap<QueryPath<PathResult::kExists>>, kStable},
-    {"jsonb_path_match_tz(jsonb, jsonpath, jsonb?, bool?) bool",
+    {"jsonb_path_match_tz(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",
      Wrap<QueryPath<PathResult::kMatch>>, kStable},
-    {"jsonb_path_query_tz(jsonb, jsonpath, jsonb?, bool?) setof jsonb",
+    {"jsonb_path_query_tz(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) setof "
+     "jsonb",
      Wrap<QueryPath<PathResult::kSet>>, kStable},
-    {"jsonb_path_query_array_tz(jsonb, jsonpath, jsonb?, bool?) jsonb",
+    {"jsonb_path_query_array_tz(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) "
+     "jsonb",
      Wrap<QueryPath<PathResult::kArray>>, kStable},
-    {"jsonb_path_query_first_tz(jsonb, jsonpath, jsonb?, bool?) jsonb",
+    {"jsonb_path_query_first_tz(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) "
+     "jsonb",
      Wrap<QueryPath<PathResult::kFirst>>, kStable},
 };
 

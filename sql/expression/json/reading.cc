@@ -128,7 +128,7 @@ absl::StatusOr<Array> JsonKeys(const Function& self, const std::string& json) {
                     [](absl::string_view key, JsonDocument) { return Datum(std::string(key)); });
 }
 absl::StatusOr<Array> JsonMembers(const Function& self, const std::string& json) {
-  const Type type = ElementTypeOf(self.result);
+  const Type& type = self.result;
   const auto to_row = [&](absl::string_view key, JsonDocument value) -> absl::StatusOr<Datum> {
     ASSIGN_OR_RETURN(Datum converted, value.To(FieldsOf(type)[1].type.id));
     return Datum(Record{type, {Datum(std::string(key)), std::move(converted)}});
@@ -261,8 +261,10 @@ constexpr FunctionEntry kJsonReadingFunctions[] = {
     {"json_each_text(json) setof key text, value text", Wrap<JsonMembers>},
     {"json_to_record(json) record", Wrap<Populate>, kStable},
     {"json_to_recordset(json) setof record", Wrap<Populate>, kStable},
-    {"json_populate_record(record, json) record", Wrap<Populate>, kStable | kTakesNulls},
-    {"json_populate_recordset(record, json) setof record", Wrap<Populate>, kStable | kTakesNulls},
+    {"json_populate_record(record, json) record", Wrap<Populate>,
+     kStable | kTakesNulls | kMakesFields},
+    {"json_populate_recordset(record, json) setof record", Wrap<Populate>,
+     kStable | kTakesNulls | kMakesFields},
 
     {"->(jsonb, text) jsonb", Wrap<JsonMember>},
     {"->(jsonb, int4) jsonb", Wrap<JsonElement>},
@@ -282,8 +284,10 @@ constexpr FunctionEntry kJsonReadingFunctions[] = {
     {"jsonb_each_text(jsonb) setof key text, value text", Wrap<JsonMembers>},
     {"jsonb_to_record(jsonb) record", Wrap<Populate>, kStable},
     {"jsonb_to_recordset(jsonb) setof record", Wrap<Populate>, kStable},
-    {"jsonb_populate_record(record, jsonb) record", Wrap<Populate>, kStable | kTakesNulls},
-    {"jsonb_populate_recordset(record, jsonb) setof record", Wrap<Populate>, kStable | kTakesNulls},
+    {"jsonb_populate_record(record, jsonb) record", Wrap<Populate>,
+     kStable | kTakesNulls | kMakesFields},
+    {"jsonb_populate_recordset(record, jsonb) setof record", Wrap<Populate>,
+     kStable | kTakesNulls | kMakesFields},
 };
 
 constexpr CastEntry kJsonCasts[] = {

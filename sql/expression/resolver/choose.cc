@@ -60,6 +60,7 @@ class Chooser {
   }
   static bool Takes(const Signature& signature, absl::Span<const Type> arguments) {
     return EachMatches(signature, arguments, [](const Type& taken, const Type& given) {
+      if (taken.id == TypeId::kUnknown && taken.array) return given.array || IsUnknown(given);
       return IsUnknown(taken) || Resolver::CanCast(given, taken, CastContext::kImplicit);
     });
   }

@@ -9,7 +9,7 @@
 
 namespace sql {
 
-// The argument types of a candidate. kUnknown accepts any type.
+// The argument types of a candidate. kUnknown accepts any type, and its array any array.
 struct Signature {
   absl::Span<const Type> arguments;
   bool variadic = false;  // The last argument may repeat.

@@ -37,9 +37,4 @@ bool IsMissingFunction(absl::string_view name) {
   return absl::c_linear_search(absl::StrSplit(kMissingFunctions, ' '), name);
 }
 
-bool IsFunctionOfLevel2(absl::string_view name) {
-  return name == "normalize" || name == "is_normalized" || name == "aclexplode" ||
-         name == "pg_relation_is_updatable" || name == "pg_column_is_updatable";
-}
-
 }  // namespace sql

@@ -10,10 +10,6 @@ namespace sql {
 // Covers the functions that applications and tools call, and not PostgreSQL's internal ones.
 bool IsMissingFunction(absl::string_view name);
 
-// Whether nodes of level 1 lack the function. It is then never sent to a shard, and a definition
-// that calls it needs level 2.
-bool IsFunctionOfLevel2(absl::string_view name);
-
 }  // namespace sql
 
 #endif  // SQL_EXPRESSION_RESOLVER_MISSING_FUNCTIONS_H_

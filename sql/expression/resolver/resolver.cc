@@ -6,16 +6,15 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/records.h"
-#include "sql/expression/registry.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/missing_functions.h"
 #include "sql/expression/type_category.h"
@@ -23,6 +22,7 @@
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -114,19 +114,20 @@ bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
   return identity != 0U;
 }
 
-template <typename Candidate>
-Choice ChooseAmong(absl::Span<const Candidate* const> candidates, const std::vector<Type>& types,
+Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vector<Type>& types,
                    bool is_operator) {
   std::vector<Signature> signatures;
   signatures.reserve(candidates.size());
-  for (const Candidate* const candidate : candidates) {
-    Signature signature{candidate->arguments};
-    if constexpr (std::is_same_v<Candidate, Function>) signature.variadic = candidate->variadic;
-    signatures.push_back(signature);
-  }
+  for (const Function* const candidate : candidates)
+    signatures.push_back({candidate->arguments, candidate->variadic});
   std::vector<Type> generic = types;
   for (Type& type : generic) type.definition = {};
   const Choice choice = Choose(signatures, generic, is_operator);
+  for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
+    if (candidates[i]->Has(kPreferred) &&
+        Choose({signatures[i]}, generic, is_operator).result == Choice::Result::kFound)
+      return {Choice::Result::kFound, i};
+  }
   const bool found = choice.result == Choice::Result::kFound;
   return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
 }
@@ -240,26 +241,71 @@ absl::StatusOr<ExpressionPtr> FittedLiteral(const ExpressionPtr& read, const Typ
   return MakeExpression(to, Constant{std::move(value)}, read->position);
 }
 
-// The parameters of the functions that accept named arguments, with their defaults after "=".
-absl::string_view ParameterListOf(absl::string_view function) {
-  constexpr std::pair<absl::string_view, absl::string_view> kLists[] = {
-      {"make_interval", "years=0 months=0 weeks=0 days=0 hours=0 mins=0 secs=0"},
-      {"make_date", "year month day"},
-      {"make_time", "hour min sec"},
-      {"make_timestamp", "year month mday hour min sec"},
-      {"make_timestamptz", "year month mday hour min sec"},
-      {"jsonb_set", "jsonb_in path replacement create_if_missing=true"},
-      {"jsonb_set_lax",
-       "jsonb_in path replacement create_if_missing=true null_value_treatment=use_json_null"},
-      {"jsonb_insert", "jsonb_in path replacement insert_after=false"},
-  };
-  for (const auto& [name, list] : kLists) {
-    if (name == function) return list;
+// Replaces anyelement in the result type of a polymorphic function.
+Type WithElementType(const Type& result, const Type& element) {
+  if (result.id == TypeId::kUnknown) return result.array ? ArrayTypeOf(element) : element;
+  if (result.id != TypeId::kRecord) return result;
+  std::vector<RecordField> fields(FieldsOf(result).begin(), FieldsOf(result).end());
+  for (RecordField& field : fields) field.type = WithElementType(field.type, element);
+  return AnonymousRecordType(std::move(fields));
+}
+
+// The functions of information_schema and of extensions are registered in pg_catalog.
+bool StandsForPgCatalog(const Catalog* catalog, const std::string& schema) {
+  if (schema == "pg_catalog" || schema == "information_schema") return true;
+  for (const char* const extension : {"uuid-ossp", "pgcrypto"}) {
+    const auto* const created = catalog == nullptr ? nullptr : catalog->FindExtension(extension);
+    if (created != nullptr && created->schema == schema) return true;
   }
-  return absl::StartsWith(function, "jsonb_path_") ? "target path vars={} silent=false" : "";
+  return false;
+}
+
+// Lists the built-in functions of a schema, such as "There are isochron.drain(node), ...".
+std::string FunctionsHint(const FunctionLibrary& library, absl::string_view schema) {
+  std::vector<std::string> calls;
+  for (const Function* const function : library.numbered()) {
+    if (function->schema != schema) continue;
+    const std::string names = absl::StrJoin(
+        function->parameters, ", ",
+        [](std::string* out, const Function::Parameter& parameter) { *out += parameter.name; });
+    calls.push_back(absl::StrCat(QualifiedName(*function), "(", names, ")"));
+  }
+  return calls.empty() ? "" : absl::StrCat("There are ", absl::StrJoin(calls, ", "), ".");
 }
 
 }  // namespace
+
+Resolver::Resolver(ParameterTypes* parameters, const Catalog* catalog)
+    : parameters_(*parameters), catalog_(catalog), library_(LibraryOf(catalog)) {}
+
+Overloads Resolver::BuiltIn(absl::string_view name) const {
+  return {std::string(name), library_.Named("pg_catalog", name)};
+}
+
+absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> name,
+                                                  int position) const {
+  const std::string& last = name.back();
+  if (name.size() == 1) {
+    if (catalog_ == nullptr) return BuiltIn(last);
+    for (const std::string& schema : catalog_->lookup_path()) {
+      const FunctionLibrary::List found = library_.Named(schema, last);
+      if (!found.empty()) return Overloads{last, found};
+    }
+    return Overloads{last, {}};
+  }
+  const std::string& schema = name[name.size() - 2];
+  Overloads found{absl::StrCat(schema, ".", last), library_.Named(schema, last)};
+  if (schema != "pg_catalog" && !found.functions.empty()) return found;
+  if (StandsForPgCatalog(catalog_, schema)) return BuiltIn(last);
+  if (catalog_ == nullptr || !catalog_->HasSchema(schema)) {
+    return SqlError(sqlstate::kInvalidSchema,
+                    absl::StrCat("schema \"", schema, "\" does not exist"), position);
+  }
+  return SqlError({.sqlstate = sqlstate::kUndefinedFunction,
+                   .message = absl::StrCat("function ", found.name, " does not exist"),
+                   .hint = FunctionsHint(library_, schema),
+                   .position = position});
+}
 
 ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
   const auto* const parameter = As<ParameterRef>(expression);
@@ -319,48 +365,84 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
   return WithDomainChecks(Relabelled(std::move(operand), to));
 }
 
+absl::StatusOr<Type> Resolver::ElementTypeFor(const Function& function,
+                                              const std::vector<ExpressionPtr>& arguments,
+                                              int position) const {
+  const Signature signature{function.arguments, function.variadic};
+  std::vector<ExpressionPtr> values;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (signature[i].id != TypeId::kUnknown) continue;
+    if (signature[i].array && IsUnknown(arguments[i]->type))
+      return FunctionError(Choice::Result::kAmbiguous, function.name, TypesOf(arguments), position);
+    values.push_back(arguments[i]);
+  }
+  const Type& first = values.front()->type;
+  if (signature[0].array) return ElementTypeOf(first);
+  if (values.size() == 1 && IsUnknown(first)) {
+    return SqlError(sqlstate::kDatatypeMismatch,
+                    "could not determine polymorphic type because input has type unknown");
+  }
+  const Type common = CommonType(values, function.name, position).value_or(first);
+  for (const ExpressionPtr& value : values) {
+    if (!CanCast(value->type, common, CastContext::kImplicit))
+      return FunctionError(Choice::Result::kNone, function.name, TypesOf(arguments), position);
+  }
+  return common;
+}
+
 absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                                                std::vector<ExpressionPtr> arguments, int position) {
   const Signature signature{function->arguments, function->variadic};
   const DefinitionPtr generic = GenericDefinition(signature, arguments);
+  Type result = Instantiated(function->result, generic);
+  Type element;
+  if (function->polymorphic) {
+    ASSIGN_OR_RETURN(element, ElementTypeFor(*function, arguments, position));
+    result = WithElementType(result, element);
+  }
   for (size_t i = 0; i < arguments.size(); ++i) {
+    if (function->polymorphic && signature[i].id == TypeId::kUnknown) {
+      if (signature[i].array) continue;
+      ASSIGN_OR_RETURN(arguments[i],
+                       Cast(std::move(arguments[i]), element, CastContext::kImplicit, position));
+      continue;
+    }
     if (IsUnknown(signature[i])) {
       if (IsUnknown(arguments[i]->type)) {
         ASSIGN_OR_RETURN(arguments[i],
                          Cast(arguments[i], kTextType, CastContext::kAssignment, position));
       }
-      arguments[i] = function->takes_json ? AsJson(std::move(arguments[i]))
-                                          : AsOutput(std::move(arguments[i]));
+      arguments[i] = function->Has(kTakesJson) ? AsJson(std::move(arguments[i]))
+                                               : AsOutput(std::move(arguments[i]));
       continue;
     }
     ASSIGN_OR_RETURN(arguments[i],
                      Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
                           CastContext::kImplicit, position));
   }
-  ExpressionPtr call =
-      MakeExpression(Instantiated(function->result, generic), Call{function, std::move(arguments)});
-  // json_populate_record() and its relatives make new field values.
-  if (generic && absl::StrContains(function->name, "_populate_"))
-    return WithDomainChecks(std::move(call));
+  traits_ |= function->traits;
+  ExpressionPtr call = MakeExpression(function->returns_set ? ArrayTypeOf(result) : result,
+                                      Call{function, std::move(arguments)});
+  if (generic && function->Has(kMakesFields)) return WithDomainChecks(std::move(call));
   return call;
 }
 
-absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
+absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
                                                  std::vector<ExpressionPtr> arguments,
                                                  int position) {
+  const auto& [name, candidates] = overloads;
+  const unsigned traits = candidates.empty() ? 0 : candidates[0]->traits;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
-  if (name == "greatest" || name == "least") {
-    // GREATEST and LEAST cast their arguments to a common type, as CASE does.
+  if (traits & kCommonType) {
     std::vector<ExpressionPtr*> all;
     for (ExpressionPtr& argument : arguments) all.push_back(&argument);
     RETURN_IF_ERROR(Unite(std::move(all), absl::AsciiStrToUpper(name), position).status());
   }
   const std::vector<Type> types = TypesOf(arguments);
-  if (name == "pg_typeof" && types.size() == 1 &&
+  if ((traits & kNamesType) && types.size() == 1 &&
       (types[0].definition || (IsUnknown(types[0]) && As<Constant>(arguments[0])))) {
     return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
   }
-  const absl::Span<const Function* const> candidates = FunctionsNamed(name, false);
   const Choice choice = ChooseAmong(candidates, types, false);
   if (choice.result == Choice::Result::kFound) {
     return CallOf(candidates[choice.index], std::move(arguments), position);
@@ -377,32 +459,30 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(absl::string_view name,
   return FunctionError(choice.result, name, types, position);
 }
 
-absl::StatusOr<ExpressionPtr> Resolver::MakeNamedCall(absl::string_view name,
+absl::StatusOr<ExpressionPtr> Resolver::MakeNamedCall(const Overloads& overloads,
                                                       std::vector<ExpressionPtr> arguments,
                                                       const std::vector<std::string>& names,
                                                       int position) {
-  if (names.empty()) return MakeCall(name, std::move(arguments), position);
+  if (names.empty()) return MakeCall(overloads, std::move(arguments), position);
   const size_t positional = arguments.size() - names.size();
-  std::vector<ExpressionPtr> ordered;
-  size_t used = 0;
-  for (const absl::string_view parameter :
-       absl::StrSplit(ParameterListOf(name), ' ', absl::SkipEmpty())) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(parameter, '=');
-    const size_t index = ordered.size() < positional
-                             ? ordered.size()
-                             : positional + (absl::c_find(names, parts.first) - names.begin());
-    if (index < arguments.size()) {
-      ordered.push_back(arguments[index]);
-      ++used;
-    } else if (!parts.second.empty()) {
-      ordered.push_back(MakeConstant(kUnknownType, Datum(parts.second)));
-    } else {
-      break;
+  for (const Function* const function : overloads.functions) {
+    std::vector<ExpressionPtr> ordered;
+    size_t used = 0;
+    for (const Function::Parameter& parameter : function->parameters) {
+      const size_t index = ordered.size() < positional
+                               ? ordered.size()
+                               : positional + (absl::c_find(names, parameter.name) - names.begin());
+      if (index < arguments.size()) {
+        ordered.push_back(arguments[index]);
+        ++used;
+      } else if (parameter.default_text) {
+        ordered.push_back(MakeConstant(kUnknownType, Datum(*parameter.default_text)));
+      }
     }
+    if (used == arguments.size() && ordered.size() == function->arguments.size())
+      return MakeCall(overloads, std::move(ordered), position);
   }
-  if (used < arguments.size())
-    return FunctionError(Choice::Result::kNone, name, TypesOf(arguments), position);
-  return MakeCall(name, std::move(ordered), position);
+  return FunctionError(Choice::Result::kNone, overloads.name, TypesOf(arguments), position);
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
@@ -413,7 +493,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
   if (name == "!=") name = "<>";
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
-  const absl::Span<const Function* const> candidates = FunctionsNamed(name, true);
+  const absl::Span<const Function* const> candidates = library_.Operators(name);
   const Choice choice = ChooseAmong(candidates, types, true);
   if (choice.result != Choice::Result::kFound) {
     return OperatorError(choice.result, name, types, position);
@@ -422,19 +502,15 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
 }
 
 absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
-    absl::string_view name, std::vector<ExpressionPtr> arguments, int position, bool distinct) {
-  if (!IsAggregate(name)) return AggregateCall();
+    const Overloads& overloads, std::vector<ExpressionPtr> arguments, int position, bool distinct) {
+  const auto& [name, candidates] = overloads;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
-  std::vector<const Aggregate*> candidates;
-  for (const Aggregate& aggregate : AllAggregates()) {
-    if (aggregate.name == name) candidates.push_back(&aggregate);
-  }
-  const Choice choice = ChooseAmong<Aggregate>(candidates, types, false);
+  const Choice choice = ChooseAmong(candidates, types, false);
   if (choice.result != Choice::Result::kFound) {
     return FunctionError(choice.result, name, types, position);
   }
-  const Aggregate* const aggregate = candidates[choice.index];
+  const Function* const aggregate = candidates[choice.index];
   const DefinitionPtr generic = GenericDefinition({aggregate->arguments}, arguments);
   for (size_t i = 0; i < arguments.size(); ++i) {
     const Type& taken = IsUnknown(aggregate->arguments[i]) && IsUnknown(types[i])
@@ -444,13 +520,14 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     ASSIGN_OR_RETURN(arguments[i], Cast(std::move(arguments[i]), Instantiated(taken, generic),
                                         CastContext::kImplicit, position));
   }
-  if (aggregate->result == kJsonType || aggregate->result == kJsonbType) {
+  if (aggregate->Has(kTakesJson)) {
     // JSON text depends on the session, which an accumulator cannot see.
     for (const ExpressionPtr& value :
          std::exchange(arguments, distinct ? arguments : std::vector<ExpressionPtr>())) {
       arguments.push_back(AsJson(value));
     }
   }
+  traits_ |= aggregate->traits;
   return AggregateCall{aggregate, std::move(arguments), Instantiated(aggregate->result, generic)};
 }
 

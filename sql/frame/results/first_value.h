@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sql/frame/results/result_sink.h"
+#include "sql/types/error.h"
 
 namespace sql {
 

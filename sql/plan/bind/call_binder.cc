@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/expression_binder.h"
-#include "sql/plan/bind/function_signatures.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/placement.h"
 #include "sql/types/error.h"
@@ -17,35 +16,6 @@ namespace {
 constexpr Type kDateType{TypeId::kDate};
 constexpr Type kTimeType{TypeId::kTime};
 constexpr Type kTimestampType{TypeId::kTimestamp};
-
-// A function that requires OVER. If `type` is kUnknown, it returns the first argument's type.
-struct WindowFunction {
-  std::string_view name;
-  size_t arguments_min;
-  size_t arguments_max;
-  Type type;
-  const char* signature;  // The arguments and the result, as the manual shows them.
-};
-constexpr WindowFunction kWindowFunctions[] = {
-    {"row_number", 0, 0, kBigintType, "() int8"},
-    {"rank", 0, 0, kBigintType, "() int8"},
-    {"dense_rank", 0, 0, kBigintType, "() int8"},
-    {"percent_rank", 0, 0, kDoubleType, "() float8"},
-    {"cume_dist", 0, 0, kDoubleType, "() float8"},
-    {"ntile", 1, 1, kIntegerType, "(int4) int4"},
-    {"lag", 1, 3, kUnknownType, "(T, int4?, T?) T"},
-    {"lead", 1, 3, kUnknownType, "(T, int4?, T?) T"},
-    {"first_value", 1, 1, kUnknownType, "(T) T"},
-    {"last_value", 1, 1, kUnknownType, "(T) T"},
-    {"nth_value", 2, 2, kUnknownType, "(T, int4) T"},
-};
-
-const WindowFunction* FindWindowFunction(std::string_view name) {
-  const auto* const found =
-      std::find_if(std::begin(kWindowFunctions), std::end(kWindowFunctions),
-                   [&](const WindowFunction& function) { return function.name == name; });
-  return found == std::end(kWindowFunctions) ? nullptr : found;
-}
 
 absl::Status NotAllowed(const char* what, const char* where, int position) {
   return SqlError(sqlstate::kGroupingError, absl::StrCat(what, " are not allowed in ", where),
@@ -143,7 +113,7 @@ absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const Aggregat
 // PostgreSQL finds duplicates by sorting, and applications rely on the sorted result of
 // string_agg(DISTINCT ...) and the other aggregates that collect their input.
 void SortDistinctValues(AggregateCallPlan* plan) {
-  if (!plan->aggregate->name.ends_with("_agg")) return;
+  if (!plan->aggregate->Has(kCollects)) return;
   for (size_t i = 0; i < plan->aggregate->arguments.size(); ++i) {
     const ExpressionPtr& argument = plan->arguments[i];
     // A sort key is evaluated apart from the argument, which would repeat a volatile call.
@@ -159,37 +129,30 @@ void MoveBehind(std::vector<T>* target, std::vector<T> source) {
 
 }  // namespace
 
-std::vector<std::string> WindowFunctionSignatures() {
-  std::vector<std::string> signatures;
-  for (const WindowFunction& function : kWindowFunctions) {
-    signatures.push_back(std::string(function.name) + function.signature);
-  }
-  return signatures;
-}
-
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionCall& node,
                                                          int position) {
-  if (!node.argument_names.empty() &&
-      (node.over != nullptr || IsRowFunction(node.name) || IsAggregate(node.name.back())))
+  ASSIGN_OR_RETURN(const Overloads overloads,
+                   binding_.resolver().FindFunctions(node.name, position));
+  if (!node.argument_names.empty() && (node.over != nullptr || overloads.are_aggregates()))
     return NotSupported("an argument by name in this function", position);
-  if (node.over != nullptr) return BindWindow(node, position);
-
-  if (IsClusterFunction(node.name) && (!clause_.row_functions || !guards_.empty()))
-    return BindClusterCall(node, position);
-  if (IsRowFunction(node.name)) return BindRowFunction(node, position);
-  ASSIGN_OR_RETURN(const std::string name, FunctionName(binding_, node.name, position));
-  if (IsAggregate(name)) return BindAggregate(node, position);
-  if (FindWindowFunction(name) != nullptr) {
+  if (node.over != nullptr) return BindWindow(node, overloads, position);
+  if (overloads.are_aggregates()) return BindAggregate(node, overloads, position);
+  if (overloads.return_sets()) return BindRowFunction(node, overloads, position);
+  if (overloads.are_windows()) {
     return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("window function ", name, " requires an OVER clause"), position);
+                    absl::StrCat("window function ", overloads.name, " requires an OVER clause"),
+                    position);
   }
+  return BindCall(node, overloads, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCall(const syntax::FunctionCall& node,
+                                                         const Overloads& overloads, int position) {
   RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   ASSIGN_OR_RETURN(ExpressionPtr bound,
-                   name == "pg_sleep"
-                       ? MakeSleep(&binding_, std::move(arguments), position)
-                       : binding_.resolver().MakeNamedCall(name, std::move(arguments),
-                                                           node.argument_names, position));
+                   binding_.resolver().MakeNamedCall(overloads, std::move(arguments),
+                                                     node.argument_names, position));
   const Call* const call = As<Call>(bound);
   if (call != nullptr && call->function->volatility == Volatility::kVolatile)
     binding_.CountVolatileCall();
@@ -217,14 +180,15 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentVa
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::FunctionCall& node,
+                                                              const Overloads& overloads,
                                                               int position) {
-  const std::string& name = node.name.back();
   Found inside{.share_subqueries = node.distinct};
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
   RETURN_IF_ERROR(CheckStar(node, position));
-  ASSIGN_OR_RETURN(Resolver::AggregateCall call,
-                   binding_.resolver().MakeAggregate(name, arguments, position, node.distinct));
+  ASSIGN_OR_RETURN(
+      Resolver::AggregateCall call,
+      binding_.resolver().MakeAggregate(overloads, arguments, position, node.distinct));
   AggregateCallPlan plan{.aggregate = call.aggregate,
                          .arguments = std::move(call.arguments),
                          .distinct = node.distinct};
@@ -284,6 +248,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::FunctionCall& node,
+                                                           const Overloads& overloads,
                                                            int position) {
   if (!clause_.windows) {
     if (std::string_view(clause_.name) == "a window") {
@@ -297,7 +262,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
                     position);
   }
   if (node.distinct) return NotSupported("DISTINCT for window functions", position);
-  if (node.filter != nullptr && !IsAggregate(node.name.back()))
+  if (node.filter != nullptr && !overloads.are_aggregates())
     return NotSupported("FILTER for non-aggregate window functions", position);
   if (!node.order_by.empty())
     return NotSupported("aggregate ORDER BY for window functions", position);
@@ -305,7 +270,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
   Type type;
   ExpressionBinder binder(&binding_, &scope_,
                           {.name = "a window", .aggregates = clause_.aggregates}, &found_);
-  RETURN_IF_ERROR(binder.BindWindowFunction(node, position, &plan, &type));
+  RETURN_IF_ERROR(binder.BindWindowFunction(node, overloads, position, &plan, &type));
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
   for (const ExpressionPtr& key : plan.partition_by)
@@ -351,97 +316,60 @@ absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
   return absl::OkStatus();
 }
 
-absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& node, int position,
+absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& node,
+                                                  const Overloads& overloads, int position,
                                                   WindowCallPlan* plan, Type* type) {
-  ASSIGN_OR_RETURN(plan->function, FunctionName(binding_, node.name, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
-  if (IsAggregate(plan->function)) {
+  if (overloads.are_aggregates()) {
     RETURN_IF_ERROR(CheckStar(node, position));
-    ASSIGN_OR_RETURN(
-        Resolver::AggregateCall call,
-        binding_.resolver().MakeAggregate(plan->function, std::move(arguments), position));
-    plan->aggregate = call.aggregate;
+    ASSIGN_OR_RETURN(Resolver::AggregateCall call,
+                     binding_.resolver().MakeAggregate(overloads, std::move(arguments), position));
+    plan->function = call.aggregate;
     plan->arguments = std::move(call.arguments);
     *type = call.result;
     return absl::OkStatus();
   }
-  const WindowFunction* const function = FindWindowFunction(plan->function);
-  if (function == nullptr) {
+  ASSIGN_OR_RETURN(const ExpressionPtr call,
+                   binding_.resolver().MakeCall(overloads, std::move(arguments), position));
+  if (!overloads.are_windows()) {
     return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("OVER specified, but ", plan->function,
+                    absl::StrCat("OVER specified, but ", overloads.name,
                                  " is not a window function nor an aggregate function"),
                     position);
   }
-  if (arguments.size() < function->arguments_min || arguments.size() > function->arguments_max) {
-    return SqlError(sqlstate::kUndefinedFunction,
-                    absl::StrCat("function ", plan->function, " does not take ", arguments.size(),
-                                 " arguments"),
-                    position);
-  }
-  *type = function->type;
-  if (function->type == kUnknownType) {
-    // The result has the common type of the value and of the default of lag() and lead().
-    std::vector<ExpressionPtr> values = {arguments[0]};
-    if (arguments.size() == 3) values.push_back(arguments[2]);
-    if (values.size() == 1 && values[0]->type == kUnknownType) {
-      return SqlError(sqlstate::kDatatypeMismatch,
-                      "could not determine polymorphic type because input has type unknown");
-    }
-    *type = binding_.resolver()
-                .CommonType(values, plan->function, position)
-                .value_or(arguments[0]->type);
-  }
-  for (size_t i = 0; i < arguments.size(); ++i) {
-    const bool value = i == 2 || (i == 0 && function->type == kUnknownType);
-    if (!Resolver::CanCast(arguments[i]->type, value ? *type : kIntegerType,
-                           CastContext::kImplicit))
-      return NoSuchFunction(plan->function, arguments, position);
-    ASSIGN_OR_RETURN(arguments[i],
-                     binding_.resolver().Cast(arguments[i], value ? *type : kIntegerType,
-                                              CastContext::kImplicit, position));
-  }
-  plan->arguments = std::move(arguments);
+  plan->function = As<Call>(call)->function;
+  plan->arguments = As<Call>(call)->arguments;
+  *type = call->type;
   return absl::OkStatus();
 }
 
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindClusterCall(const syntax::FunctionCall& node,
-                                                                int position) {
-  RETURN_IF_ERROR(CheckPlainCall(node, position));
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
-  ASSIGN_OR_RETURN(RowFunction call,
-                   ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
-  call.arguments.insert(call.arguments.begin(), MakeConstant(kTextType, Datum(call.function)));
-  binding_.CountVolatileCall();
-  return MakeExpression(kTextType, Call{&ClusterCall(), std::move(call.arguments)});
-}
-
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::FunctionCall& node,
+                                                                const Overloads& overloads,
                                                                 int position) {
+  // A function that waits may also stand where only one value can.
+  if (overloads.functions[0]->waits() && (!clause_.row_functions || !guards_.empty())) {
+    ASSIGN_OR_RETURN(const ExpressionPtr call, BindCall(node, overloads, position));
+    return OnlyRowOf(call);
+  }
   if (!clause_.row_functions) {
     return SqlError(sqlstate::kFeatureNotSupported,
                     absl::StrCat("set-returning functions are not allowed in ", clause_.name),
                     position);
   }
-  RETURN_IF_ERROR(CheckPlainCall(node, position));
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
-  ASSIGN_OR_RETURN(RowFunction function,
-                   ResolveRowFunction(&binding_, node.name, std::move(arguments), position));
-  logical::FunctionScan scan{.function = std::move(function.function),
-                             .arguments = std::move(function.arguments),
-                             .with_ordinality = function.with_ordinality,
-                             .columns = {}};
+  ASSIGN_OR_RETURN(const ExpressionPtr call, BindCall(node, overloads, position));
+  RowFunction function = RowFunctionOf(&binding_, call);
+  logical::FunctionScan scan{
+      .function = function.function, .arguments = std::move(function.arguments), .columns = {}};
   // Set-returning functions advance in lockstep, so equal calls can share their columns.
   const auto same = [&](const logical::FunctionScan& other) {
-    return other.function == scan.function && other.with_ordinality == scan.with_ordinality &&
+    return other.function == scan.function &&
            std::equal(other.arguments.begin(), other.arguments.end(), scan.arguments.begin(),
                       scan.arguments.end(), [](const ExpressionPtr& a, const ExpressionPtr& b) {
                         return Alike(*a, *b) && VolatilityOf(*a) != Volatility::kVolatile;
                       });
   };
   for (const logical::FunctionScan& other : found_.row_functions) {
-    if (!MayWait(scan.function) && same(other)) {
-      return RowValue(other.columns);
-    }
+    if (same(other)) return RowValue(other.columns);
   }
   for (const RowFunction::Column& column : function.columns) {
     scan.columns.push_back(binding_.Add(column.name, column.type));
@@ -457,7 +385,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound condit
   const AttributeSet used = DependenciesOf(found_, AttributesOf(**conditional));
   for (const logical::FunctionScan& function : found_.row_functions) {
     for (const Attribute column : function.columns) {
-      if (!used.Has(column) || MayWait(function.function)) continue;
+      if (!used.Has(column) || Waits(*function.arguments[0])) continue;
       return SqlError(sqlstate::kFeatureNotSupported,
                       absl::StrCat("set-returning functions are not allowed in ", name), position);
     }

@@ -208,7 +208,7 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
   static const Function kFail{.name = "fail_check_option",
                               .arguments = {},
                               .result = kBooleanType,
-                              .evaluate = FailCheckOption,
+                              .body = FailCheckOption,
                               .volatility = Volatility::kVolatile};
   const Binding::InStoredText stored(binding_);
   std::vector<ExpressionPtr> checks;

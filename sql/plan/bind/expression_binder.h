@@ -58,6 +58,9 @@ class ExpressionBinder {
       : binding_(*binding), scope_(*scope), clause_(clause), found_(*found) {}
 
   absl::StatusOr<ExpressionPtr> Bind(const syntax::Expression& expression);
+  // Binds the arguments and chooses the overload. It is not for aggregates or window functions.
+  absl::StatusOr<ExpressionPtr> BindCall(const syntax::FunctionCall& node,
+                                         const Overloads& overloads, int position);
   // Binds an expression that must be boolean. Fails with 42804 otherwise.
   absl::StatusOr<ExpressionPtr> BindCondition(const syntax::Expression& expression);
   absl::StatusOr<std::vector<SortKey>> BindOrder(const std::vector<syntax::OrderBy>& order);
@@ -135,7 +138,7 @@ class ExpressionBinder {
   absl::Status BindSides(const syntax::Expression& a, const syntax::Expression& b,
                          std::vector<ExpressionPtr>* left, std::vector<ExpressionPtr>* right);
   Bound BindCoalesce(const syntax::Expressions& terms, int position);
-  Bound BindAggregate(const syntax::FunctionCall& node, int position);
+  Bound BindAggregate(const syntax::FunctionCall& node, const Overloads& overloads, int position);
   // Returns the binder of the query level that owns an aggregate over `used`. Fails with 42803 if
   // the aggregate is misplaced.
   absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);
@@ -145,12 +148,11 @@ class ExpressionBinder {
   // Fails with 0A000 if CASE or COALESCE contains a set-returning function, which it could not
   // skip.
   Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
-  Bound BindWindow(const syntax::FunctionCall& node, int position);
-  absl::Status BindWindowFunction(const syntax::FunctionCall& node, int position,
-                                  WindowCallPlan* plan, Type* type);
+  Bound BindWindow(const syntax::FunctionCall& node, const Overloads& overloads, int position);
+  absl::Status BindWindowFunction(const syntax::FunctionCall& node, const Overloads& overloads,
+                                  int position, WindowCallPlan* plan, Type* type);
   absl::Status BindFrame(const syntax::WindowDefinition& window, WindowCallPlan* plan);
-  Bound BindClusterCall(const syntax::FunctionCall& node, int position);
-  Bound BindRowFunction(const syntax::FunctionCall& node, int position);
+  Bound BindRowFunction(const syntax::FunctionCall& node, const Overloads& overloads, int position);
   Bound RowValue(const std::vector<Attribute>& columns);
 
   Bound AddSubquery(SubqueryPlan::Kind kind, logical::RelationPtr query, ExpressionPtr value,

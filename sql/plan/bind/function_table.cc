@@ -15,21 +15,18 @@ namespace sql {
 
 namespace {
 
-// A function that returns no set is described by an empty name and its call as the only argument.
+// A function that returns no set is described by a null function and its call as the only argument.
 absl::StatusOr<RowFunction> BindTableCall(Binding* binding, ExpressionBinder* binder,
                                           const syntax::Expression& written) {
   const auto& call = std::get<syntax::FunctionCall>(written.node);
-  if (call.over != nullptr || !call.argument_names.empty() || !IsRowFunction(call.name)) {
+  ASSIGN_OR_RETURN(const Overloads overloads,
+                   binding->resolver().FindFunctions(call.name, written.position));
+  if (call.over != nullptr || !overloads.return_sets()) {
     ASSIGN_OR_RETURN(const ExpressionPtr value, binder->Bind(written));
-    return RowFunction{
-        .function = {}, .arguments = {value}, .columns = {{call.name.back(), value->type}}};
+    return RowFunction{.arguments = {value}, .columns = {{call.name.back(), value->type}}};
   }
-  RETURN_IF_ERROR(CheckPlainCall(call, written.position));
-  std::vector<ExpressionPtr> arguments;
-  for (const syntax::ExpressionPtr& argument : call.arguments) {
-    ASSIGN_OR_RETURN(arguments.emplace_back(), binder->Bind(*argument));
-  }
-  return ResolveRowFunction(binding, call.name, std::move(arguments), written.position);
+  ASSIGN_OR_RETURN(const ExpressionPtr bound, binder->BindCall(call, overloads, written.position));
+  return RowFunctionOf(binding, bound);
 }
 
 // Gives a function that returns `record` the fields of its column definition list.
@@ -63,15 +60,15 @@ absl::Status DefineRecord(const Catalog& catalog, const syntax::FunctionTable& n
   return absl::OkStatus();
 }
 
-logical::RelationPtr RowsOfCall(RowFunction function, std::vector<Attribute> columns) {
-  if (!function.function.empty()) {
-    return logical::Make(logical::FunctionScan{.function = std::move(function.function),
+logical::RelationPtr RowsOfCall(RowFunction function, bool with_ordinality,
+                                std::vector<Attribute> columns) {
+  if (function.function != nullptr) {
+    return logical::Make(logical::FunctionScan{.function = function.function,
                                                .arguments = std::move(function.arguments),
-                                               .with_ordinality = function.with_ordinality,
+                                               .with_ordinality = with_ordinality,
                                                .columns = std::move(columns)});
   }
-  if (function.with_ordinality)
-    function.arguments.push_back(MakeConstant(kBigintType, Datum(int64_t{1})));
+  if (with_ordinality) function.arguments.push_back(MakeConstant(kBigintType, Datum(int64_t{1})));
   return logical::Make(
       logical::Values{.rows = {std::move(function.arguments)}, .columns = std::move(columns)});
 }
@@ -90,7 +87,6 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
   if (function.columns.size() == 1 && !function.named_columns)
     function.columns[0].name = range->name;
   if (node.with_ordinality) {
-    function.with_ordinality = true;
     function.columns.push_back({.name = "ordinality", .type = kBigintType});
   }
   Query query;
@@ -108,8 +104,9 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
     for (size_t i = 0; i < FieldsOf(type).size(); ++i)
       query.columns.push_back({binding->Keep(FieldsOf(type)[i].name), MakeFieldAt(value, i)});
   }
-  query.relation = JoinSubqueries(RowsOfCall(std::move(function), std::move(columns)),
-                                  std::move(found.subqueries));
+  query.relation =
+      JoinSubqueries(RowsOfCall(std::move(function), node.with_ordinality, std::move(columns)),
+                     std::move(found.subqueries));
   return query;
 }
 

@@ -7,8 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "sql/plan/bind/row_function.h"
-
 namespace sql {
 namespace {
 
@@ -75,8 +73,7 @@ class SubqueryShape {
     for (size_t i = 0; i < table.columns.size(); ++i) Add(node.table.first + i);
   }
   void Add(const logical::FunctionScan& node) {
-    volatile_ |= MayWait(node.function);
-    AddAll(node.function, node.arguments, node.with_ordinality, node.columns);
+    AddAll(node.function->name, node.arguments, node.with_ordinality, node.columns);
   }
   void Add(const logical::Recursion& node) {
     AddWorkingTable(node.table);
@@ -114,7 +111,7 @@ class SubqueryShape {
   }
   void Add(const logical::Window& node) { AddAll(node.input, node.calls); }
   void Add(const logical::Window::Call& node) {
-    AddAll(node.result, node.plan.function, node.plan.arguments, node.plan.partition_by,
+    AddAll(node.result, node.plan.function->name, node.plan.arguments, node.plan.partition_by,
            node.plan.order_by, node.plan.frame.unit, node.plan.frame.start, node.plan.frame.end,
            node.plan.frame.exclusion, node.plan.bounds, node.plan.filter);
   }

@@ -335,9 +335,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
       .input = WithoutOrder(std::move(query.relation), right), .groups = {}, .calls = {}};
   std::vector<ExpressionPtr> results;
   for (ExpressionPtr condition : {equal, MakeExpression(kBooleanType, IsNullExpression{equal})}) {
-    ASSIGN_OR_RETURN(
-        Resolver::AggregateCall call,
-        binding_.resolver().MakeAggregate("bool_or", {std::move(condition)}, position));
+    ASSIGN_OR_RETURN(Resolver::AggregateCall call,
+                     binding_.resolver().MakeAggregate(binding_.resolver().BuiltIn("bool_or"),
+                                                       {std::move(condition)}, position));
     const Attribute result = binding_.Add("bool_or", kBooleanType);
     any.calls.push_back(
         {.result = result,

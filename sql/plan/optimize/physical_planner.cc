@@ -29,8 +29,8 @@ Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attribute
 std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
   if (!node.groups.empty() || node.calls.size() != 1) return std::nullopt;
   const AggregateCallPlan& call = node.calls[0].plan;
-  const bool greatest = call.aggregate->name == "max";
-  if ((!greatest && call.aggregate->name != "min") || call.filter != nullptr) return std::nullopt;
+  const bool greatest = call.aggregate->Has(kGreatest);
+  if ((!greatest && !call.aggregate->Has(kLeast)) || call.filter != nullptr) return std::nullopt;
   const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
   if (column == nullptr) return std::nullopt;
   // Nulls sort above all values but max() ignores them, so the column must have no nulls.
@@ -54,7 +54,7 @@ bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
   const auto can_be_saved = [](const AggregateCallPlan& call) {
     return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
            std::all_of(call.arguments.begin(), call.arguments.end(), RunsAnywhere) &&
-           call.aggregate->make(*call.aggregate)->saved_values() > 0;
+           call.aggregate->accumulate()->saved_values() > 0;
   };
   return scan.limit == nullptr && RunsAnywhere(scan.filter) &&
          std::all_of(plan.groups.begin(), plan.groups.end(), RunsAnywhere) &&

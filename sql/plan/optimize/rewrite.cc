@@ -160,7 +160,7 @@ class PushDown {
     Conditions below = TakeSubstituted(&of_groups, node.groups, node.input->attributes);
     MoveBehind(&conditions_, std::move(of_groups));
     if (node.groups.empty() && node.calls.size() == 1 &&
-        node.calls[0].plan.aggregate->name == "max") {
+        node.calls[0].plan.aggregate->Has(kGreatest)) {
       // max() ignores nulls. Filtering them out lets it read just the last entry of an index.
       const ExpressionPtr& value = node.calls[0].plan.arguments[0];
       if (As<ColumnRef>(value) != nullptr && !IsNeverNull(*node.input, *value))

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
+#include "sql/expression/function_library.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "tests/sql/expression/sql_reader.h"
@@ -90,8 +91,9 @@ absl::StatusOr<Result> Aggregated(const AggregateQuestion& question) {
   ParameterTypes parameters;
   Resolver resolver(&parameters);
   ASSIGN_OR_RETURN(const Resolver::AggregateCall call,
-                   resolver.MakeAggregate(question.aggregate, {MakeColumnRef(type, 0, "x")}, 0));
-  const std::unique_ptr<Accumulator> accumulator = call.aggregate->make(*call.aggregate);
+                   resolver.MakeAggregate(resolver.BuiltIn(question.aggregate),
+                                          {MakeColumnRef(type, 0, "x")}, 0));
+  const std::unique_ptr<Accumulator> accumulator = call.aggregate->accumulate();
   for (const char* const text : question.values) {
     Row row(1);
     if (std::string(text) != "null") {
@@ -122,9 +124,9 @@ TEST(Aggregates, AnswerAsPostgresql) {
 
 TEST(Aggregates, KeepAccumulatingAfterAResult) {
   // A window aggregate calls Finish() after every row.
-  for (const Aggregate& aggregate : AllAggregates()) {
-    if (aggregate.name != "sum" || aggregate.arguments[0].id != TypeId::kInteger) continue;
-    const std::unique_ptr<Accumulator> sum = aggregate.make(aggregate);
+  for (const Function* const aggregate : CoreFunctions().Named("pg_catalog", "sum")) {
+    if (aggregate->arguments[0].id != TypeId::kInteger) continue;
+    const std::unique_ptr<Accumulator> sum = aggregate->accumulate();
     for (const int64_t expected : {1, 3, 6}) {
       const Datum value((expected + 1) / 2);
       ASSERT_TRUE(sum->Add({&value, 1}).ok());
@@ -137,9 +139,10 @@ TEST(Aggregates, TakeSeveralArguments) {
   ParameterTypes parameters;
   Resolver resolver(&parameters);
   const absl::StatusOr<Resolver::AggregateCall> call = resolver.MakeAggregate(
-      "string_agg", {MakeColumnRef(kTextType, 0, "x"), MakeConstant(kUnknownType, Datum(", "))}, 0);
+      resolver.BuiltIn("string_agg"),
+      {MakeColumnRef(kTextType, 0, "x"), MakeConstant(kUnknownType, Datum(", "))}, 0);
   ASSERT_TRUE(call.ok()) << call.status();
-  const std::unique_ptr<Accumulator> joined = call->aggregate->make(*call->aggregate);
+  const std::unique_ptr<Accumulator> joined = call->aggregate->accumulate();
   for (const Datum& value : {Datum("a"), Datum(), Datum("b")}) {
     const Row arguments = {value, Datum(", ")};
     ASSERT_TRUE(joined->Add(arguments).ok());
@@ -150,15 +153,16 @@ TEST(Aggregates, TakeSeveralArguments) {
 TEST(Aggregates, CountRowsOrValues) {
   ParameterTypes parameters;
   Resolver resolver(&parameters);
-  EXPECT_TRUE(IsAggregate("count"));
-  EXPECT_FALSE(IsAggregate("lower"));
-  const absl::StatusOr<Resolver::AggregateCall> call = resolver.MakeAggregate("count", {}, 0);
+  EXPECT_TRUE(resolver.BuiltIn("count").are_aggregates());
+  EXPECT_FALSE(resolver.BuiltIn("lower").are_aggregates());
+  const absl::StatusOr<Resolver::AggregateCall> call =
+      resolver.MakeAggregate(resolver.BuiltIn("count"), {}, 0);
   ASSERT_TRUE(call.ok());
-  const std::unique_ptr<Accumulator> count = call->aggregate->make(*call->aggregate);
+  const std::unique_ptr<Accumulator> count = call->aggregate->accumulate();
   EXPECT_EQ(count->Finish()->integer(), 0);
   ASSERT_TRUE(count->Add({}).ok());
   EXPECT_EQ(count->Finish()->integer(), 1);
-  EXPECT_EQ(resolver.MakeAggregate("lower", {}, 0)->aggregate, nullptr);
+  EXPECT_EQ(resolver.MakeAggregate(resolver.BuiltIn("lower"), {}, 0)->aggregate, nullptr);
 }
 
 }  // namespace

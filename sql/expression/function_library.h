@@ -1,0 +1,62 @@
+// FunctionLibrary: the built-in functions, by name and by OID.
+//
+// Each floor that has bodies extends the library of the floor below it, and a catalog refers to the
+// topmost. A library never changes and lives as long as the process. All loops and nodes share it.
+//
+// The OIDs differ from PostgreSQL's. They are assigned in the order of registration.
+#ifndef SQL_EXPRESSION_FUNCTION_LIBRARY_H_
+#define SQL_EXPRESSION_FUNCTION_LIBRARY_H_
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "sql/expression/function.h"
+#include "sql/expression/registry.h"
+
+namespace sql {
+
+class FunctionLibrary {
+ public:
+  using List = absl::Span<const Function* const>;
+
+  // Has the functions of `base`, which may be null, and those of `tables` and `generated`.
+  FunctionLibrary(const FunctionLibrary* base, const std::vector<FunctionTable>& tables,
+                  std::vector<Function> generated = {});
+  FunctionLibrary(const FunctionLibrary&) = delete;
+  FunctionLibrary& operator=(const FunctionLibrary&) = delete;
+
+  List Named(absl::string_view schema, absl::string_view name) const;
+  List Operators(absl::string_view name) const;
+  // Returns null if no function has this OID.
+  const Function* Find(int64_t oid) const;
+
+  // The functions that have an OID, in ascending order.
+  List numbered() const { return numbered_; }
+  List operators() const { return operators_; }
+  const std::vector<FunctionTable>& tables() const { return tables_; }
+
+ private:
+  void Add(const Function* function);
+
+  std::vector<FunctionTable> tables_;
+  std::vector<Function> own_;
+  std::vector<const Function*> numbered_;
+  std::vector<const Function*> operators_;
+  // By schema and name. Operators have an empty schema here.
+  absl::flat_hash_map<std::pair<absl::string_view, absl::string_view>, std::vector<const Function*>>
+      by_name_;
+};
+
+// The functions of sql/expression, which are all that a shard can evaluate.
+const FunctionLibrary& CoreFunctions();
+// These return CoreFunctions() if there is no catalog or no session.
+const FunctionLibrary& LibraryOf(const Catalog* catalog);
+const FunctionLibrary& LibraryOf(const Evaluation& in);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_FUNCTION_LIBRARY_H_

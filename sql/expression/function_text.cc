@@ -1,0 +1,116 @@
+#include "sql/expression/function_text.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/registered.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+// Returns the name of one of the function's types.
+std::string Declared(const Function& function, const Type& type) {
+  if (type.id != TypeId::kUnknown) return TypeName(type);
+  return std::string(FindSignatureType(DeclaredTypeOid(function, type))->name);
+}
+
+// `list` is what follows the left parenthesis of a signature.
+absl::StatusOr<std::vector<Type>> ParseArgumentTypes(absl::string_view list) {
+  list = absl::StripAsciiWhitespace(list);
+  if (!absl::ConsumeSuffix(&list, ")")) {
+    return SqlError(sqlstate::kInvalidText, "expected a right parenthesis");
+  }
+  std::vector<std::string> names(list.empty() ? 0 : 1);
+  int depth = 0;  // The comma in numeric(5,2) does not separate arguments.
+  for (const char c : list) {
+    if (c == '(') ++depth;
+    if (c == ')') --depth;
+    if (c == ',' && depth == 0) {
+      names.emplace_back();
+    } else {
+      names.back().push_back(c);
+    }
+  }
+  std::vector<Type> types(names.size(), kUnknownType);
+  for (size_t i = 0; i < names.size(); ++i) {
+    const absl::string_view name = absl::StripAsciiWhitespace(names[i]);
+    types[i].array = name == "anyarray";
+    if (name == "\"any\"" || name == "anyelement" || name == "anyarray") continue;
+    ASSIGN_OR_RETURN(types[i], ParseTypeName(names[i]));
+  }
+  return types;
+}
+
+const char* VolatilityText(const Function& function) {
+  switch (function.volatility) {
+    case Volatility::kImmutable:
+      return "IMMUTABLE";
+    case Volatility::kStable:
+      return "STABLE";
+    case Volatility::kVolatile:
+      return "VOLATILE";
+  }
+  return "";
+}
+
+}  // namespace
+
+absl::StatusOr<int64_t> FindFunctionOid(const FunctionLibrary& library, absl::string_view text) {
+  const size_t open = text.find('(');
+  const std::string missing = absl::StrCat("function \"", text, "\" does not exist");
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text.substr(0, open)));
+  std::optional<std::vector<Type>> arguments;
+  if (open != text.npos) {
+    ASSIGN_OR_RETURN(arguments, ParseArgumentTypes(text.substr(open + 1)));
+  }
+  const std::string schema = name.size() > 1 ? name[name.size() - 2] : "pg_catalog";
+  RETURN_IF_ERROR(RequireSchema(schema));
+  std::optional<int64_t> found;
+  for (const Function* const function : library.Named(schema, name.back())) {
+    if (function->oid == 0 || (arguments && function->arguments != *arguments)) continue;
+    if (found) {
+      return SqlError(sqlstate::kAmbiguousFunction,
+                      absl::StrCat("more than one function named \"", text, "\""));
+    }
+    found = function->oid;
+  }
+  if (!found) return SqlError(sqlstate::kUndefinedFunction, missing);
+  return *found;
+}
+
+int64_t DeclaredTypeOid(const Function& function, const Type& type) {
+  constexpr int64_t kAny = 2276, kAnyArray = 2277, kAnyElement = 2283;
+  if (type.id != TypeId::kUnknown) return OidOf(type);
+  return !function.polymorphic ? kAny : type.array ? kAnyArray : kAnyElement;
+}
+
+std::string ArgumentsText(const Function& function) {
+  std::vector<std::string> types;
+  types.reserve(function.arguments.size());
+  for (const Type& type : function.arguments) types.push_back(Declared(function, type));
+  if (function.variadic && !types.empty()) types.back() = absl::StrCat("VARIADIC ", types.back());
+  return absl::StrJoin(types, ", ");
+}
+
+std::string ResultText(const Function& function) {
+  return absl::StrCat(function.returns_set ? "SETOF " : "", Declared(function, function.result));
+}
+
+std::string DefinitionText(const Function& function) {
+  return absl::StrCat(
+      "CREATE OR REPLACE FUNCTION ", function.schema, ".", QuoteIdentifier(function.name), "(",
+      ArgumentsText(function), ")\n RETURNS ", ResultText(function), "\n LANGUAGE internal\n ",
+      function.is_window() ? "WINDOW " : "", VolatilityText(function), " PARALLEL SAFE",
+      function.strict ? " STRICT" : "", "\nAS $function$", function.name, "$function$\n");
+}
+
+}  // namespace sql
