@@ -187,8 +187,8 @@ absl::Status Recovery::AddSystemRow(storage::Row row) {
   if (IsSystemRow(row, SystemRows::kShardWishes)) {
     RETURN_IF_ERROR(ForgetOldMembers(&row.value));
   } else if (IsSystemRow(row, SystemRows::kTables)) {
-    ASSIGN_OR_RETURN(sql::Table table, sql::DecodeTable(row.value));
-    tables_.push_back(std::make_shared<const sql::Table>(std::move(table)));
+    ASSIGN_OR_RETURN(const std::shared_ptr<sql::Object> object, sql::DecodeObject(row.value));
+    if (const auto* const table = object->As<sql::Table>()) tables_.emplace_back(object, table);
   } else if (row.key == sql::SystemKey(SystemRows::kTableIds, sql::kOwnShardsPart)) {
     storage::Decoder last(row.value);
     end_ = sql::TableRange(sql::TableId(last.TakeVarint())).end;

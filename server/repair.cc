@@ -40,8 +40,8 @@ absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Sal
     const bool is_row =
         !version.empty() && version[0] == static_cast<char>(storage::VersionKind::kRow);
     if (!is_newest || !is_row) return absl::OkStatus();
-    ASSIGN_OR_RETURN(sql::Table table, sql::DecodeTable(version.substr(1)));
-    tables.push_back(std::make_shared<const sql::Table>(std::move(table)));
+    ASSIGN_OR_RETURN(const auto object, sql::DecodeObject(version.substr(1)));
+    if (const auto* const table = object->As<sql::Table>()) tables.emplace_back(object, table);
     return absl::OkStatus();
   };
   const storage::KeyRange rows = storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kTables));
@@ -59,7 +59,7 @@ std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeyRange
     absl::StrAppend(&names, names.empty() ? "" : ", ", sql::NameKeys(catalog, both));
   };
   add(sql::TableRange(sql::TableId(0)));
-  for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
+  for (const sql::Table* table : catalog.tables()) {
     for (const sql::Index& index : table->indexes) {
       add(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
     }
@@ -198,7 +198,7 @@ class NodeRepair {
       ASSIGN_OR_RETURN(Salvage* const older, Read(report_.set_aside.back()));
       ASSIGN_OR_RETURN(tables, SalvageTables(older));
     }
-    const sql::Catalog catalog(0, std::move(tables));
+    const sql::Catalog catalog(0, tables);
     ASSIGN_OR_RETURN(const storage::Damage recorded, newest->RecordedDamage());
     DescribeRows(catalog, recorded, {});
     for (const Planned& one : planned_) {

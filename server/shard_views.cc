@@ -43,7 +43,7 @@ Datum TextOrNull(const std::string& text) { return text.empty() ? Datum() : Datu
 // Tables that have keys in the range.
 std::string TablesIn(const sql::Catalog& catalog, const storage::KeyRange& range) {
   std::vector<std::string> names;
-  for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
+  for (const sql::Table* table : catalog.tables()) {
     const storage::KeyRange keys = sql::TableRange(table->id);
     const bool apart = (!range.end.empty() && range.end <= keys.start) || keys.end <= range.start;
     if (!apart && !table->interleave_in) names.push_back(table->name);

@@ -8,7 +8,7 @@
 namespace shardmaster {
 
 KeysInUse::KeysInUse(const sql::Catalog& catalog) : ranges_{sql::TableRange(sql::TableId(0))} {
-  for (const auto& table : catalog.tables()) {
+  for (const auto* table : catalog.tables()) {
     for (const sql::Index& index : table->indexes) {
       ranges_.push_back(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
     }

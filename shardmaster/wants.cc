@@ -25,7 +25,7 @@ void AddFoundingCuts(std::vector<storage::Key>* cuts) {
 }
 
 void AddTableCuts(const sql::Catalog& catalog, std::vector<storage::Key>* cuts) {
-  for (const std::shared_ptr<const sql::Table>& table : catalog.tables()) {
+  for (const sql::Table* table : catalog.tables()) {
     const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, *table);
     // Split points that no longer parse were written for an earlier set of columns.
     if (!ranges.ok()) continue;

@@ -116,7 +116,7 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
     catalog = co_await database_.CatalogIfInReach();
   } else {
     CO_ASSIGN_OR_RETURN(catalog, co_await database_.NewestCatalog());
-    const sql::Table* const found = catalog->FindDatabase(name);
+    const sql::Object* const found = catalog->FindDatabase(name);
     if (found == nullptr) {
       co_return sql::SqlError(sql::sqlstate::kInvalidDatabase,
                               "database \"" + name + "\" does not exist");

@@ -41,10 +41,10 @@ Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
 
 Task<absl::Status> CheckLeftovers(server::Node* node) {
   CO_ASSIGN_OR_RETURN(const auto catalog, co_await node->front().database().NewestCatalog());
-  for (const auto& table : catalog->tables()) {
+  for (const auto* table : catalog->tables()) {
     if (table->indexes.empty()) continue;
     if (table->build_claim != 0) co_return absl::DataLossError(table->name + " has a claim");
-    CO_RETURN_IF_ERROR(co_await CheckKeysOf(table.get(), &node->gateway()));
+    CO_RETURN_IF_ERROR(co_await CheckKeysOf(table, &node->gateway()));
   }
   CO_ASSIGN_OR_RETURN(const auto removals, co_await sql::ReadRemovals(&node->gateway()));
   co_return removals.empty() ? absl::OkStatus() : absl::DataLossError("a removal is pending");

@@ -5,6 +5,9 @@ add_floor(
     catalog_records.cc
     catalog_rows.cc
     key_space.cc
+    object.cc
+    object_set.cc
+    object_tree.cc
     oids.cc
     removals.cc
     system_views.cc
@@ -17,4 +20,4 @@ add_floor(
     schema_lease.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
-  PACKAGES absl::flat_hash_map absl::status absl::statusor absl::strings)
+  PACKAGES absl::function_ref absl::status absl::statusor absl::strings)

@@ -1,113 +1,47 @@
 #include "sql/catalog/catalog.h"
 
 #include <algorithm>
-#include <tuple>
 
-#include "absl/container/flat_hash_map.h"
-#include "runtime/check.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/system_views.h"
 
 namespace sql {
 namespace {
 
-const Table* FindById(const std::vector<std::shared_ptr<const Table>>& tables, TableId id) {
-  const auto found = std::lower_bound(
-      tables.begin(), tables.end(), id,
-      [](const std::shared_ptr<const Table>& table, TableId wanted) { return table->id < wanted; });
-  return found == tables.end() || (*found)->id != id ? nullptr : found->get();
-}
-
-// The databases and schemas that exist without a record, sorted by id. A database gets a record
-// when it is first altered.
-const Catalog::Objects& BuiltIns() {
-  static const Catalog::Objects* const kBuiltIns = [] {
-    auto objects = std::make_unique<Catalog::Objects>();
-    const auto add = [&objects](TableId id, std::string name, Table::Kind kind) {
-      Table object{.id = id, .schema = "", .name = std::move(name), .kind = kind, .columns = {}};
-      if (kind == Table::Kind::kDatabase) object.database = id;
-      objects->push_back(std::make_shared<const Table>(std::move(object)));
+// The objects that exist without a record. A database gets a record when it is first altered.
+const ObjectSet& BuiltIns() {
+  static const ObjectSet* const kBuiltIns = [] {
+    CatalogChanges objects;
+    const auto add = [&objects](ObjectId id, std::string name, Object::Kind kind) {
+      Object head{.id = id, .schema = "", .name = std::move(name), .kind = kind};
+      if (kind == Object::Kind::kDatabase) head.database = id;
+      objects[id] = NewObject(std::move(head));
     };
-    add(kTemplateDatabase, "template1", Table::Kind::kDatabase);
-    add(kPostgresDatabase, "postgres", Table::Kind::kDatabase);
-    add(kInitialDatabase, "isochron", Table::Kind::kDatabase);
+    add(kTemplateDatabase, "template1", Object::Kind::kDatabase);
+    add(kPostgresDatabase, "postgres", Object::Kind::kDatabase);
+    add(kInitialDatabase, "isochron", Object::Kind::kDatabase);
     for (const SchemaOid& schema : Schemas()) {
-      add(TableId(schema.oid), std::string(schema.name), Table::Kind::kSchema);
+      add(ObjectId(schema.oid), std::string(schema.name), Object::Kind::kSchema);
     }
-    return objects.release();
+    for (const auto& view : SystemViewTables()) objects[view->id] = view;
+    return new ObjectSet(ObjectSet().With(objects));
   }();
   return *kBuiltIns;
 }
 
-template <typename List>
-const List& ListOf(const std::map<TableId, List>& lists, TableId id) {
-  static const List kEmpty;
-  const auto found = lists.find(id);
-  return found == lists.end() ? kEmpty : found->second;
-}
-
 }  // namespace
 
-enum class Catalog::Space : uint8_t { kRelation, kIndex, kType, kSchema, kExtension };
-
-// The objects and their lookup tables, which all scopes share.
-struct Catalog::Contents {
-  explicit Contents(Objects all) : objects(std::move(all)) {
-    by_name.reserve(4 * objects.size());
-    for (const auto& object : objects) {
-      CHECK(FindById(objects, object->id) == object.get())
-          << "objects are ascending by id, not so " << object->id;
-      Add(object);
-    }
-  }
-
-  void Add(const std::shared_ptr<const Table>& object) {
-    const auto enter = [&](Space space, std::string_view schema, std::string_view name) {
-      by_name.emplace(Name(object->database, space, name, schema), object.get());
-    };
-    if (object->kind == Table::Kind::kDatabase) return;
-    if (object->kind == Table::Kind::kSchema) return enter(Space::kSchema, "", object->name);
-    by_database[object->database].push_back(object);
-    if (object->kind == Table::Kind::kExtension) return enter(Space::kExtension, "", object->name);
-    if (object->kind == Table::Kind::kStored) tables.push_back(object);
-    if (object->is_relation()) enter(Space::kRelation, object->schema, object->name);
-    if (!object->sequence) {
-      enter(Space::kType, object->schema, object->name);
-    } else if (object->sequence->owner_table) {
-      owned_sequences[*object->sequence->owner_table].push_back(object.get());
-    }
-    for (const Index& index : object->indexes) enter(Space::kIndex, object->schema, index.name);
-    for (const ForeignKey& key : object->foreign_keys) {
-      references[key.referenced_table].push_back({object.get(), &key});
-    }
-  }
-
-  // The database, the name space, the name and the schema. The strings belong to `objects`.
-  using Name = std::tuple<TableId, Space, std::string_view, std::string_view>;
-
-  const Objects objects;
-  Objects tables;
-  absl::flat_hash_map<Name, const Table*> by_name;
-  std::map<TableId, Objects> by_database;
-  std::map<TableId, std::vector<Reference>> references;
-  std::map<TableId, std::vector<const Table*>> owned_sequences;
-};
-
-Catalog::Catalog(uint64_t version, Objects objects, NameScope scope)
-    : version_(version),
-      contents_(std::make_shared<const Contents>(std::move(objects))),
-      scope_(std::move(scope)) {
+Catalog::Catalog(uint64_t version, ObjectSet objects, NameScope scope)
+    : version_(version), objects_(std::move(objects)), scope_(std::move(scope)) {
   ResolvePath();
 }
 
 Catalog::Catalog(const Catalog& other, NameScope scope)
-    : version_(other.version_), contents_(other.contents_), scope_(std::move(scope)) {
-  ResolvePath();
-}
+    : Catalog(other.version_, other.objects_, std::move(scope)) {}
 
 void Catalog::ResolvePath() {
   const auto append_unless_listed = [this](std::string_view name, std::vector<std::string>* path) {
-    const Table* const schema = FindSchema(name);
+    const Object* const schema = FindSchema(name);
     if (schema != nullptr && std::ranges::count(search_path_, schema->name) == 0) {
       path->push_back(schema->name);
     }
@@ -120,42 +54,54 @@ void Catalog::ResolvePath() {
 
 // --- The whole cluster ---
 
-const Catalog::Objects& Catalog::objects() const { return contents_->objects; }
-const Catalog::Objects& Catalog::tables() const { return contents_->tables; }
-const Catalog::Objects& Catalog::system_views() const { return SystemViewTables(); }
+std::vector<const Table*> Catalog::tables() const {
+  return objects_.Listed<Table>(ObjectSet::List::OfKind(Object::Kind::kStored));
+}
 
-std::vector<const Table*> Catalog::databases() const {
-  std::vector<const Table*> found = {FindTable(kPostgresDatabase), FindTable(kInitialDatabase)};
-  for (const auto& object : objects()) {
-    if (object->kind == Table::Kind::kDatabase && object->id > kInitialDatabase) {
-      found.push_back(object.get());
-    }
+const std::vector<std::shared_ptr<const Table>>& Catalog::system_views() const {
+  return SystemViewTables();
+}
+
+std::vector<const DatabaseDefinition*> Catalog::databases() const {
+  std::vector found = {FindDatabase(kPostgresDatabase), FindDatabase(kInitialDatabase)};
+  for (const DatabaseDefinition* database :
+       objects_.Listed<DatabaseDefinition>(ObjectSet::List::OfKind(Object::Kind::kDatabase))) {
+    if (database->id > kInitialDatabase) found.push_back(database);
   }
   return found;
 }
 
-const Table* Catalog::FindTable(TableId id) const {
-  if (const Table* const stored = FindById(objects(), id)) return stored;
-  if (const Table* const view = FindById(system_views(), id)) return view;
-  return FindById(BuiltIns(), id);
+const Object* Catalog::Find(ObjectId id) const {
+  const Object* const stored = objects_.Find(id).get();
+  return stored != nullptr ? stored : BuiltIns().Find(id).get();
 }
 
-const Table* Catalog::FindDatabase(std::string_view name) const {
-  for (const Table* database : databases()) {
-    if (database->name == name) return database;
+const DatabaseDefinition* Catalog::FindDatabase(ObjectId id) const {
+  return ObjectAs<DatabaseDefinition>(Find(id));
+}
+
+const DatabaseDefinition* Catalog::FindDatabase(std::string_view name) const {
+  const ObjectName wanted{NameSpace::kDatabase, ObjectId(), "", name};
+  const Object* found = objects_.Find(wanted);
+  if (found == nullptr && name != "template1") found = BuiltIns().Find(wanted);
+  return ObjectAs<DatabaseDefinition>(found);
+}
+
+std::vector<Catalog::Reference> Catalog::ReferencesTo(TableId table) const {
+  std::vector<Reference> references;
+  for (const Table* user : objects_.Listed<Table>(ObjectSet::List::UsersOf(table))) {
+    for (const ForeignKey& key : user->foreign_keys) {
+      if (key.referenced_table == table) references.push_back({user, &key});
+    }
   }
-  return nullptr;
-}
-
-const std::vector<Catalog::Reference>& Catalog::ReferencesTo(TableId table) const {
-  return ListOf(contents_->references, table);
+  return references;
 }
 
 const Table* Catalog::FindOwnedSequence(TableId table, ColumnId column) const {
-  for (const Table* owned : ListOf(contents_->owned_sequences, table)) {
-    if (owned->sequence->owner_column == column) return owned;
-  }
-  return nullptr;
+  return ObjectAs<Table>(objects_.FindIn(ObjectSet::List::UsersOf(table), [&](const Object& user) {
+    const std::optional<SequenceDefinition>& sequence = user.As<Table>()->sequence;
+    return sequence && sequence->owner_table == table && sequence->owner_column == column;
+  }));
 }
 
 // --- The scope's database ---
@@ -166,61 +112,81 @@ const std::shared_ptr<const Catalog>& Catalog::WithScope(const NameScope& scope)
   return cached;
 }
 
-const Catalog::Objects& Catalog::database_objects() const {
-  return ListOf(contents_->by_database, scope_.database);
+std::vector<const Table*> Catalog::database_objects() const {
+  return objects_.Listed<Table>(ObjectSet::List::TablesOf(scope_.database));
 }
 
-std::vector<const Table*> Catalog::schemas() const {
-  std::vector<const Table*> found;
-  for (const Objects* list : {&BuiltIns(), &objects()}) {
-    for (const auto& object : *list) {
-      if (object->kind == Table::Kind::kSchema && FindSchema(object->name) == object.get()) {
-        found.push_back(object.get());
-      }
+std::vector<const Object*> Catalog::ObjectsIn(std::string_view schema) const {
+  std::vector<const Object*> found =
+      objects_.Listed(ObjectSet::List::Near(scope_.database, schema));
+  std::erase_if(found, [&](const Object* object) {
+    return object->database != scope_.database || object->schema != schema;
+  });
+  return found;
+}
+
+std::vector<const ExtensionDefinition*> Catalog::extensions() const {
+  std::vector<const ExtensionDefinition*> found =
+      objects_.Listed<ExtensionDefinition>(ObjectSet::List::OfKind(Object::Kind::kExtension));
+  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
+  return found;
+}
+
+std::vector<const SchemaDefinition*> Catalog::schemas() const {
+  std::vector<const SchemaDefinition*> found;
+  for (const ObjectSet* set : {&BuiltIns(), &objects_}) {
+    for (const SchemaDefinition* schema :
+         set->Listed<SchemaDefinition>(ObjectSet::List::OfKind(Object::Kind::kSchema))) {
+      if (FindSchema(schema->name) == schema) found.push_back(schema);
     }
   }
   return found;
 }
 
-const Table* Catalog::Find(Space space, std::string_view schema, std::string_view name) const {
-  const auto found = contents_->by_name.find(Contents::Name(scope_.database, space, name, schema));
-  if (found != contents_->by_name.end()) return found->second;
-  return space == Space::kRelation ? FindSystemView(schema, name) : nullptr;
+const Object* Catalog::Find(NameSpace space, std::string_view schema, std::string_view name) const {
+  if (const Object* const found = objects_.Find({space, scope_.database, schema, name})) {
+    return found;
+  }
+  return space == NameSpace::kRelation ? FindSystemView(schema, name) : nullptr;
 }
 
-const Table* Catalog::Search(Space space, std::string_view schema, std::string_view name) const {
-  if (schema == "pg_temp") return Find(space, scope_.temporary_schema, name);
-  if (!schema.empty()) return Find(space, schema, name);
+const Table* Catalog::Search(NameSpace space, std::string_view schema,
+                             std::string_view name) const {
+  if (schema == "pg_temp") return ObjectAs<Table>(Find(space, scope_.temporary_schema, name));
+  if (!schema.empty()) return ObjectAs<Table>(Find(space, schema, name));
   for (const std::string& listed : lookup_path_) {
-    if (const Table* const object = Find(space, listed, name)) return object;
+    if (const Object* const object = Find(space, listed, name)) return object->As<Table>();
   }
   return nullptr;
 }
 
 const Table* Catalog::FindTable(std::string_view schema, std::string_view name) const {
-  return Search(Space::kRelation, schema, name);
+  return Search(NameSpace::kRelation, schema, name);
 }
 
 const Table* Catalog::FindIndexOwner(std::string_view schema, std::string_view index) const {
-  return Search(Space::kIndex, schema, index);
+  return Search(NameSpace::kIndex, schema, index);
 }
 
 const Table* Catalog::FindType(std::string_view schema, std::string_view name) const {
-  return Search(Space::kType, schema, name);
+  return Search(NameSpace::kType, schema, name);
 }
 
-const Table* Catalog::FindSchema(std::string_view name) const {
+const SchemaDefinition* Catalog::FindSchema(std::string_view name) const {
   if (name == "pg_temp") name = scope_.temporary_schema;
-  if (const Table* const stored = Find(Space::kSchema, "", name)) return stored;
+  if (const Object* const stored = Find(NameSpace::kSchema, "", name)) {
+    return stored->As<SchemaDefinition>();
+  }
   if (name == "public") {
-    const Table* const database = FindTable(scope_.database);
+    const DatabaseDefinition* const database = FindDatabase(scope_.database);
     if (database == nullptr || !database->initial_schema) return nullptr;
   }
-  return FindById(BuiltIns(), TableId(OidOfSchema({name.data(), name.size()})));
+  return ObjectAs<SchemaDefinition>(
+      BuiltIns().Find({NameSpace::kSchema, kInitialDatabase, "", name}));
 }
 
-const Table* Catalog::FindExtension(std::string_view name) const {
-  return Find(Space::kExtension, "", name);
+const ExtensionDefinition* Catalog::FindExtension(std::string_view name) const {
+  return ObjectAs<ExtensionDefinition>(Find(NameSpace::kExtension, "", name));
 }
 
 }  // namespace sql

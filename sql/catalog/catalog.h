@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "sql/catalog/object_set.h"
 #include "sql/catalog/table.h"
 #include "sql/types/format.h"
 
@@ -33,11 +34,9 @@ struct NameScope {
 
 class Catalog {
  public:
-  using Objects = std::vector<std::shared_ptr<const Table>>;
-
-  // `objects` must be sorted by id. Every catalog also contains the system views (system_views.h),
-  // and the built-in databases and schemas.
-  Catalog(uint64_t version, Objects objects, NameScope scope = {});
+  // Every catalog also contains the system views (system_views.h), and the built-in databases and
+  // schemas.
+  Catalog(uint64_t version, ObjectSet objects, NameScope scope = {});
   // Shares the objects of `other`.
   Catalog(const Catalog& other, NameScope scope);
 
@@ -45,22 +44,26 @@ class Catalog {
 
   // --- The whole cluster ---
 
-  // All stored definitions, sorted by id.
-  const Objects& objects() const;
-  // Those of kind kStored, which have rows.
-  const Objects& tables() const;
-  const Objects& system_views() const;
-  std::vector<const Table*> databases() const;
-  // Finds an object of any kind. Like all lookups here, it returns null if there is none.
-  const Table* FindTable(TableId id) const;
-  const Table* FindDatabase(std::string_view name) const;
+  // All lookups return null if there is no such object, or if it is of another kind. Lists are
+  // sorted by id, and cost as much as they are long.
+
+  // The stored definitions.
+  const ObjectSet& objects() const { return objects_; }
+  // The tables of kind kStored, which have rows.
+  std::vector<const Table*> tables() const;
+  const std::vector<std::shared_ptr<const Table>>& system_views() const;
+  std::vector<const DatabaseDefinition*> databases() const;
+  const Object* Find(ObjectId id) const;
+  const Table* FindTable(TableId id) const { return ObjectAs<Table>(Find(id)); }
+  const DatabaseDefinition* FindDatabase(ObjectId id) const;
+  const DatabaseDefinition* FindDatabase(std::string_view name) const;
 
   struct Reference {
     const Table* table;  // The referencing table.
     const ForeignKey* key;
   };
   // The foreign keys that reference a table, including its own.
-  const std::vector<Reference>& ReferencesTo(TableId table) const;
+  std::vector<Reference> ReferencesTo(TableId table) const;
   const Table* FindOwnedSequence(TableId table, ColumnId column) const;
 
   // --- The scope's database ---
@@ -74,10 +77,13 @@ class Catalog {
   // The same, after the temporary schema and pg_catalog unless the path lists them.
   const std::vector<std::string>& lookup_path() const { return lookup_path_; }
 
-  // The relations, types and extensions that users created in this database, sorted by id.
-  const Objects& database_objects() const;
+  // The relations and types that users created in this database.
+  std::vector<const Table*> database_objects() const;
+  // The relations, types and extensions that users created in a schema.
+  std::vector<const Object*> ObjectsIn(std::string_view schema) const;
+  std::vector<const ExtensionDefinition*> extensions() const;
   // The built-in schemas come first. A schema's id is its OID.
-  std::vector<const Table*> schemas() const;
+  std::vector<const SchemaDefinition*> schemas() const;
 
   // Finds a relation (Table::is_relation()). An empty `schema` means the lookup path.
   const Table* FindTable(std::string_view schema, std::string_view name) const;
@@ -85,9 +91,9 @@ class Catalog {
   const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
   // Finds a user-defined type, or a table or view, which names its row type.
   const Table* FindType(std::string_view schema, std::string_view name) const;
-  const Table* FindSchema(std::string_view name) const;
+  const SchemaDefinition* FindSchema(std::string_view name) const;
   bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }
-  const Table* FindExtension(std::string_view name) const;
+  const ExtensionDefinition* FindExtension(std::string_view name) const;
 
   // A cache for data that the planner derives from the tables (sql/plan/bind/table_expression.h).
   // All its users must share one loop.
@@ -98,15 +104,12 @@ class Catalog {
   std::unique_ptr<Kept>& kept() const { return kept_; }
 
  private:
-  struct Contents;
-  enum class Space : uint8_t;
-
   void ResolvePath();
-  const Table* Find(Space space, std::string_view schema, std::string_view name) const;
-  const Table* Search(Space space, std::string_view schema, std::string_view name) const;
+  const Object* Find(NameSpace space, std::string_view schema, std::string_view name) const;
+  const Table* Search(NameSpace space, std::string_view schema, std::string_view name) const;
 
   const uint64_t version_;
-  const std::shared_ptr<const Contents> contents_;
+  const ObjectSet objects_;
   const NameScope scope_;
   std::vector<std::string> search_path_;
   std::vector<std::string> lookup_path_;

@@ -121,10 +121,7 @@ void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
   out->set_value(setting.value);
 }
 
-void Encode(const Table& table, proto::Table* out) {
-  out->set_id(table.id.value());
-  out->set_schema(table.schema);
-  out->set_name(table.name);
+void EncodeBody(const Table& table, proto::Table* out) {
   for (const Column& column : table.columns) Encode(column, out->add_columns());
   for (const Index& index : table.indexes) Encode(index, table, out->add_indexes());
   for (const Check& check : table.checks) {
@@ -139,19 +136,30 @@ void Encode(const Table& table, proto::Table* out) {
   out->set_split_at(table.split_at);
   out->set_next_column(table.next_column.value());
   out->set_next_index(table.next_index.value());
-  out->set_kind(static_cast<uint32_t>(table.kind));
-  if (table.database != kInitialDatabase) out->set_database(table.database.value());
-  out->set_owner(table.owner);
   for (const ForeignKey& key : table.foreign_keys) Encode(key, out->add_foreign_keys());
   if (table.view) Encode(*table.view, out->mutable_view());
   if (table.sequence) Encode(*table.sequence, out->mutable_sequence());
   if (table.type.definition) AppendType(table.type, out->mutable_defined_type());
   out->set_on_commit(static_cast<uint32_t>(table.on_commit));
-  out->set_extension_version(table.extension_version);
-  out->set_initial_schema_dropped(!table.initial_schema);
-  for (const StoredSetting& setting : table.settings) Encode(setting, out->add_settings());
-  out->set_revision(table.revision);
   out->set_build_claim(table.build_claim);
+}
+
+void EncodeRecord(const Object& object, proto::Table* out) {
+  out->set_id(object.id.value());
+  out->set_schema(object.schema);
+  out->set_name(object.name);
+  out->set_kind(static_cast<uint32_t>(object.kind));
+  if (object.database != kInitialDatabase) out->set_database(object.database.value());
+  out->set_owner(object.owner);
+  out->set_revision(object.revision);
+  if (const auto* const table = object.As<Table>()) {
+    EncodeBody(*table, out);
+  } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
+    out->set_extension_version(extension->version);
+  } else if (const auto* const database = object.As<DatabaseDefinition>()) {
+    out->set_initial_schema_dropped(!database->initial_schema);
+    for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
+  }
 }
 
 // --- Reading ---
@@ -222,9 +230,8 @@ absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
   return view;
 }
 
-// Decodes the kind of object, and the fields that only some kinds have.
+// Decodes the fields that only some kinds of Table have.
 absl::Status DecodeKind(const proto::Table& in, Table* table) {
-  ASSIGN_OR_RETURN(table->kind, DecodeEnum(in.kind(), Table::Kind::kDatabase));
   ASSIGN_OR_RETURN(table->on_commit, DecodeEnum(in.on_commit(), Table::OnCommit::kDrop));
   if (in.has_view() || table->kind == Table::Kind::kView) {
     ASSIGN_OR_RETURN(table->view, Decode(in.view()));
@@ -234,12 +241,6 @@ absl::Status DecodeKind(const proto::Table& in, Table* table) {
   }
   if (table->is_type()) {
     ASSIGN_OR_RETURN(table->type, DecodeDefinedType(in.defined_type()));
-  }
-  table->extension_version = in.extension_version();
-  table->initial_schema = !in.initial_schema_dropped();
-  for (const proto::StoredSetting& setting : in.settings()) {
-    table->settings.push_back(
-        {setting.role(), setting.every_database(), setting.name(), setting.value()});
   }
   return absl::OkStatus();
 }
@@ -315,18 +316,12 @@ void RollBackPendingChange(proto::Table* table) {
            [&](const auto& column) { return columns.contains(column.id()); });
 }
 
-absl::StatusOr<Table> Decode(const proto::Table& in) {
-  Table table{.id = TableId(in.id()),
-              .schema = in.schema(),
-              .name = in.name(),
-              .columns = {},
-              .split_at = in.split_at(),
-              .next_column = ColumnId(in.next_column()),
-              .next_index = IndexId(in.next_index()),
-              .database = in.has_database() ? TableId(in.database()) : kInitialDatabase,
-              .owner = in.owner(),
-              .revision = in.revision(),
-              .build_claim = in.build_claim()};
+absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
+  Table table{std::move(head),
+              {.next_index = IndexId(in.next_index()),
+               .split_at = in.split_at(),
+               .build_claim = in.build_claim()}};
+  table.next_column = ColumnId(in.next_column());
   RETURN_IF_ERROR(DecodeKind(in, &table));
   for (const proto::Column& column : in.columns()) {
     ASSIGN_OR_RETURN(Column decoded, Decode(column));
@@ -352,17 +347,59 @@ absl::StatusOr<Table> Decode(const proto::Table& in) {
   return table;
 }
 
+absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kDatabase));
+  return Object{.id = ObjectId(in.id()),
+                .schema = in.schema(),
+                .name = in.name(),
+                .kind = kind,
+                .database = in.has_database() ? ObjectId(in.database()) : kInitialDatabase,
+                .owner = in.owner(),
+                .revision = in.revision()};
+}
+
+absl::StatusOr<Table> Decode(const proto::Table& in) {
+  ASSIGN_OR_RETURN(Object head, DecodeHead(in));
+  if (!Table::HasKind(head.kind)) return Garbage("another object in the place of a table");
+  return DecodeBody(in, std::move(head));
+}
+
+absl::StatusOr<proto::Table> ParseRecord(absl::string_view bytes) {
+  ASSIGN_OR_RETURN(proto::Table in, Parse<proto::Table>(bytes));
+  if (in.has_pending()) RollBackPendingChange(&in);
+  return in;
+}
+
 }  // namespace
 
-std::string EncodeTable(const Table& table) {
+std::string EncodeObject(const Object& object) {
   proto::Table out;
-  Encode(table, &out);
+  EncodeRecord(object, &out);
   return out.SerializeAsString();
 }
 
+absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
+  ASSIGN_OR_RETURN(const proto::Table in, ParseRecord(bytes));
+  ASSIGN_OR_RETURN(Object head, DecodeHead(in));
+  if (Table::HasKind(head.kind)) {
+    ASSIGN_OR_RETURN(Table table, DecodeBody(in, std::move(head)));
+    return std::make_shared<Table>(std::move(table));
+  }
+  std::shared_ptr<Object> object = NewObject(std::move(head));
+  if (auto* const extension = object->As<ExtensionDefinition>()) {
+    extension->version = in.extension_version();
+  } else if (auto* const database = object->As<DatabaseDefinition>()) {
+    database->initial_schema = !in.initial_schema_dropped();
+    for (const proto::StoredSetting& setting : in.settings()) {
+      database->settings.push_back(
+          {setting.role(), setting.every_database(), setting.name(), setting.value()});
+    }
+  }
+  return object;
+}
+
 absl::StatusOr<Table> DecodeTable(absl::string_view bytes) {
-  ASSIGN_OR_RETURN(proto::Table in, Parse<proto::Table>(bytes));
-  if (in.has_pending()) RollBackPendingChange(&in);
+  ASSIGN_OR_RETURN(const proto::Table in, ParseRecord(bytes));
   return Decode(in);
 }
 
@@ -389,7 +426,7 @@ absl::StatusOr<CatalogVersion> DecodeVersion(absl::string_view bytes) {
 
 std::string EncodeRemoved(const RemovedIndex& removed) {
   proto::Removal out;
-  for (const auto& table : removed.tables) Encode(*table, out.add_tables());
+  for (const auto& table : removed.tables) EncodeRecord(*table, out.add_tables());
   out.set_table(removed.table.value());
   out.set_index(removed.index.value());
   out.set_from(removed.from.nanoseconds());

@@ -1,4 +1,4 @@
-// Encodes and decodes the catalog's rows in the store: one per table, one for the version, and one
+// Encodes and decodes the catalog's rows in the store: one per object, one for the version, and one
 // per dropped index that awaits removal.
 //
 // Format: docs/formats.md, "Catalog".
@@ -17,8 +17,10 @@
 
 namespace sql {
 
-std::string EncodeTable(const Table& table);
+std::string EncodeObject(const Object& object);
 // All decoders here fail with DATA_LOSS for malformed bytes.
+absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes);
+// Also fails for an object of another kind.
 absl::StatusOr<Table> DecodeTable(absl::string_view bytes);
 
 // The version of the stored table definitions. This row does not exist before the first change.

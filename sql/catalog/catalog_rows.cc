@@ -75,22 +75,21 @@ Task<absl::StatusOr<CatalogChanges>> ReadDefinitions(txn::ReadOnly* reads, std::
   CatalogChanges changes;
   for (const TableId id : ids) {
     const std::optional<std::string>& record = records[changes.size()];
-    std::shared_ptr<const Table>& definition = changes[id];
+    std::shared_ptr<const Object>& definition = changes[id];
     if (!record) continue;
-    CO_ASSIGN_OR_RETURN(Table table, DecodeTable(*record));
-    definition = std::make_shared<const Table>(std::move(table));
+    CO_ASSIGN_OR_RETURN(definition, DecodeObject(*record));
   }
   co_return changes;
 }
 
-Task<absl::StatusOr<Catalog::Objects>> ReadAllDefinitions(txn::ReadOnly* reads) {
-  Catalog::Objects objects;
+Task<absl::StatusOr<CatalogChanges>> ReadAllDefinitions(txn::ReadOnly* reads) {
+  CatalogChanges objects;
   txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kTables))};
   for (;;) {
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
     for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(Table table, DecodeTable(row.value));
-      objects.push_back(std::make_shared<const Table>(std::move(table)));
+      CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Object> object, DecodeObject(row.value));
+      objects.emplace_hint(objects.end(), object->id, object);
     }
     if (!page.rest) co_return objects;
     query.range = *page.rest;
@@ -98,35 +97,6 @@ Task<absl::StatusOr<Catalog::Objects>> ReadAllDefinitions(txn::ReadOnly* reads) 
 }
 
 }  // namespace
-
-Catalog::Objects ApplyChanges(const Catalog::Objects& objects, const CatalogChanges& changes) {
-  Catalog::Objects result;
-  result.reserve(objects.size() + changes.size());
-  auto next = objects.begin();
-  for (const auto& [id, definition] : changes) {
-    for (; next != objects.end() && (*next)->id <= id; ++next) {
-      if ((*next)->id != id) result.push_back(*next);
-    }
-    if (definition != nullptr) result.push_back(definition);
-  }
-  result.insert(result.end(), next, objects.end());
-  return result;
-}
-
-CatalogChanges ChangesBetween(const Catalog::Objects& before, const Catalog::Objects& after) {
-  CatalogChanges changes;
-  auto old = before.begin();
-  for (const std::shared_ptr<const Table>& object : after) {
-    bool kept = false;
-    for (; old != before.end() && (*old)->id <= object->id; ++old) {
-      kept = *old == object;
-      if (!kept) changes[(*old)->id] = nullptr;
-    }
-    if (!kept) changes[object->id] = object;
-  }
-  for (; old != before.end(); ++old) changes[(*old)->id] = nullptr;
-  return changes;
-}
 
 storage::Key DefinitionKey(TableId id) { return SystemKey(SystemRows::kTables, id.value()); }
 
@@ -143,11 +113,11 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
     if (ids && ids->size() <= kChangesMax) {
       CO_ASSIGN_OR_RETURN(const CatalogChanges changes,
                           co_await ReadDefinitions(reads, *std::move(ids)));
-      co_return std::make_shared<const Catalog>(version, ApplyChanges(known->objects(), changes));
+      co_return std::make_shared<const Catalog>(version, known->objects().With(changes));
     }
   }
-  CO_ASSIGN_OR_RETURN(Catalog::Objects objects, co_await ReadAllDefinitions(reads));
-  co_return std::make_shared<const Catalog>(version, std::move(objects));
+  CO_ASSIGN_OR_RETURN(const CatalogChanges objects, co_await ReadAllDefinitions(reads));
+  co_return std::make_shared<const Catalog>(version, ObjectSet().With(objects));
 }
 
 Task<absl::StatusOr<std::map<storage::Key, std::string>>> ReadRoleRows(txn::ReadOnly* reads) {

@@ -19,16 +19,10 @@
 
 namespace sql {
 
-// New definitions by id. Null stands for a dropped object.
-using CatalogChanges = std::map<TableId, std::shared_ptr<const Table>>;
 // New rows of SystemRows::kRoles. Nullopt stands for a dropped role.
 using RoleChanges = std::map<storage::Key, std::optional<std::string>>;
 // When the schema lease of each node ends.
 using LeaseEnds = std::map<runtime::NodeId, runtime::Timestamp>;
-
-Catalog::Objects ApplyChanges(const Catalog::Objects& objects, const CatalogChanges& changes);
-// The inverse of ApplyChanges(). It compares pointers.
-CatalogChanges ChangesBetween(const Catalog::Objects& before, const Catalog::Objects& after);
 
 storage::Key DefinitionKey(TableId id);
 

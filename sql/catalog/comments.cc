@@ -24,7 +24,7 @@ storage::Key CommentKey(TableId table, ColumnId column) {
   return CommentKey(table, CommentOn::kColumn, absl::StrCat(column.value()));
 }
 
-storage::Key CommentKey(const Table& object, TableId database) {
+storage::Key CommentKey(const Object& object, TableId database) {
   if (object.id == kInitialDatabase) return CommentKey(TableId(0), CommentOn::kDatabase);
   if (object.kind != Table::Kind::kSchema || object.id.value() >= kFirstTableId) {
     return CommentKey(object.id, CommentOn::kTable);
@@ -33,9 +33,16 @@ storage::Key CommentKey(const Table& object, TableId database) {
                     object.name);
 }
 
-std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table) {
+std::map<storage::Key, ObjectAddress> CommentableObjects(const Object& object) {
   std::map<storage::Key, ObjectAddress> objects;
-  objects[CommentKey(table.id, CommentOn::kTable)] = {.oid = OidOf(table)};
+  objects[CommentKey(object.id, CommentOn::kTable)] = {.oid = OidOf(object)};
+  if (const auto* const database = object.As<DatabaseDefinition>();
+      database != nullptr && database->initial_schema) {
+    objects[CommentKey(object.id, CommentOn::kSchema, "public")] = {.kind = ObjectClass::kSchema,
+                                                                    .oid = OidOfSchema("public")};
+  }
+  if (!Table::HasKind(object.kind)) return objects;
+  const Table& table = *object.As<Table>();
   for (const Column& column : table.columns) {
     objects[CommentKey(table.id, column.id)] = {.oid = OidOf(table), .column = column.id.value()};
   }
@@ -52,10 +59,6 @@ std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table) {
   for (const ForeignKey& key : table.foreign_keys) {
     objects[CommentKey(table.id, CommentOn::kConstraint, key.name)] = {
         .kind = ObjectClass::kConstraint, .oid = key.oid};
-  }
-  if (table.kind == Table::Kind::kDatabase && table.initial_schema) {
-    objects[CommentKey(table.id, CommentOn::kSchema, "public")] = {.kind = ObjectClass::kSchema,
-                                                                   .oid = OidOfSchema("public")};
   }
   return objects;
 }

@@ -38,10 +38,10 @@ storage::Key CommentKey(TableId table, CommentOn kind, absl::string_view name = 
 // A column is known by its id, so that it can be renamed.
 storage::Key CommentKey(TableId table, ColumnId column);
 // The comment on a whole object of any kind. A built-in schema has one in each `database`.
-storage::Key CommentKey(const Table& object, TableId database);
+storage::Key CommentKey(const Object& object, TableId database);
 
-// The table and its columns, indexes and constraints, by the keys of their comments.
-std::map<storage::Key, ObjectAddress> CommentableObjects(const Table& table);
+// The object and its columns, indexes and constraints, by the keys of their comments.
+std::map<storage::Key, ObjectAddress> CommentableObjects(const Object& object);
 
 // The first argument of the CommentKey() call that returned `key`.
 TableId CommentedObject(absl::string_view key);

@@ -36,7 +36,7 @@ inline constexpr runtime::Duration kLeaseReach = std::chrono::seconds(1);
 // A version of the catalog, in a form that threads can share.
 struct LeasedCatalog {
   uint64_t version = 0;
-  Catalog::Objects objects;
+  ObjectSet objects;
   std::map<storage::Key, std::string> roles;  // All rows of SystemRows::kRoles.
   runtime::Timestamp from;                    // A timestamp at which this version is in force.
   bool begins_at_from = false;                // Just before `from`, its predecessor is in force.

@@ -44,7 +44,7 @@ uint32_t OidOfSchema(absl::string_view name) {
   return 0;
 }
 
-uint32_t OidOf(const Table& table) { return static_cast<uint32_t>(table.id.value()); }
+uint32_t OidOf(const Object& object) { return static_cast<uint32_t>(object.id.value()); }
 
 uint32_t OidOf(const Table& table, const Index& index) {
   if (index.oid != 0) return index.oid;
@@ -66,7 +66,7 @@ CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {
     const uint32_t owner = oid - number + kFirstTableId + (number - kFirstOwned) / kOidsPerObject;
     if (const Table* const table = catalog.FindTable(TableId(owner))) return FindPart(*table, oid);
   }
-  for (const auto& object : catalog.database_objects()) {
+  for (const auto* object : catalog.database_objects()) {
     if (const CatalogObject part = FindPart(*object, oid); part.table != nullptr) return part;
   }
   return {};

@@ -17,7 +17,7 @@ namespace sql {
 // The database template1, which is always empty. Only its own sessions see it in pg_database.
 inline constexpr TableId kTemplateDatabase = TableId(1);
 
-uint32_t OidOf(const Table& table);
+uint32_t OidOf(const Object& object);
 // Returns the OID of an index. A constraint that the index implements has the same OID.
 uint32_t OidOf(const Table& table, const Index& index);
 // Returns the OID of table.checks[check].
@@ -30,8 +30,8 @@ uint32_t OidOfArrayType(const Table& object);
 // constraints. A table that needs more takes unused ids.
 inline constexpr uint32_t kOidsPerObject = 64;
 
-// The object that an OID refers to: a catalog entry, or one of its indexes or constraints. `table`
-// is null for an unknown OID.
+// The object that an OID refers to: a relation or type, or one of its indexes or constraints.
+// `table` is null for an unknown OID.
 struct CatalogObject {
   const Table* table = nullptr;
   const Index* index = nullptr;

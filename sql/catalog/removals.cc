@@ -29,15 +29,17 @@ Task<absl::StatusOr<bool>> IsBeingBuilt(txn::ReadOnly* reads, const RemovedIndex
 
 }  // namespace
 
-RemovedIndex RemovalOf(const Catalog& catalog, const Table& table, IndexId index, uint64_t claim) {
+RemovedIndex RemovalOf(const Catalog& catalog, const Object& object, IndexId index,
+                       uint64_t claim) {
   RemovedIndex removed{.tables = {},
-                       .table = table.id,
+                       .table = object.id,
                        .index = index,
                        .from = runtime::Timestamp::Min(),
                        .claim = claim};
-  if (table.sequence) removed.home = table.sequence->home;
+  const Table* const table = object.As<Table>();
+  if (table != nullptr && table->sequence) removed.home = table->sequence->home;
   if (index == kNoIndex) return removed;
-  removed.tables.push_back(std::make_shared<const Table>(table));
+  removed.tables.push_back(std::make_shared<const Table>(*table));
   while (const std::optional<TableId> parent = removed.tables.back()->interleave_in) {
     removed.tables.push_back(std::make_shared<const Table>(*catalog.FindTable(*parent)));
   }

@@ -26,7 +26,7 @@ namespace sql {
 // the object.
 inline constexpr IndexId kNoIndex = IndexId(0);
 
-RemovedIndex RemovalOf(const Catalog& catalog, const Table& table, IndexId index,
+RemovedIndex RemovalOf(const Catalog& catalog, const Object& object, IndexId index,
                        uint64_t claim = 0);
 storage::Key RemovalKey(const RemovedIndex& removed);
 

@@ -53,10 +53,9 @@ struct AnnouncedChange {
 absl::StatusOr<AnnouncedChange> DecodeChange(const proto::AnnounceRequest& request) {
   AnnouncedChange change{.version = request.version(), .abridged = request.abridged()};
   for (const proto::AnnounceRequest::Definition& definition : request.definitions()) {
-    std::shared_ptr<const Table>& object = change.definitions[TableId(definition.id())];
+    std::shared_ptr<const Object>& object = change.definitions[TableId(definition.id())];
     if (!definition.has_record()) continue;
-    ASSIGN_OR_RETURN(Table table, DecodeTable(definition.record()));
-    object = std::make_shared<const Table>(std::move(table));
+    ASSIGN_OR_RETURN(object, DecodeObject(definition.record()));
   }
   for (const proto::AnnounceRequest::RoleRow& row : request.roles()) {
     change.roles[row.key()] = row.has_value() ? std::optional(row.value()) : std::nullopt;
@@ -67,7 +66,7 @@ absl::StatusOr<AnnouncedChange> DecodeChange(const proto::AnnounceRequest& reque
 std::shared_ptr<const LeasedCatalog> CatalogAfter(const LeasedCatalog& before,
                                                   const AnnouncedChange& change, Timestamp at) {
   LeasedCatalog after{.version = change.version,
-                      .objects = ApplyChanges(before.objects, change.definitions),
+                      .objects = before.objects.With(change.definitions),
                       .roles = before.roles,
                       .from = at,
                       .begins_at_from = true};

@@ -41,11 +41,12 @@ std::vector<Column> ParseColumns(absl::string_view text) {
 std::vector<std::shared_ptr<const Table>> MakeTables() {
   std::vector<std::shared_ptr<const Table>> tables;
   for (const SystemViewColumns& view : kSystemViewColumns) {
-    Table table{.id = TableId(view.id),
-                .schema = std::string(view.schema),
-                .name = std::string(view.name),
-                .kind = Table::Kind::kSystemView,
-                .columns = ParseColumns(view.columns)};
+    Table table{{.id = TableId(view.id),
+                 .schema = std::string(view.schema),
+                 .name = std::string(view.name),
+                 .kind = Table::Kind::kSystemView},
+                {},
+                ParseColumns(view.columns)};
     // In PostgreSQL, catalog tables have a tableoid column and views do not.
     if (view.schema == "pg_catalog" && view.id < kFirstViewId) {
       table.columns.push_back({.id = ColumnId(static_cast<uint32_t>(table.columns.size() + 1)),

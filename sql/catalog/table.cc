@@ -1,8 +1,10 @@
 #include "sql/catalog/table.h"
 
 #include <algorithm>
+#include <set>
 
 #include "runtime/check.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 
@@ -54,8 +56,18 @@ const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
   return nullptr;
 }
 
-bool Table::temporary() const {
-  return (kind == Kind::kSchema ? name : schema).starts_with(kTemporarySchemaPrefix);
+std::vector<ObjectId> Table::UsedObjects() const {
+  std::set<ObjectId> ids;
+  if (interleave_in) ids.insert(*interleave_in);
+  if (sequence && sequence->owner_table) ids.insert(*sequence->owner_table);
+  for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
+  for (const Column& column : columns) {
+    if (column.type.definition) ids.emplace(column.type.definition->oid);
+  }
+  if (view) {
+    for (const Dependency& used : view->dependencies) ids.insert(used.object);
+  }
+  return {ids.begin(), ids.end()};
 }
 
 }  // namespace sql

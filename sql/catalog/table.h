@@ -1,8 +1,7 @@
-// The definitions in the catalog: plain values that plans and codecs read.
+// Table: a relation or a type, as plain values that plans and codecs read.
 //
-// As in pg_class, one record describes every kind of object: a Table is also a view, a sequence, a
-// type, a schema and so on. Expressions and queries are kept as SQL text. In that text, the names
-// of user-defined relations and types are qualified, so it means the same under any search path.
+// Expressions and queries are kept as SQL text. In that text, the names of user-defined relations
+// and types are qualified, so it means the same under any search path.
 #ifndef SQL_CATALOG_TABLE_H_
 #define SQL_CATALOG_TABLE_H_
 
@@ -14,20 +13,15 @@
 #include <vector>
 
 #include "runtime/strong_id.h"
+#include "sql/catalog/object.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
 namespace sql {
 
-// A table's id is also its PostgreSQL OID, so it must fit in 32 bits for clients.
-using TableId = runtime::StrongId<struct TableIdTag, uint64_t>;
 // Column and index ids are unique within a table, and are never reused after a DROP.
 using ColumnId = runtime::StrongId<struct ColumnIdTag, uint32_t>;
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
-
-// The two databases that a cluster starts with. Neither can be dropped.
-inline constexpr TableId kInitialDatabase = TableId(5);  // Named isochron.
-inline constexpr TableId kPostgresDatabase = TableId(4);
 
 // When a constraint is checked. SET CONSTRAINTS switches between the last two.
 enum class Deferral : uint8_t { kNotDeferrable, kInitiallyImmediate, kInitiallyDeferred };
@@ -154,71 +148,44 @@ struct ViewDefinition {
   bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
 };
 
-// A setting's default for new sessions, from ALTER DATABASE ... SET or ALTER ROLE ... SET.
-struct StoredSetting {
-  std::string role;  // Empty for all roles.
-  // The default holds in all databases. The initial database keeps these besides its own.
-  bool every_database = false;
-  std::string name = {};
-  std::string value = {};
-};
-
-struct Table {
-  enum class Kind : uint8_t {
-    kStored,      // A table or, if `view` is set, a materialized view.
-    kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.
-    kView,
-    kSequence,   // Its columns are last_value, log_cnt and is_called.
-    kComposite,  // Its columns are the attributes.
-    kEnum,
-    // Its only column, "value", has the base type, NOT NULL and the default. `checks` read it.
-    kDomain,
-    kSchema,     // `schema` is empty.
-    kExtension,  // `schema` is the schema of CREATE EXTENSION.
-    kDatabase,   // `schema` is empty, and `database` is its own id.
-  };
+// The body of a stored table or a materialized view. It is empty for all other kinds.
+struct TableStorage {
   enum class OnCommit : uint8_t { kPreserveRows, kDeleteRows, kDrop };
 
-  TableId id;
-  std::string schema = "public";
-  std::string name;
-  Kind kind = Kind::kStored;
-  // Sorted by id. Dropped columns are omitted.
-  std::vector<Column> columns;
   // The primary index comes first. Every stored table has one.
   std::vector<Index> indexes = {};
-  std::vector<Check> checks = {};
+  IndexId next_index = IndexId(1);
+  std::vector<ForeignKey> foreign_keys = {};
   // The parent table. This table's primary key starts with the parent's, and each row is stored
   // after its parent row.
   std::optional<TableId> interleave_in = {};
   // The split points of the table's dedicated shards, as written in WITH (split_at = ...).
   std::string split_at = {};
-  // The ids of the next column and index.
-  ColumnId next_column = ColumnId(1);
-  IndexId next_index = IndexId(1);
+  OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
+  // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.
+  uint64_t build_claim = 0;
+};
 
-  TableId database = kInitialDatabase;
-  std::string owner = {};  // A role's name. If empty, the built-in owner (oids.h).
-  std::vector<ForeignKey> foreign_keys = {};
+// The kinds of object that a query can name in FROM or in a cast. They share their columns:
+//   a sequence has last_value, log_cnt and is_called;
+//   a composite type has its attributes, and an enum has none;
+//   a domain has one, "value", with the base type, NOT NULL and the default. `checks` read it.
+struct Table : Object, TableStorage {
+  static bool HasKind(Kind kind) { return kind <= Kind::kDomain; }
+
+  // Sorted by id. Dropped columns are omitted.
+  std::vector<Column> columns = {};
+  ColumnId next_column = ColumnId(1);
+  std::vector<Check> checks = {};
+
+  // The bodies of the other kinds. A materialized view has both storage and a query.
   std::optional<ViewDefinition> view = {};
   std::optional<SequenceDefinition> sequence = {};
   Type type = {};  // For a composite type, an enum or a domain: the type that it defines.
-  OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
-  std::string extension_version = {};
-  // For a database: whether it still has the schema public that it started with.
-  bool initial_schema = true;
-  std::vector<StoredSetting> settings = {};  // For a database, in the order of their creation.
-  // Changes whenever a transaction changes the definition.
-  uint64_t revision = 0;
-  // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.
-  uint64_t build_claim = 0;
 
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
-  // Whether pg_class lists the object.
-  bool is_relation() const { return kind <= Kind::kComposite; }
-  bool is_type() const { return kind >= Kind::kComposite && kind <= Kind::kDomain; }
-  // Whether the object is a session's temporary schema, or is in one.
-  bool temporary() const;
+  // Returns the objects that the definition refers to by id, each once. It may include this one.
+  std::vector<ObjectId> UsedObjects() const;
 
   // Only stored tables have indexes.
   const Index& primary() const { return indexes.front(); }
@@ -233,9 +200,6 @@ struct Table {
   // The referenced columns of a foreign key always have one.
   const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;
 };
-
-// The name of a temporary schema is this prefix and a number.
-inline constexpr std::string_view kTemporarySchemaPrefix = "pg_temp_";
 
 }  // namespace sql
 

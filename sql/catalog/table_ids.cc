@@ -51,7 +51,7 @@ uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) 
   std::array<storage::GroupId, kOwnShardsPart> groups;
   for (uint32_t part = 0; part < kOwnShardsPart; ++part) groups[part] = GroupOf(part, map);
   std::map<storage::GroupId, size_t> tables;
-  for (const auto& table : catalog.tables()) {
+  for (const auto* table : catalog.tables()) {
     if (PartOf(table->id) < kOwnShardsPart) ++tables[groups[PartOf(table->id)]];
   }
   const auto count = [&tables](storage::GroupId group) { return tables[group]; };

@@ -111,12 +111,13 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
 }  // namespace
 
 absl::Status Apply(const AlterTable& written, Editor* editor) {
+  if (!IsInSchema(written.kind)) return AlterUnqualified(written, editor);
   const absl::StatusOr<CatalogObject> found = Resolve(*editor, written.kind, written.table);
   if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
   RETURN_IF_ERROR(RefuseSystemObject(*found->table));
   // ALTER TABLE also applies to other relations, and pg_dump relies on that.
   if (written.kind != ObjectKind::kTable) RETURN_IF_ERROR(CheckKind(*found, written.kind));
-  ASSIGN_OR_RETURN(Table* const table, EditObject(*found->table, editor));
+  Table* const table = editor->Edit(found->table->id);
   if (found->index != nullptr) return AlterIndex(written, table, editor);
 
   std::multimap<Pass, const AlterTable::Action*> passes;

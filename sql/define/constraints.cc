@@ -210,7 +210,7 @@ absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* 
   };
   for (const Table* other : editor->DatabaseObjects()) {
     if (std::ranges::none_of(other->foreign_keys, references_table)) continue;
-    ASSIGN_OR_RETURN(Table* const child, EditObject(*other, editor));
+    Table* const child = editor->Edit(other->id);
     for (ForeignKey& key : child->foreign_keys) {
       if (references_table(key)) key.referenced_side_enabled = action.enabled;
     }

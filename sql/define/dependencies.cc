@@ -14,21 +14,15 @@
 
 namespace sql {
 
-std::vector<TableId> DependenciesOf(const Catalog& catalog, const Table& object) {
+std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object) {
   const Catalog scoped(catalog, {.database = object.database});
   std::set<TableId> ids = {object.database};
-  if (const Table* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
-  if (object.interleave_in) ids.insert(*object.interleave_in);
-  if (object.sequence && object.sequence->owner_table) ids.insert(*object.sequence->owner_table);
-  for (const ForeignKey& key : object.foreign_keys) ids.insert(key.referenced_table);
-  for (const Column& column : object.columns) {
-    if (column.type.definition) ids.emplace(column.type.definition->oid);
-  }
-  if (object.view) {
-    for (const Dependency& used : object.view->dependencies) ids.insert(used.object);
-  }
-  for (const auto& [part, text] : define::TextsOf(object)) {
-    for (const Table* used : define::ObjectsIn(scoped, *text)) ids.insert(used->id);
+  if (const Object* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
+  if (const Table* const table = object.As<Table>()) {
+    for (const ObjectId used : table->UsedObjects()) ids.insert(used);
+    for (const auto& [part, text] : define::TextsOf(*table)) {
+      for (const Table* used : define::ObjectsIn(scoped, *text)) ids.insert(used->id);
+    }
   }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
@@ -53,11 +47,7 @@ Part DroppablePart(const Table& object, const Part& part) {
 void AddObjectDependents(const Table& object, const Table& other, std::vector<Dependent>* found) {
   const Part whole{Part::Kind::kObject, other.id};
   const bool owned = other.sequence && other.sequence->owner_table;
-  if (object.kind == Table::Kind::kSchema) {
-    if (other.schema == object.name) found->push_back({whole, owned});
-    return;
-  }
-  if (other.id == object.id || object.kind == Table::Kind::kExtension) return;
+  if (other.id == object.id) return;
   if (owned && other.sequence->owner_table == object.id) found->push_back({whole, true});
   if (other.interleave_in == object.id) found->push_back({whole});
   for (const ForeignKey& key : other.foreign_keys) {
@@ -110,10 +100,23 @@ void AddIndexDependents(const Table& table, const Index* index, const Table& oth
   }
 }
 
+std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& schema) {
+  std::vector<Dependent> found;
+  for (const Object* object : editor.ObjectsIn(schema.name)) {
+    const Table* const table = object->As<Table>();
+    const bool owned = table != nullptr && table->sequence && table->sequence->owner_table;
+    found.push_back({{Part::Kind::kObject, object->id}, owned});
+  }
+  return found;
+}
+
 }  // namespace
 
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
-  const Table& object = *editor.Find(part.object);
+  const Object& head = *editor.FindObject(part.object);
+  if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
+  if (!Table::HasKind(head.kind)) return {};
+  const Table& object = *head.As<Table>();
   if (part.kind == Part::Kind::kColumn) {
     return ColumnDependents(editor, object, *object.FindColumn(part.name));
   }
@@ -130,7 +133,7 @@ std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
 }
 
 std::string Describe(const Editor& editor, const Part& part) {
-  const Table& object = *editor.Find(part.object);
+  const Object& object = *editor.FindObject(part.object);
   const bool visible = object.schema.empty() ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
   std::string whole = absl::StrCat(object.is_type() ? "type" : NameOf(KindOf(object)), " ",
@@ -143,7 +146,8 @@ std::string Describe(const Editor& editor, const Part& part) {
     case Part::Kind::kDefault:
       return absl::StrCat("default value for column ", part.name, " of ", whole);
     case Part::Kind::kIndex:
-      if (!object.FindIndex(part.name)->constraint) return absl::StrCat("index ", part.name);
+      if (!object.As<Table>()->FindIndex(part.name)->constraint)
+        return absl::StrCat("index ", part.name);
       break;
     case Part::Kind::kCheck:
     case Part::Kind::kForeignKey:

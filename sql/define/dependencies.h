@@ -11,7 +11,7 @@
 namespace sql {
 
 // Returns the objects that must exist for `object` to exist. `catalog` may have any scope.
-std::vector<TableId> DependenciesOf(const Catalog& catalog, const Table& object);
+std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object);
 
 namespace define {
 

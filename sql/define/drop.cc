@@ -93,7 +93,7 @@ absl::Status ReportCascade(const std::vector<Part>& named, const DropSet& set, b
 
 absl::Status ErasePart(const Part& part, Editor* editor) {
   if (part.kind == Part::Kind::kObject) {
-    RemoveObject(*editor->Find(part.object), editor);
+    RemoveObject(*editor->FindObject(part.object), editor);
     return absl::OkStatus();
   }
   Table* const table = editor->Edit(part.object);
@@ -176,6 +176,23 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<
   return absl::OkStatus();
 }
 
+// DROP SCHEMA, DROP EXTENSION and DROP DATABASE.
+absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
+  std::vector<Part> parts;
+  for (const syntax::Name& name : written.names) {
+    const absl::StatusOr<const Object*> found =
+        ResolveUnqualified(*editor, written.kind, name.back());
+    if (!found.ok()) {
+      RETURN_IF_ERROR(editor->SkipIf(written.if_exists, found.status()));
+      continue;
+    }
+    if (written.kind == ObjectKind::kDatabase) return DropDatabase(**found, editor);
+    RETURN_IF_ERROR(RefuseSystemObject(**found));
+    parts.push_back({Part::Kind::kObject, (*found)->id});
+  }
+  return DropParts(parts, written.cascade, editor);
+}
+
 }  // namespace
 
 absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor) {
@@ -189,6 +206,7 @@ absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* edi
 }
 
 absl::Status Apply(const syntax::Drop& written, Editor* editor) {
+  if (!IsInSchema(written.kind)) return DropUnqualified(written, editor);
   std::vector<Part> parts;
   for (const syntax::Name& name : written.names) {
     const absl::StatusOr<CatalogObject> found = Resolve(*editor, written.kind, name);
@@ -197,7 +215,6 @@ absl::Status Apply(const syntax::Drop& written, Editor* editor) {
                                      MissingForDrop(found.status(), written.kind, name.back())));
       continue;
     }
-    if (written.kind == ObjectKind::kDatabase) return DropDatabase(*found->table, editor);
     RETURN_IF_ERROR(RefuseSystemObject(*found->table));
     RETURN_IF_ERROR(CheckKind(*found, written.kind));
     RETURN_IF_ERROR(RefuseInternal(*editor, *found));

@@ -63,7 +63,7 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
 absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
                                       const EditContext& context) {
   RETURN_IF_ERROR(CheckStorable(statement));
-  if (context.catalog->FindTable(context.catalog->scope().database) == nullptr) {
+  if (context.catalog->FindDatabase(context.catalog->scope().database) == nullptr) {
     return define::Error(sqlstate::kInvalidDatabase, "database ",
                          define::Quoted(context.session->database()), " does not exist");
   }
@@ -74,16 +74,17 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
   RETURN_IF_ERROR(define::CheckDependentTexts(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
-  for (Table* object : editor.Changed()) {
+  for (Table* table : editor.Changed()) RETURN_IF_ERROR(AssignOids(context, table));
+  editor.result().changes = editor.Changes();
+  for (const auto& [id, object] : editor.result().changes) {
+    if (object == nullptr) continue;
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
-    RETURN_IF_ERROR(AssignOids(context, object));
     // One unreadable record would make the whole catalog unreadable.
-    if (!DecodeTable(EncodeTable(*object)).ok()) {
+    if (!DecodeObject(EncodeObject(*object)).ok()) {
       return define::Error(sqlstate::kLimitExceeded, "the definition of ",
                            define::Quoted(object->name), " cannot be stored");
     }
   }
-  editor.result().objects = editor.Snapshot();
   return std::move(editor.result());
 }
 

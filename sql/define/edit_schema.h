@@ -52,8 +52,7 @@ struct RowWork {
 };
 
 struct SchemaEdit {
-  // All objects of the cluster, sorted by id. Unchanged objects keep their pointers.
-  Catalog::Objects objects;
+  CatalogChanges changes;
   std::vector<RowWork> row_work = {};
 
   // Fills an empty table or materialized view from a query.

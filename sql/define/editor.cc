@@ -11,19 +11,20 @@
 namespace sql::define {
 
 void Editor::Publish() {
-  published_.push_back(std::make_shared<const Catalog>(original().version(), Snapshot(), scope_));
+  published_.push_back(std::make_shared<const Catalog>(
+      original().version(), original().objects().With(Changes()), scope_));
 }
 
-const Table* Editor::Find(TableId id) const {
+const Object* Editor::FindObject(ObjectId id) const {
   if (removed_.contains(id)) return nullptr;
   const auto edited = edited_.find(id);
-  return edited != edited_.end() ? &edited->second : original().FindTable(id);
+  return edited != edited_.end() ? edited->second.get() : original().Find(id);
 }
 
 CatalogObject Editor::FindRelation(const std::string& schema, const std::string& name) const {
   std::vector<const Table*> candidates = {original().FindTable(schema, name),
                                           original().FindIndexOwner(schema, name)};
-  for (const auto& [id, object] : edited_) candidates.push_back(&object);
+  for (const auto& [id, object] : edited_) candidates.push_back(object->As<Table>());
   for (const Table* candidate : candidates) {
     const Table* const object = candidate == nullptr ? nullptr : Find(candidate->id);
     if (object == nullptr || object->schema != schema || !object->is_relation()) continue;
@@ -33,71 +34,96 @@ CatalogObject Editor::FindRelation(const std::string& schema, const std::string&
   return {};
 }
 
-std::vector<const Table*> Editor::DatabaseObjects() const {
-  std::vector<const Table*> objects;
-  for (const auto& object : original().database_objects()) {
-    if (!edited_.contains(object->id) && !removed_.contains(object->id)) {
-      objects.push_back(object.get());
-    }
-  }
+template <typename T, typename Belongs>
+std::vector<const T*> Editor::WithEdits(std::vector<const T*> listed,
+                                        const Belongs& belongs) const {
+  std::erase_if(listed, [this](const T* object) {
+    return edited_.contains(object->id) || removed_.contains(object->id);
+  });
   for (const auto& [id, object] : edited_) {
-    if (!object.schema.empty() && !removed_.contains(id)) objects.push_back(&object);
+    const T* const typed = object->template As<T>();
+    if (typed != nullptr && !removed_.contains(id) && belongs(*typed)) listed.push_back(typed);
   }
-  return objects;
+  return listed;
+}
+
+std::vector<const Table*> Editor::DatabaseObjects() const {
+  return WithEdits(original().database_objects(), [](const Table&) { return true; });
+}
+
+std::vector<const Table*> Editor::UsersOf(ObjectId id) const {
+  return WithEdits(
+      original().objects().Listed<Table>(ObjectSet::List::UsersOf(id)),
+      [id](const Table& table) { return std::ranges::count(table.UsedObjects(), id) > 0; });
+}
+
+std::vector<const Object*> Editor::ObjectsIn(const std::string& schema) const {
+  return WithEdits(original().ObjectsIn(schema),
+                   [&schema](const Object& object) { return object.schema == schema; });
 }
 
 std::vector<Table*> Editor::Changed() {
   std::vector<Table*> changed;
-  for (auto& [id, object] : edited_) {
-    if (!removed_.contains(id)) changed.push_back(&object);
+  for (const auto& [id, object] : edited_) {
+    Table* const table = object->As<Table>();
+    if (table != nullptr && !removed_.contains(id)) changed.push_back(table);
   }
   return changed;
 }
 
-Catalog::Objects Editor::Snapshot() const {
-  Catalog::Objects objects;
-  for (const auto& object : original().objects()) {
-    if (!edited_.contains(object->id) && !removed_.contains(object->id)) objects.push_back(object);
-  }
+CatalogChanges Editor::Changes() const {
+  CatalogChanges changes;
   for (const auto& [id, object] : edited_) {
-    if (!removed_.contains(id)) objects.push_back(std::make_shared<const Table>(object));
+    if (!removed_.contains(id)) changes[id] = CopyObject(*object);
   }
-  std::ranges::sort(objects, {}, &Table::id);
-  return objects;
+  for (const ObjectId id : removed_) {
+    if (original().objects().Find(id) != nullptr) changes[id] = nullptr;
+  }
+  return changes;
 }
 
-absl::StatusOr<Table*> Editor::Create(Table::Kind kind, std::string schema, std::string name,
+absl::StatusOr<Object*> Editor::CreateObject(Object::Kind kind, std::string schema,
+                                             std::string name, bool own_shards) {
+  ASSIGN_OR_RETURN(const ObjectId id, context_.new_id(own_shards));
+  edited_[id] = NewObject({.id = id,
+                           .schema = std::move(schema),
+                           .name = std::move(name),
+                           .kind = kind,
+                           .database = original().scope().database,
+                           .owner = session().user()});
+  return edited_[id].get();
+}
+
+absl::StatusOr<Table*> Editor::Create(Object::Kind kind, std::string schema, std::string name,
                                       bool own_shards) {
-  ASSIGN_OR_RETURN(const TableId id, context_.new_id(own_shards));
-  return &(edited_[id] = {.id = id,
-                          .schema = std::move(schema),
-                          .name = std::move(name),
-                          .kind = kind,
-                          .columns = {},
-                          .database = original().scope().database,
-                          .owner = session().user()});
+  ASSIGN_OR_RETURN(Object* const object,
+                   CreateObject(kind, std::move(schema), std::move(name), own_shards));
+  return object->As<Table>();
 }
 
 absl::StatusOr<std::string> Editor::UseTemporarySchema() {
   if (!context_.temporary_schema) return NotSupported("a temporary object outside a session");
   scope_.temporary_schema = context_.temporary_schema();
   if (!catalog().HasSchema(scope_.temporary_schema)) {
-    RETURN_IF_ERROR(Create(Table::Kind::kSchema, "", scope_.temporary_schema).status());
+    RETURN_IF_ERROR(CreateObject(Object::Kind::kSchema, "", scope_.temporary_schema).status());
     Publish();
   }
   return scope_.temporary_schema;
 }
 
-Table* Editor::Edit(TableId id) {
-  if (const auto edited = edited_.find(id); edited != edited_.end()) return &edited->second;
-  Table& copy = edited_[id] = *original().FindTable(id);
-  // An older record derives its OIDs from ids and positions, which the edit may change.
-  for (Index& index : copy.indexes) index.oid = OidOf(copy, index);
-  for (size_t i = 0; i < copy.checks.size(); ++i) copy.checks[i].oid = OidOfCheck(copy, i);
-  return &copy;
+Object* Editor::EditObject(ObjectId id) {
+  std::shared_ptr<Object>& copy = edited_[id];
+  if (copy != nullptr) return copy.get();
+  copy = CopyObject(*original().Find(id));
+  if (Table* const table = copy->As<Table>()) {
+    // An older record derives its OIDs from ids and positions, which the edit may change.
+    for (Index& index : table->indexes) index.oid = OidOf(*table, index);
+    for (size_t i = 0; i < table->checks.size(); ++i) table->checks[i].oid = OidOfCheck(*table, i);
+  }
+  return copy.get();
 }
 
-void Editor::SetOwner(const syntax::RoleName& role, Table* object) {
+void Editor::SetOwner(const syntax::RoleName& role, Object* object) {
   object->owner = role.empty() ? session().user() : role;
   if (object->owner != session().user()) result_.required_roles.push_back(role);
 }

@@ -51,26 +51,38 @@ class Editor {
 
   // --- Lookups, which see all changes ---
 
-  const Table* Find(TableId id) const;
+  const Object* FindObject(ObjectId id) const;
+  const Table* Find(TableId id) const { return ObjectAs<Table>(FindObject(id)); }
   // Finds a relation or an index.
   CatalogObject FindRelation(const std::string& schema, const std::string& name) const;
-  // The relations, types and extensions of the session's database.
+  // The relations and types of the session's database. This reads them all, so prefer the next two.
   std::vector<const Table*> DatabaseObjects() const;
-  // The objects that were created or edited, and not removed.
+  // The relations and types that have the object among their UsedObjects().
+  std::vector<const Table*> UsersOf(ObjectId id) const;
+  // The relations, types and extensions of a schema.
+  std::vector<const Object*> ObjectsIn(const std::string& schema) const;
+  // The relations and types that were created or edited, and not removed.
   std::vector<Table*> Changed();
-  // The objects of the cluster, sorted by id.
-  Catalog::Objects Snapshot() const;
+  // Copies all changes so far.
+  CatalogChanges Changes() const;
 
   // --- Changes ---
 
   // Creates an object in the session's database, owned by its user.
-  absl::StatusOr<Table*> Create(Table::Kind kind, std::string schema, std::string name,
+  absl::StatusOr<Object*> CreateObject(Object::Kind kind, std::string schema, std::string name,
+                                       bool own_shards = false);
+  // The same for a relation or a type.
+  absl::StatusOr<Table*> Create(Object::Kind kind, std::string schema, std::string name,
                                 bool own_shards = false);
   // Returns the name of the session's temporary schema, and creates the schema if it is missing.
   absl::StatusOr<std::string> UseTemporarySchema();
-  Table* Edit(TableId id);
+  // Returns the editor's copy of an object, which must be a T.
+  template <typename T = Table>
+  T* Edit(ObjectId id) {
+    return EditObject(id)->As<T>();
+  }
   void Remove(TableId id) { removed_.insert(id); }
-  void SetOwner(const syntax::RoleName& role, Table* object);
+  void SetOwner(const syntax::RoleName& role, Object* object);
 
   // The row work that cannot be derived from the definitions (row_work.h).
   RowWork& WorkOn(TableId table) { return work_.try_emplace(table, RowWork{table}).first->second; }
@@ -82,11 +94,16 @@ class Editor {
   absl::Status SkipIf(bool skip, const absl::Status& error);
 
  private:
+  Object* EditObject(ObjectId id);
+  // Updates a list from the original catalog. `belongs` selects the edited objects for it.
+  template <typename T, typename Belongs>
+  std::vector<const T*> WithEdits(std::vector<const T*> listed, const Belongs& belongs) const;
+
   const EditContext& context_;
   NameScope scope_;
   DateOrder date_order_ = scope_.date_order;
   std::vector<std::shared_ptr<const Catalog>> published_;
-  std::map<TableId, Table> edited_;
+  std::map<ObjectId, std::shared_ptr<Object>> edited_;
   std::set<TableId> removed_;
   std::map<TableId, RowWork> work_;
   SchemaEdit result_;

@@ -81,14 +81,19 @@ absl::StatusOr<storage::Key> FindCommentKey(const syntax::Comment& comment,
   // The session may know its database under an alias.
   if (comment.kind == Kind::kDatabase && comment.name == session.database() &&
       database == kInitialDatabase) {
-    return CommentKey(*catalog.FindTable(database), database);
+    return CommentKey(*catalog.Find(database), database);
   }
   const EditContext context{&catalog, &session};
   const syntax::ObjectKind kind = CommentedKind(comment.kind);
-  ASSIGN_OR_RETURN(
-      const CatalogObject found,
-      define::Resolve(define::Editor(&context), kind,
-                      comment.relation.empty() ? syntax::Name{comment.name} : comment.relation));
+  const define::Editor editor(&context);
+  const syntax::Name name =
+      comment.relation.empty() ? syntax::Name{comment.name} : comment.relation;
+  if (!define::IsInSchema(kind)) {
+    ASSIGN_OR_RETURN(const Object* const named,
+                     define::ResolveUnqualified(editor, kind, name.back()));
+    return CommentKey(*named, database);
+  }
+  ASSIGN_OR_RETURN(const CatalogObject found, define::Resolve(editor, kind, name));
   const Table& object = *found.table;
   if (comment.kind == Kind::kColumn && found.index == nullptr) {
     ASSIGN_OR_RETURN(const size_t column, define::RequireColumn(object, comment.name));

@@ -36,36 +36,18 @@ std::string Join(absl::string_view table, absl::string_view columns, const std::
                       "_", label);
 }
 
-absl::StatusOr<CatalogObject> Existing(const Table* object, const char* state, const char* kind,
+absl::StatusOr<const Object*> Existing(const Object* object, const char* state, const char* kind,
                                        const std::string& name) {
   if (object == nullptr) return Error(state, kind, " ", Quoted(name), " does not exist");
-  return CatalogObject{.table = object};
-}
-
-absl::StatusOr<CatalogObject> ResolveInSchema(const Editor& editor, ObjectKind kind,
-                                              const syntax::Name& name) {
-  std::vector<std::string> path = editor.catalog().lookup_path();
-  if (name.size() > 1) {
-    ASSIGN_OR_RETURN(const CatalogObject schema,
-                     Resolve(editor, ObjectKind::kSchema, {name[name.size() - 2]}));
-    path = {schema.table->name};
-  }
-  const bool type = kind == ObjectKind::kType || kind == ObjectKind::kDomain;
-  for (const std::string& schema : path) {
-    const CatalogObject found = type ? CatalogObject{editor.catalog().FindType(schema, name.back())}
-                                     : editor.FindRelation(schema, name.back());
-    if (found.table != nullptr) return found;
-  }
-  return Existing(nullptr, type ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable,
-                  type ? "type" : "relation", absl::StrJoin(name, "."));
+  return object;
 }
 
 }  // namespace
 
-ObjectKind KindOf(const Table& object) {
+ObjectKind KindOf(const Object& object) {
   switch (object.kind) {
     case Table::Kind::kStored:
-      return object.view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
+      return object.As<Table>()->view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
     case Table::Kind::kSystemView:
       break;
     case Table::Kind::kComposite:
@@ -87,7 +69,7 @@ ObjectKind KindOf(const Table& object) {
   return ObjectKind::kTable;
 }
 
-std::string QualifiedName(const Table& object) {
+std::string QualifiedName(const Object& object) {
   return absl::StrCat(QuoteIdentifier(object.schema), ".", QuoteIdentifier(object.name));
 }
 
@@ -97,20 +79,39 @@ std::string OfRelation(const char* part, const std::string& name, const Table& t
                       Quoted(table.name));
 }
 
+bool IsInSchema(ObjectKind kind) {
+  return kind != ObjectKind::kSchema && kind != ObjectKind::kDatabase &&
+         kind != ObjectKind::kExtension;
+}
+
+absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKind kind,
+                                                 const std::string& name) {
+  const Catalog& catalog = editor.catalog();
+  if (kind == ObjectKind::kSchema) {
+    return Existing(catalog.FindSchema(name), sqlstate::kInvalidSchema, "schema", name);
+  }
+  if (kind == ObjectKind::kDatabase) {
+    return Existing(catalog.FindDatabase(name), sqlstate::kInvalidDatabase, "database", name);
+  }
+  return Existing(catalog.FindExtension(name), sqlstate::kUndefinedObject, "extension", name);
+}
+
 absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,
                                       const syntax::Name& name) {
-  const Catalog& catalog = editor.catalog();
-  const std::string& last = name.back();
-  switch (kind) {
-    case ObjectKind::kSchema:
-      return Existing(catalog.FindSchema(last), sqlstate::kInvalidSchema, "schema", last);
-    case ObjectKind::kDatabase:
-      return Existing(catalog.FindDatabase(last), sqlstate::kInvalidDatabase, "database", last);
-    case ObjectKind::kExtension:
-      return Existing(catalog.FindExtension(last), sqlstate::kUndefinedObject, "extension", last);
-    default:
-      return ResolveInSchema(editor, kind, name);
+  std::vector<std::string> path = editor.catalog().lookup_path();
+  if (name.size() > 1) {
+    ASSIGN_OR_RETURN(const Object* const schema,
+                     ResolveUnqualified(editor, ObjectKind::kSchema, name[name.size() - 2]));
+    path = {schema->name};
   }
+  const bool type = kind == ObjectKind::kType || kind == ObjectKind::kDomain;
+  for (const std::string& schema : path) {
+    const CatalogObject found = type ? CatalogObject{editor.catalog().FindType(schema, name.back())}
+                                     : editor.FindRelation(schema, name.back());
+    if (found.table != nullptr) return found;
+  }
+  return Error(type ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable,
+               type ? "type " : "relation ", Quoted(absl::StrJoin(name, ".")), " does not exist");
 }
 
 absl::Status CheckKind(const CatalogObject& object, ObjectKind kind) {
@@ -123,7 +124,7 @@ absl::Status CheckKind(const CatalogObject& object, ObjectKind kind) {
                kind == ObjectKind::kIndex ? " is not an " : " is not a ", NameOf(kind));
 }
 
-absl::Status RefuseSystemObject(const Table& object) {
+absl::Status RefuseSystemObject(const Object& object) {
   if (object.kind == Table::Kind::kSystemView) {
     return Error(sqlstate::kInsufficientPrivilege, "permission denied: ", Quoted(object.name),
                  " is a system catalog");
@@ -163,12 +164,13 @@ absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool tempor
   if (schema == "pg_temp" || schema == catalog.scope().temporary_schema) {
     return editor->UseTemporarySchema();
   }
-  ASSIGN_OR_RETURN(const CatalogObject found, Resolve(*editor, ObjectKind::kSchema, {schema}));
-  if (!RefuseSystemObject(*found.table).ok()) {
+  ASSIGN_OR_RETURN(const Object* const found,
+                   ResolveUnqualified(*editor, ObjectKind::kSchema, schema));
+  if (!RefuseSystemObject(*found).ok()) {
     return Error(sqlstate::kInsufficientPrivilege, "permission denied to create ",
                  Quoted(schema + "." + name.back()));
   }
-  if (found.table->temporary()) {
+  if (found->temporary()) {
     return Error(sqlstate::kInvalidTableDefinition,
                  "cannot create relations in temporary schemas of other sessions");
   }

@@ -13,20 +13,25 @@ namespace sql::define {
 
 // --- Existing objects ---
 
-syntax::ObjectKind KindOf(const Table& object);
+syntax::ObjectKind KindOf(const Object& object);
 // Returns the name as stored SQL text has it: public."Orders".
-std::string QualifiedName(const Table& object);
+std::string QualifiedName(const Object& object);
 // Returns a phrase for messages: column "a" of relation "t".
 std::string OfRelation(const char* part, const std::string& name, const Table& table);
 
-// Finds an object among those that share their names with `kind`: relations, types, schemas and so
-// on. Fails if there is none. The object may be of another kind.
+// Whether objects of this kind are relations, indexes or types, whose names include a schema.
+bool IsInSchema(syntax::ObjectKind kind);
+// Finds a schema, a database or an extension. Fails if there is none.
+absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, syntax::ObjectKind kind,
+                                                 const std::string& name);
+// Finds an object among those that share their names with `kind`, for which IsInSchema() holds.
+// Fails if there is none. The object may be of another kind.
 absl::StatusOr<CatalogObject> Resolve(const Editor& editor, syntax::ObjectKind kind,
                                       const syntax::Name& name);
 // Fails with 42809 if the object is of another kind.
 absl::Status CheckKind(const CatalogObject& object, syntax::ObjectKind kind);
 // Fails with 42501 for a system view or a system schema.
-absl::Status RefuseSystemObject(const Table& object);
+absl::Status RefuseSystemObject(const Object& object);
 // Combines the three functions above.
 absl::StatusOr<const Table*> Require(const Editor& editor, syntax::ObjectKind kind,
                                      const syntax::Name& name);

@@ -24,8 +24,8 @@ struct Extension {
 };
 constexpr Extension kExtensions[] = {{"pgcrypto", "1.3"}, {"plpgsql", "1.0"}, {"uuid-ossp", "1.1"}};
 
-bool IsInitialSchema(const Table& object) {
-  return object.kind == Table::Kind::kSchema && object.id.value() < kFirstTableId;
+bool IsInitialSchema(const Object& object) {
+  return object.kind == Object::Kind::kSchema && object.id.value() < kFirstTableId;
 }
 
 // All databases have the same properties, so an option can only confirm them.
@@ -56,8 +56,6 @@ absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
                       option.position);
 }
 
-}  // namespace
-
 absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name) {
   if (name.starts_with("pg_")) {
     return SqlError({.sqlstate = sqlstate::kReservedName,
@@ -68,35 +66,7 @@ absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name) 
   return Error(sqlstate::kDuplicateSchema, "schema ", Quoted(name), " already exists");
 }
 
-absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
-  std::string name = written.name.empty() ? written.owner : written.name;
-  if (name.empty()) name = editor->session().user();
-  if (const absl::Status free = CheckSchemaNameFree(*editor, name); !free.ok()) {
-    return editor->SkipIf(written.if_not_exists && HasState(free, sqlstate::kDuplicateSchema),
-                          free);
-  }
-  ASSIGN_OR_RETURN(Table* const schema, editor->Create(Table::Kind::kSchema, "", name));
-  editor->SetOwner(written.owner, schema);
-  return absl::OkStatus();
-}
-
-absl::StatusOr<Table*> EditObject(const Table& object, Editor* editor) {
-  if (!IsInitialSchema(object)) return editor->Edit(object.id);
-  RemoveObject(object, editor);
-  ASSIGN_OR_RETURN(Table* const schema, editor->Create(Table::Kind::kSchema, "", object.name));
-  editor->result().copied_comments.emplace_back(CommentKey(object, schema->database),
-                                                CommentKey(*schema, schema->database));
-  return schema;
-}
-
-void RemoveObject(const Table& object, Editor* editor) {
-  if (IsInitialSchema(object)) {
-    editor->Edit(editor->original().scope().database)->initial_schema = false;
-  } else {
-    editor->Remove(object.id);
-  }
-}
-
+// Warns if clients could reach the initial database under this name until now.
 absl::Status CheckDatabaseNameFree(const std::string& name, Editor* editor) {
   const std::vector<std::string>& aliases = editor->context().database_aliases;
   if (editor->catalog().FindDatabase(name) != nullptr || name == editor->session().database() ||
@@ -113,9 +83,90 @@ absl::Status CheckDatabaseNameFree(const std::string& name, Editor* editor) {
   return absl::OkStatus();
 }
 
+// Fails for the session's own database and the built-in ones. `verb` is "drop" or "rename".
+absl::Status CheckDatabaseUnused(const Editor& editor, const Object& database, const char* verb) {
+  if (database.id == editor.original().scope().database) {
+    return Error(sqlstate::kObjectInUse, "cannot ", verb, " the currently open database");
+  }
+  if (database.id.value() >= kFirstTableId) return absl::OkStatus();
+  return Error(sqlstate::kWrongObjectType, "cannot ", verb, " built-in database ",
+               Quoted(database.name));
+}
+
+absl::Status RenameSchema(const std::string& name, Object* schema, Editor* editor) {
+  RETURN_IF_ERROR(CheckSchemaNameFree(*editor, name));
+  if (schema->temporary()) return NotSupported("renaming a temporary schema");
+  for (const Object* object : editor->ObjectsIn(schema->name)) {
+    RETURN_IF_ERROR(MoveObject(name, object->name, editor->Edit<Object>(object->id), editor));
+  }
+  schema->name = name;
+  return absl::OkStatus();
+}
+
+absl::Status RenameDatabase(const std::string& name, Object* database, Editor* editor) {
+  RETURN_IF_ERROR(CheckDatabaseUnused(*editor, *database, "rename"));
+  RETURN_IF_ERROR(CheckDatabaseNameFree(name, editor));
+  database->name = name;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
+  const absl::StatusOr<const Object*> found =
+      ResolveUnqualified(*editor, written.kind, written.table.back());
+  if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
+  RETURN_IF_ERROR(RefuseSystemObject(**found));
+  ASSIGN_OR_RETURN(Object* const object, EditObject(**found, editor));
+  // The grammar allows one action, which is one of these three.
+  const AlterTable::Action& action = written.actions.front();
+  if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&action)) {
+    return object->kind == Object::Kind::kSchema ? RenameSchema(rename->to, object, editor)
+                                                 : RenameDatabase(rename->to, object, editor);
+  }
+  if (const auto* const set = std::get_if<AlterTable::SetOwner>(&action)) {
+    editor->SetOwner(set->owner, object);
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(object->schema,
+                   TargetSchema(*editor, std::get<AlterTable::SetSchema>(action), *object));
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
+  std::string name = written.name.empty() ? written.owner : written.name;
+  if (name.empty()) name = editor->session().user();
+  if (const absl::Status free = CheckSchemaNameFree(*editor, name); !free.ok()) {
+    return editor->SkipIf(written.if_not_exists && HasState(free, sqlstate::kDuplicateSchema),
+                          free);
+  }
+  ASSIGN_OR_RETURN(Object* const schema, editor->CreateObject(Object::Kind::kSchema, "", name));
+  editor->SetOwner(written.owner, schema);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor) {
+  if (!IsInitialSchema(object)) return editor->Edit<Object>(object.id);
+  RemoveObject(object, editor);
+  ASSIGN_OR_RETURN(Object* const schema,
+                   editor->CreateObject(Object::Kind::kSchema, "", object.name));
+  editor->result().copied_comments.emplace_back(CommentKey(object, schema->database),
+                                                CommentKey(*schema, schema->database));
+  return schema;
+}
+
+void RemoveObject(const Object& object, Editor* editor) {
+  if (IsInitialSchema(object)) {
+    editor->Edit<DatabaseDefinition>(editor->original().scope().database)->initial_schema = false;
+  } else {
+    editor->Remove(object.id);
+  }
+}
+
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
   RETURN_IF_ERROR(CheckDatabaseNameFree(written.name, editor));
-  ASSIGN_OR_RETURN(Table* const database, editor->Create(Table::Kind::kDatabase, "", written.name));
+  ASSIGN_OR_RETURN(Object* const database,
+                   editor->CreateObject(Object::Kind::kDatabase, "", written.name));
   database->database = database->id;
   for (const syntax::StorageParameter& option : written.options) {
     if (option.name == "owner") {
@@ -127,18 +178,9 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
   return absl::OkStatus();
 }
 
-absl::Status CheckDatabaseUnused(const Editor& editor, const Table& database, const char* verb) {
-  if (database.id == editor.original().scope().database) {
-    return Error(sqlstate::kObjectInUse, "cannot ", verb, " the currently open database");
-  }
-  if (database.id.value() >= kFirstTableId) return absl::OkStatus();
-  return Error(sqlstate::kWrongObjectType, "cannot ", verb, " built-in database ",
-               Quoted(database.name));
-}
-
-absl::Status DropDatabase(const Table& database, Editor* editor) {
+absl::Status DropDatabase(const Object& database, Editor* editor) {
   RETURN_IF_ERROR(CheckDatabaseUnused(*editor, database, "drop"));
-  for (const auto& object : editor->original().objects()) {
+  for (const Object* object : editor->original().objects().Listed()) {
     if (object->database == database.id) editor->Remove(object->id);
   }
   return absl::OkStatus();
@@ -166,11 +208,11 @@ absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
   } else if (schema.empty()) {
     ASSIGN_OR_RETURN(schema, CreationSchema({written.name}, /*temporary=*/false, editor));
   }
-  ASSIGN_OR_RETURN(const CatalogObject home,
-                   Resolve(*editor, syntax::ObjectKind::kSchema, {schema}));
-  ASSIGN_OR_RETURN(Table* const extension,
-                   editor->Create(Table::Kind::kExtension, home.table->name, written.name));
-  extension->extension_version = known->version;
+  ASSIGN_OR_RETURN(const Object* const home,
+                   ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));
+  ASSIGN_OR_RETURN(Object* const extension,
+                   editor->CreateObject(Object::Kind::kExtension, home->name, written.name));
+  extension->As<ExtensionDefinition>()->version = known->version;
   return absl::OkStatus();
 }
 

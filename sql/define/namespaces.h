@@ -13,16 +13,13 @@
 
 namespace sql::define {
 
-absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name);
-// Warns if clients could reach the initial database under this name until now.
-absl::Status CheckDatabaseNameFree(const std::string& name, Editor* editor);
-// Fails for the session's own database and the built-in ones. `verb` is "drop" or "rename".
-absl::Status CheckDatabaseUnused(const Editor& editor, const Table& database, const char* verb);
-absl::Status DropDatabase(const Table& database, Editor* editor);
+// Applies ALTER SCHEMA, ALTER DATABASE or ALTER EXTENSION.
+absl::Status AlterUnqualified(const syntax::AlterTable& written, Editor* editor);
+absl::Status DropDatabase(const Object& database, Editor* editor);
 
 // Like Editor::Edit() and Editor::Remove(), but also for the initial schema.
-absl::StatusOr<Table*> EditObject(const Table& object, Editor* editor);
-void RemoveObject(const Table& object, Editor* editor);
+absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor);
+void RemoveObject(const Object& object, Editor* editor);
 
 }  // namespace sql::define
 

@@ -12,7 +12,6 @@
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
-#include "sql/define/namespaces.h"
 #include "sql/define/sequences.h"
 #include "sql/define/texts.h"
 #include "sql/define/views.h"
@@ -66,17 +65,6 @@ absl::Status MoveIfFree(const std::string& schema, const std::string& name, Tabl
   return absl::OkStatus();
 }
 
-absl::Status RenameSchema(const std::string& name, Table* schema, Editor* editor) {
-  RETURN_IF_ERROR(CheckSchemaNameFree(*editor, name));
-  if (schema->temporary()) return NotSupported("renaming a temporary schema");
-  for (const Table* object : editor->DatabaseObjects()) {
-    if (object->schema != schema->name) continue;
-    RETURN_IF_ERROR(Move(name, object->name, editor->Edit(object->id), editor));
-  }
-  schema->name = name;
-  return absl::OkStatus();
-}
-
 void MoveComment(const Table& table, CommentOn kind, const std::string& from, const std::string& to,
                  Editor* editor) {
   editor->result().copied_comments.emplace_back(CommentKey(table.id, kind, from),
@@ -93,36 +81,41 @@ bool RenameIn(std::vector<T>* parts, const std::string& from, const std::string&
 
 }  // namespace
 
-absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* editor) {
-  if (table->kind == Table::Kind::kSchema) return RenameSchema(action.to, table, editor);
-  if (table->kind != Table::Kind::kDatabase) {
-    return MoveIfFree(table->schema, action.to, table, editor);
-  }
-  RETURN_IF_ERROR(CheckDatabaseUnused(*editor, *table, "rename"));
-  RETURN_IF_ERROR(CheckDatabaseNameFree(action.to, editor));
-  table->name = action.to;
+absl::Status MoveObject(const std::string& schema, const std::string& name, Object* object,
+                        Editor* editor) {
+  if (Table* const table = object->As<Table>()) return Move(schema, name, table, editor);
+  object->schema = schema;
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::string> TargetSchema(const Editor& editor, const AlterTable::SetSchema& action,
+                                         const Object& object) {
+  ASSIGN_OR_RETURN(const Object* const schema,
+                   ResolveUnqualified(editor, syntax::ObjectKind::kSchema, action.schema));
+  RETURN_IF_ERROR(RefuseSystemObject(*schema));
+  if (!schema->temporary() && !object.temporary()) return schema->name;
+  return Error(sqlstate::kFeatureNotSupported,
+               "cannot move objects into or out of temporary schemas");
+}
+
+absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* editor) {
+  return MoveIfFree(table->schema, action.to, table, editor);
+}
+
 absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* editor) {
-  ASSIGN_OR_RETURN(const Table* const schema,
-                   Require(*editor, syntax::ObjectKind::kSchema, {action.schema}));
-  if (schema->temporary() || table->temporary()) {
-    return Error(sqlstate::kFeatureNotSupported,
-                 "cannot move objects into or out of temporary schemas");
-  }
+  ASSIGN_OR_RETURN(const std::string schema, TargetSchema(*editor, action, *table));
   if (table->sequence && table->sequence->owner_table) {
     return Error(sqlstate::kFeatureNotSupported,
                  "cannot move an owned sequence into another schema");
   }
-  if (schema->name == table->schema) return absl::OkStatus();
+  if (schema == table->schema) return absl::OkStatus();
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
-    RETURN_IF_ERROR(MoveIfFree(schema->name, owned->name, editor->Edit(owned->id), editor));
+    RETURN_IF_ERROR(MoveIfFree(schema, owned->name, editor->Edit(owned->id), editor));
   }
-  const absl::Status moved = MoveIfFree(schema->name, table->name, table, editor);
+  const absl::Status moved = MoveIfFree(schema, table->name, table, editor);
   if (moved.ok()) return absl::OkStatus();
   const ErrorReport conflict = ReportOf(moved);
-  return Error(conflict.sqlstate.c_str(), conflict.message, " in schema ", Quoted(schema->name));
+  return Error(conflict.sqlstate.c_str(), conflict.message, " in schema ", Quoted(schema));
 }
 
 absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor) {

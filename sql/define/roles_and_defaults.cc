@@ -11,18 +11,19 @@ namespace sql::define {
 namespace {
 
 // Returns the database that keeps the defaults. It may be named by an alias.
-absl::StatusOr<const Table*> KeeperOfDefaults(const Editor& editor, const std::string& name) {
-  if (name == editor.session().database()) return editor.Find(editor.original().scope().database);
+absl::StatusOr<const Object*> KeeperOfDefaults(const Editor& editor, const std::string& name) {
+  const Catalog& catalog = editor.original();
+  if (name == editor.session().database()) return catalog.Find(catalog.scope().database);
   if (name.empty() || std::ranges::count(editor.context().database_aliases, name) > 0) {
-    return editor.Find(kInitialDatabase);
+    return catalog.Find(kInitialDatabase);
   }
-  return Require(editor, syntax::ObjectKind::kDatabase, {name});
+  return ResolveUnqualified(editor, syntax::ObjectKind::kDatabase, name);
 }
 
 }  // namespace
 
 absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
-  ASSIGN_OR_RETURN(const Table* const keeper, KeeperOfDefaults(*editor, written.database));
+  ASSIGN_OR_RETURN(const Object* const keeper, KeeperOfDefaults(*editor, written.database));
   StoredSetting setting;
   if (!written.setting.empty()) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
@@ -34,23 +35,25 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
            (setting.name.empty() || other.name == setting.name);
   };
   if (written.resets()) {
-    if (std::ranges::any_of(keeper->settings, is_named)) {
-      std::erase_if(editor->Edit(keeper->id)->settings, is_named);
+    if (std::ranges::any_of(keeper->As<DatabaseDefinition>()->settings, is_named)) {
+      std::erase_if(editor->Edit<DatabaseDefinition>(keeper->id)->settings, is_named);
     }
     return absl::OkStatus();
   }
-  std::vector<StoredSetting>& settings = editor->Edit(keeper->id)->settings;
+  std::vector<StoredSetting>& settings = editor->Edit<DatabaseDefinition>(keeper->id)->settings;
   const auto old = std::ranges::find_if(settings, is_named);
   (old != settings.end() ? *old : settings.emplace_back()) = setting;
   return absl::OkStatus();
 }
 
 absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
-  for (const auto& object : editor->original().objects()) {
-    if (object->owner == written.from) editor->Edit(object->id)->owner = written.to;
-    for (size_t i = 0; i < object->settings.size(); ++i) {
-      if (object->settings[i].role != written.from) continue;
-      editor->Edit(object->id)->settings[i].role = written.to;
+  for (const Object* object : editor->original().objects().Listed()) {
+    if (object->owner == written.from) editor->Edit<Object>(object->id)->owner = written.to;
+  }
+  for (const DatabaseDefinition* database : editor->original().databases()) {
+    for (size_t i = 0; i < database->settings.size(); ++i) {
+      if (database->settings[i].role != written.from) continue;
+      editor->Edit<DatabaseDefinition>(database->id)->settings[i].role = written.to;
     }
   }
   return absl::OkStatus();

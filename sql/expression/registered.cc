@@ -135,7 +135,7 @@ absl::StatusOr<int64_t> FindFunction(const FunctionLibrary& library, absl::strin
 
 absl::StatusOr<int64_t> FindSchema(const Catalog& catalog, absl::string_view text) {
   ASSIGN_OR_RETURN(const std::vector<std::string> parts, SplitIdentifiers(text));
-  const Table* const schema = parts.size() == 1 ? catalog.FindSchema(parts[0]) : nullptr;
+  const Object* const schema = parts.size() == 1 ? catalog.FindSchema(parts[0]) : nullptr;
   if (schema != nullptr) return OidOf(*schema);
   return SqlError(sqlstate::kInvalidSchema, absl::StrCat("schema \"", text, "\" does not exist"));
 }
@@ -177,7 +177,7 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
     return named ? ShownName(NamingCatalog(in), *named) : absl::StrCat(oid);
   }
   if (type == TypeId::kRegnamespace) {
-    for (const Table* const schema : NamingCatalog(in).schemas()) {
+    for (const Object* const schema : NamingCatalog(in).schemas()) {
       if (OidOf(*schema) == oid) return QuoteIdentifier(schema->name);
     }
     return absl::StrCat(oid);

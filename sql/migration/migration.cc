@@ -31,6 +31,7 @@ bool IsSameReference(const ForeignKey& a, const ForeignKey& b) {
 // `old` or `table` is null if the table is created or dropped.
 void AddAffected(const Catalog& before, const Table* old, const Table* table,
                  std::set<TableId>* affected) {
+  if (old == nullptr && table == nullptr) return;  // The object is of another kind.
   const Table& any = old != nullptr ? *old : *table;
   if (const Table* const parent =
           any.interleave_in ? before.FindTable(*any.interleave_in) : nullptr) {
@@ -56,6 +57,21 @@ IndexProgress InitialProgress(const RowJob& job) {
   if (indexes.empty()) return {};
   return {.table = OidOf(table),
           .index = indexes.size() == 1 ? OidOf(table, *table.FindIndex(indexes.front())) : 0};
+}
+
+// `object` is the new definition of `old`, or null.
+std::vector<IndexId> DroppedIndexes(const Object& old, const Object* object) {
+  // A sequence has its counter under its id, and a database its large objects.
+  if (old.kind == Object::Kind::kSequence || old.kind == Object::Kind::kDatabase) {
+    return object == nullptr ? std::vector{kNoIndex} : std::vector<IndexId>();
+  }
+  std::vector<IndexId> gone;
+  if (old.kind != Object::Kind::kStored) return gone;
+  const Table* const table = ObjectAs<Table>(object);
+  for (const Index& index : old.As<Table>()->indexes) {
+    if (table == nullptr || table->FindIndex(index.id) == nullptr) gone.push_back(index.id);
+  }
+  return gone;
 }
 
 // Adds the tables as they are in `catalog`, so that they get new revisions.
@@ -96,13 +112,14 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     for (; !ids.empty(); ids.pop_back()) service_.table_ids().GiveBack(ids.back());
     co_return edit.status();
   }
-  CatalogChanges changes = ChangesBetween(context.catalog->objects(), edit->objects);
+  CatalogChanges changes = std::move(edit->changes);
   SchemaStep step{.before = catalog_.current(),
                   .edit = *std::move(edit),
                   .changes = std::move(changes),
                   .new_ids = std::move(ids)};
   for (const auto& [id, object] : step.changes) {
-    AddAffected(*step.before, step.before->FindTable(id), object.get(), &step.affected);
+    AddAffected(*step.before, step.before->FindTable(id), ObjectAs<Table>(object.get()),
+                &step.affected);
   }
   for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
   co_return step;
@@ -233,16 +250,9 @@ Task<absl::Status> Migration::RunInTransaction(RowJob* job) {
 
 absl::Status Migration::RecordRemovals(const SchemaStep& step) {
   for (const auto& [id, object] : step.changes) {
-    const Table* const old = step.before->FindTable(id);
+    const Object* const old = step.before->Find(id);
     if (old == nullptr) continue;
-    std::vector<IndexId> gone;
-    // A sequence has its counter under its id, and a database its large objects.
-    const bool has_keys = old->sequence || old->kind == Table::Kind::kDatabase;
-    if (has_keys && object == nullptr) gone.push_back(kNoIndex);
-    for (const Index& index : old->indexes) {
-      if (object == nullptr || object->FindIndex(index.id) == nullptr) gone.push_back(index.id);
-    }
-    for (const IndexId index : gone) {
+    for (const IndexId index : DroppedIndexes(*old, object.get())) {
       const RemovedIndex removal = RemovalOf(*step.before, *old, index);
       RETURN_IF_ERROR(rows_.Put(RemovalKey(removal), EncodeRemoved(removal)));
       has_removals_ = true;
@@ -259,7 +269,7 @@ Task<absl::Status> Migration::UpdateComments(const SchemaStep* step) {
     if (text.front()) CO_RETURN_IF_ERROR(rows_.Put(to, *text.front()));
   }
   for (const auto& [id, object] : step->changes) {
-    const Table* const old = step->before->FindTable(id);
+    const Object* const old = step->before->Find(id);
     if (old == nullptr) continue;
     std::map<storage::Key, ObjectAddress> gone = CommentableObjects(*old);
     if (object != nullptr) {

@@ -24,8 +24,8 @@ Task<absl::Status> ClearClaim(uint64_t claim, TransactionCatalog* catalog,
                               txn::Transaction* transaction) {
   CO_RETURN_IF_ERROR(co_await catalog->Refresh());
   CatalogChanges claimed;
-  for (const auto& table : catalog->committed()->tables()) {
-    if (table->build_claim == claim) claimed[table->id] = table;
+  for (const auto* table : catalog->committed()->tables()) {
+    if (table->build_claim == claim) claimed[table->id] = CopyObject(*table);
   }
   catalog->Change(claimed);
   co_return (co_await catalog->PrepareCommit(transaction, /*build_claim=*/0)).status();
@@ -79,7 +79,7 @@ Task<void> SchemaService::SweepForever() {
 
 Task<absl::Status> SchemaService::Sweep() {
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
-  for (const auto& table : lease.catalog->tables()) {
+  for (const auto* table : lease.catalog->tables()) {
     if (table->build_claim != 0) Supervise(table->build_claim);
   }
   CO_RETURN_IF_ERROR(co_await removals_.TakeOver());

@@ -23,7 +23,7 @@ constexpr size_t kLeasedBytesMax = 256 << 10;
 constexpr int kLeasedCommitsMax = 2;
 
 std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
-  const Table* const object = catalog.FindTable(id);
+  const Object* const object = catalog.Find(id);
   if (object == nullptr) return std::nullopt;
   return object->revision;
 }
@@ -38,15 +38,15 @@ TransactionCatalog::Usage& TransactionCatalog::Use(TableId id) {
   auto* const found = std::ranges::lower_bound(uses_, id, {}, &Usage::id);
   if (found != uses_.end() && found->id == id) return *found;
   Usage usage{.id = id};
-  if (const Table* const object = committed_->FindTable(id)) {
+  if (const Object* const object = committed_->Find(id)) {
     usage.revision = object->revision;
-    usage.build_claim = object->build_claim;
+    if (const Table* const table = object->As<Table>()) usage.build_claim = table->build_claim;
   }
   return *uses_.insert(found, usage);
 }
 
 absl::Status TransactionCatalog::Changed(TableId id) const {
-  const Table* const object = committed_->FindTable(id);
+  const Object* const object = committed_->Find(id);
   return absl::AbortedError(
       absl::StrCat("another transaction changed the definition of \"",
                    object != nullptr ? object->name : absl::StrCat(id.value()), "\""));
@@ -70,23 +70,22 @@ absl::Status TransactionCatalog::Advance(std::shared_ptr<const Catalog> newest) 
 
 // --- Own changes ---
 
-std::set<TransactionCatalog::Name> TransactionCatalog::NamesOf(const Table& object) {
-  if (object.kind == Table::Kind::kDatabase) return {{TableId(), "", object.name}};
-  if (object.kind == Table::Kind::kExtension) return {{object.database, "", object.name}};
-  std::set<Name> names = {{object.database, object.schema, object.name}};
-  for (const Index& index : object.indexes)
-    names.emplace(object.database, object.schema, index.name);
+// Relations, indexes and types exclude each other's names, so the name space is left out.
+std::set<TransactionCatalog::Name> TransactionCatalog::TakenNames(const Object& object) {
+  std::set<Name> names;
+  for (const ObjectName& name : NamesOf(object))
+    names.emplace(name.database, name.schema, name.name);
   return names;
 }
 
 // An edit also relies on the absence of other objects: of namesakes and of further dependents.
 absl::Status TransactionCatalog::CheckEditsAgainst(const Catalog& newest) const {
-  for (const auto& [id, object] : ChangesBetween(committed_->objects(), newest.objects())) {
+  for (const auto& [id, object] : newest.objects().ChangesSince(committed_->objects())) {
     if (object == nullptr || RevisionIn(*committed_, id) == object->revision ||
         std::ranges::binary_search(uses_, id, {}, &Usage::id)) {
       continue;
     }
-    for (const Name& name : NamesOf(*object)) {
+    for (const Name& name : TakenNames(*object)) {
       if (!edited_names_.contains(name)) continue;
       return absl::AbortedError(
           absl::StrCat("another transaction took the name \"", std::get<2>(name), "\""));
@@ -111,7 +110,7 @@ void TransactionCatalog::Change(const CatalogChanges& changes) {
   Rebuild();
   for (const auto& [id, object] : changes) {
     if (object == nullptr) continue;
-    edited_names_.merge(NamesOf(*object));
+    edited_names_.merge(TakenNames(*object));
     for (const TableId needed : DependenciesOf(*edited_, *object)) Use(needed);
   }
 }
@@ -131,14 +130,14 @@ void TransactionCatalog::Rebuild() {
   for (auto& [id, object] : changes_) {
     // A build that was rolled back has left entries under the index ids that it reserved.
     const Table* const stored = committed_->FindTable(id);
-    if (object == nullptr || stored == nullptr || stored->next_index <= object->next_index)
-      continue;
-    auto raised = std::make_shared<Table>(*object);
+    const Table* const table = ObjectAs<Table>(object.get());
+    if (table == nullptr || stored == nullptr || stored->next_index <= table->next_index) continue;
+    auto raised = std::make_shared<Table>(*table);
     raised->next_index = stored->next_index;
     object = std::move(raised);
   }
   edited_ = std::make_shared<const Catalog>(catalogs_.NewDraftVersion(),
-                                            ApplyChanges(committed_->objects(), changes_));
+                                            committed_->objects().With(changes_));
 }
 
 // --- Commits ---
@@ -205,8 +204,8 @@ Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transac
                       co_await transaction->Get(std::move(keys), txn::LockMode::kShared));
   for (size_t i = 0; i < stored.size(); ++i) {
     if (!records[i]) co_return Changed(stored[i].id);
-    CO_ASSIGN_OR_RETURN(const Table object, DecodeTable(*records[i]));
-    if (object.revision != stored[i].revision) co_return Changed(stored[i].id);
+    CO_ASSIGN_OR_RETURN(const std::shared_ptr<Object> object, DecodeObject(*records[i]));
+    if (object->revision != stored[i].revision) co_return Changed(stored[i].id);
   }
   co_return absl::OkStatus();
 }
@@ -219,10 +218,10 @@ Task<absl::Status> TransactionCatalog::WriteRecords(txn::Transaction* transactio
       CO_RETURN_IF_ERROR(transaction->Delete(DefinitionKey(id)));
       continue;
     }
-    Table record = *object;
-    record.revision = Use(id).revision.value_or(0) + 1;
-    record.build_claim = build_claim;
-    encoded = EncodeTable(record);
+    const std::shared_ptr<Object> record = CopyObject(*object);
+    record->revision = Use(id).revision.value_or(0) + 1;
+    if (Table* const table = record->As<Table>()) table->build_claim = build_claim;
+    encoded = EncodeObject(*record);
     CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *encoded));
   }
   if (role_keys_.empty()) co_return absl::OkStatus();

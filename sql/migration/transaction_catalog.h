@@ -78,7 +78,7 @@ class TransactionCatalog {
  private:
   // A database, a schema and a name in it.
   using Name = std::tuple<TableId, std::string, std::string>;
-  static std::set<Name> NamesOf(const Table& object);
+  static std::set<Name> TakenNames(const Object& object);
 
   absl::Status Changed(TableId id) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;

@@ -77,6 +77,7 @@ KeyParts Read(const Catalog& catalog, absl::string_view key) {
   const TableId id = TableOf(key);
   if (id == TableId(0)) return {.owner = "the system's rows"};
   const Table* table = catalog.FindTable(id);
+  if (const Object* const database = catalog.FindDatabase(id)) return {.owner = database->name};
   if (table == nullptr) return {.owner = absl::StrCat("table ", id.value())};
   KeyParts parts{.owner = table->name};
   size_t first = 0;
@@ -181,7 +182,7 @@ std::string NameTablesIn(const Catalog& catalog, const KeyRange& range) {
   std::vector<std::string> names;
   if (TableOf(range.start) == TableId(0)) names.emplace_back("the system's rows");
   size_t others = 0;
-  for (const std::shared_ptr<const Table>& table : catalog.tables()) {
+  for (const Table* table : catalog.tables()) {
     const KeyRange all = TableRange(table->id);
     const KeyRange part{.start = std::max(range.start, all.start),
                         .end = range.end.empty() ? all.end : std::min(range.end, all.end)};
@@ -201,7 +202,7 @@ std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence) {
   while (!sentence.empty()) {
     if (const std::optional<KeyRange> range = TakeKeys(&sentence)) {
       const TableId table = TableOf(range->start);
-      const bool in_one_table = catalog.FindTable(table) != nullptr && !range->end.empty() &&
+      const bool in_one_table = catalog.Find(table) != nullptr && !range->end.empty() &&
                                 range->end <= TableRange(table).end;
       named += in_one_table ? NameKeys(catalog, *range) : NameTablesIn(catalog, *range);
     } else {

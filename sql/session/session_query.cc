@@ -169,7 +169,7 @@ Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Session::Core::OpenQuery(
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->BeginQuery());
   // DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
   if (scope_.database().value() >= kFirstTableId &&
-      catalog_->FindTable(scope_.database()) == nullptr && !ReadOptions().time.is_past()) {
+      catalog_->FindDatabase(scope_.database()) == nullptr && !ReadOptions().time.is_past()) {
     record_.terminate();
     co_return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
   }

@@ -124,7 +124,7 @@ Task<absl::Status> Session::Core::ResetDefaultsOf(std::string role, SqlTransacti
   CO_RETURN_IF_ERROR((co_await FindRole(transaction, role, RowLock::kExclusive)).status());
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->Catalog());
   std::set<std::string> places;
-  for (const Table* const keeper : catalog_->databases()) {
+  for (const DatabaseDefinition* const keeper : catalog_->databases()) {
     for (const StoredSetting& setting : keeper->settings) {
       if (setting.role != role) continue;
       places.insert(setting.every_database ? "" : " IN DATABASE " + QuoteIdentifier(keeper->name));

@@ -72,7 +72,7 @@ absl::Status CheckNotInUse(const SchemaStep& step, absl::string_view command,
 
 // Whether the step changes something, but only objects that the transaction has created.
 bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
-  const auto is_new = [&committed](TableId id) { return committed.FindTable(id) == nullptr; };
+  const auto is_new = [&committed](TableId id) { return committed.Find(id) == nullptr; };
   return !step.changes.empty() && step.edit.notices.empty() &&
          std::ranges::all_of(step.affected, is_new) &&
          std::ranges::all_of(step.changes, is_new, &CatalogChanges::value_type::first);
@@ -98,8 +98,8 @@ Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Stateme
                                    LoopShared* database, const SessionFacts* session) {
   const auto* const drop = syntax::CommandAs<syntax::Drop>(*statement);
   for (const auto& change : step->changes) {
-    const Table* const old = step->before->FindTable(change.first);
-    if (old == nullptr || old->kind != Table::Kind::kDatabase) continue;
+    const Object* const old = step->before->FindDatabase(change.first);
+    if (old == nullptr) continue;
     if (drop != nullptr && drop->force) {
       co_await TerminateSessionsIn(old->name, database);
     } else if (change.second == nullptr || change.second->name != old->name) {

@@ -22,7 +22,7 @@ namespace {
 std::string OnCommitStatements(const Catalog& catalog) {
   std::vector<std::string> deletions;
   std::vector<std::string> dropped;
-  for (const auto& table : catalog.database_objects()) {
+  for (const auto* table : catalog.database_objects()) {
     if (table->on_commit == Table::OnCommit::kPreserveRows ||
         table->schema != catalog.scope().temporary_schema) {
       continue;

@@ -90,12 +90,11 @@ std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
 Task<absl::StatusOr<std::vector<Row>>> ReadPgSequences(const Table* view, WaitingCalls* calls,
                                                        const SessionFacts* session) {
   ViewRows rows(*view);
-  const Catalog::Objects objects = session->catalog().database_objects();
-  for (const auto& object : objects) {
+  const ObjectSet kept = session->catalog().objects();  // The session's catalog may move on.
+  for (const Table* object : session->catalog().database_objects()) {
     if (!object->sequence) continue;
     const SequenceDefinition& sequence = *object->sequence;
-    CO_ASSIGN_OR_RETURN(const SequencePosition position,
-                        co_await calls->ReadSequence(object.get()));
+    CO_ASSIGN_OR_RETURN(const SequencePosition position, co_await calls->ReadSequence(object));
     rows.Add({{"schemaname", Text(object->schema)},
               {"sequencename", Text(object->name)},
               {"sequenceowner", OwnerNameOf(*session, *object)},
@@ -183,7 +182,7 @@ bool ShowsOtherOwners(const Table& view, const SessionFacts& session) {
     return !object->owner.empty() && object->owner != session.user();
   };
   return std::ranges::any_of(view.columns, is_owner) &&
-         std::ranges::any_of(session.catalog().objects(), has_other_owner);
+         std::ranges::any_of(session.catalog().objects().Listed(), has_other_owner);
 }
 
 std::vector<Row> ReadCopyProgress(const Table& view, const std::vector<SessionRecord>& sessions) {

@@ -37,7 +37,7 @@ inline constexpr uint32_t kIsochronExtension = 14'999;
 
 // Visits the databases, with the names under which the session sees them.
 void ForEachDatabase(const SessionFacts& session,
-                     const std::function<void(const Table&, const std::string& name)>& visit);
+                     const std::function<void(const Object&, const std::string& name)>& visit);
 // Visits the system views, then the relations of the session's database.
 void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit);
 // Skips indexes that clients do not see: the row id index of a table without a primary key.
@@ -61,10 +61,10 @@ struct ListedConstraint {
 std::vector<ListedConstraint> ListConstraints(const SessionFacts& session);
 
 // Returns the system catalog that lists the object.
-ObjectClass ListingOf(const Table& object);
-Datum SchemaOidOf(const SessionFacts& session, const Table& object);
-Datum OwnerOidOf(const SessionFacts& session, const Table& object);
-Datum OwnerNameOf(const SessionFacts& session, const Table& object);
+ObjectClass ListingOf(const Object& object);
+Datum SchemaOidOf(const SessionFacts& session, const Object& object);
+Datum OwnerOidOf(const SessionFacts& session, const Object& object);
+Datum OwnerNameOf(const SessionFacts& session, const Object& object);
 // Returns the values of pg_attribute.attnum for positions in a table; 0 for an index expression.
 Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns);
 

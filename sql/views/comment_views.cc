@@ -27,7 +27,7 @@ void AddComments(const CommentRows& rows, const txn::WriteBuffer* uncommitted,
     const auto row = rows.find(key);
     if (row != rows.end()) result->comments[object] = row->second;
   };
-  const auto add_all = [&add](const Table& entry) {
+  const auto add_all = [&add](const Object& entry) {
     for (auto [key, object] : CommentableObjects(entry)) {
       if (object.oid == OidOf(entry) && object.column == 0) object.kind = ListingOf(entry);
       add(key, object);
@@ -35,13 +35,14 @@ void AddComments(const CommentRows& rows, const txn::WriteBuffer* uncommitted,
   };
   const Catalog& catalog = session.catalog();
   for (const auto& view : catalog.system_views()) add_all(*view);
-  for (const auto& object : catalog.database_objects()) add_all(*object);
-  for (const Table* const schema : catalog.schemas()) add_all(*schema);
-  for (const Table* const database : catalog.databases()) {
+  for (const auto* object : catalog.database_objects()) add_all(*object);
+  for (const Object* const extension : catalog.extensions()) add_all(*extension);
+  for (const Object* const schema : catalog.schemas()) add_all(*schema);
+  for (const Object* const database : catalog.databases()) {
     add(CommentKey(*database, database->id), {ObjectClass::kDatabase, OidOf(*database)});
   }
   for (const SchemaOid& schema : Schemas()) {
-    add(CommentKey(*catalog.FindTable(TableId(schema.oid)), catalog.scope().database),
+    add(CommentKey(*catalog.Find(ObjectId(schema.oid)), catalog.scope().database),
         {ObjectClass::kSchema, schema.oid});
   }
   for (const auto& [name, oid] : result->role_oids) {

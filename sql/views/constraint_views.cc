@@ -197,17 +197,17 @@ std::vector<ListedConstraint> ListConstraints(const SessionFacts& session) {
                     .deferral = index.deferral});
     for (const IndexColumn& part : index.columns) list.back().columns.push_back(part.column);
   });
-  for (const auto& table : session.catalog().database_objects()) {
+  for (const auto* table : session.catalog().database_objects()) {
     for (size_t i = 0; i < table->checks.size(); ++i) {
       const Check& check = table->checks[i];
-      list.push_back({.object = {.table = table.get(), .check = &check},
+      list.push_back({.object = {.table = table, .check = &check},
                       .oid = OidOfCheck(*table, i),
                       .name = check.name,
                       .validated = check.validated,
                       .columns = CheckedColumns(*table, check)});
     }
     for (const ForeignKey& key : table->foreign_keys) {
-      list.push_back({.object = {.table = table.get(), .foreign_key = &key},
+      list.push_back({.object = {.table = table, .foreign_key = &key},
                       .oid = key.oid,
                       .name = key.name,
                       .type = 'f',

@@ -13,7 +13,7 @@ namespace {
 // The values of pg_depend.deptype.
 constexpr char kNormal[] = "n", kAutomatic[] = "a", kInternal[] = "i", kMember[] = "e";
 
-ObjectAddress AddressOf(const Table& object) { return {ListingOf(object), OidOf(object)}; }
+ObjectAddress AddressOf(const Object& object) { return {ListingOf(object), OidOf(object)}; }
 
 ObjectAddress AddressOf(TableId table, ColumnId column) {
   return {ObjectClass::kRelation, static_cast<uint32_t>(table.value()), column.value()};
@@ -46,10 +46,14 @@ class DependencyRows {
     }
   }
 
+  void AddSchemaOf(const Object& object) {
+    if (const Object* const schema = catalog_.FindSchema(object.schema))
+      Add(AddressOf(object), AddressOf(*schema), kNormal);
+  }
+
   void AddObject(const Table& object) {
     const ObjectAddress self = AddressOf(object);
-    if (const Table* const schema = catalog_.FindSchema(object.schema))
-      Add(self, AddressOf(*schema), kNormal);
+    AddSchemaOf(object);
     if (DefinesType(object)) {
       const ObjectAddress type{ObjectClass::kType, self.oid};
       Add({ObjectClass::kType, OidOfArrayType(object)}, type, kInternal);
@@ -116,7 +120,8 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   for (const auto& view : catalog.system_views()) {
     if (view->schema == "isochron") dependencies.Add(AddressOf(*view), isochron, kMember);
   }
-  for (const auto& object : catalog.database_objects()) dependencies.AddObject(*object);
+  for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
+  for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
   for (const ListedConstraint& listed : ListConstraints(session))
     dependencies.AddConstraint(listed);
   ForEachIndex(session, std::bind_front(&DependencyRows::AddIndex, &dependencies));

@@ -32,7 +32,7 @@ Datum TakesWrites(const Catalog& catalog, const Table& table) {
 }
 
 void FillSchemata(const SessionFacts& session, ViewRows* rows) {
-  for (const Table* const schema : session.catalog().schemas()) {
+  for (const Object* const schema : session.catalog().schemas()) {
     rows->Add({{"catalog_name", Text(session.database())},
                {"schema_name", Text(schema->name)},
                {"schema_owner", OwnerNameOf(session, *schema)}});
@@ -242,7 +242,7 @@ void FillElementTypes(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDomains(const SessionFacts& session, ViewRows* rows) {
-  for (const auto& object : session.catalog().database_objects()) {
+  for (const auto* object : session.catalog().database_objects()) {
     if (object->kind != Table::Kind::kDomain) continue;
     rows->Add(
         {{"domain_default", TextOrNull(ShownDefault(session.catalog(), object->columns.front()))},

@@ -26,7 +26,7 @@ void AddRole(const Role& role, const Datum& password, ViewRows* rows) {
 }
 
 // Returns the role's defaults as an array of "name=value", or null if it has none.
-Datum ConfigOf(const Table& keeper, const std::string& role, bool every_database) {
+Datum ConfigOf(const DatabaseDefinition& keeper, const std::string& role, bool every_database) {
   Array config;
   for (const StoredSetting& setting : keeper.settings) {
     if (setting.role != role || setting.every_database != every_database) continue;
@@ -36,7 +36,7 @@ Datum ConfigOf(const Table& keeper, const std::string& role, bool every_database
 }
 
 void AddDefaultsOf(const Role& role, const Catalog& catalog, ViewRows* rows) {
-  for (const Table* const database : catalog.databases()) {
+  for (const DatabaseDefinition* const database : catalog.databases()) {
     for (const bool every_database : {true, false}) {
       const Datum config = ConfigOf(*database, role.name, every_database);
       if (config.is_null()) continue;
@@ -82,7 +82,7 @@ std::vector<Row> ReadRoleView(const Table& view, std::vector<Role> roles,
     for (const Role& role : roles) AddDefaultsOf(role, session.catalog(), &rows);
     return rows.Take();
   }
-  const Table& keeper = *session.catalog().FindTable(kInitialDatabase);
+  const DatabaseDefinition& keeper = *session.catalog().FindDatabase(kInitialDatabase);
   const bool shows_password = view.name == "pg_authid" || view.name == "pg_shadow";
   for (const Role& role : roles) {
     const Datum password = shows_password ? TextOrNull(role.verifier) : Datum(kHidden);

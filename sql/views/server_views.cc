@@ -22,7 +22,7 @@ Datum PublicSchemaPrivileges(const std::string& owner) {
 }
 
 void FillNamespace(const SessionFacts& session, ViewRows* rows) {
-  for (const Table* const schema : session.catalog().schemas()) {
+  for (const Object* const schema : session.catalog().schemas()) {
     rows->Add({{"oid", Number(OidOf(*schema))},
                {"nspname", Text(schema->name)},
                {"nspowner", OwnerOidOf(session, *schema)}});
@@ -32,7 +32,7 @@ void FillNamespace(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDatabase(const SessionFacts& session, ViewRows* rows) {
-  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+  ForEachDatabase(session, [&](const Object& database, const std::string& name) {
     rows->Add({{"oid", Number(OidOf(database))},
                {"datname", Text(name)},
                {"datdba", OwnerOidOf(session, database)},
@@ -53,24 +53,22 @@ void FillExtension(const SessionFacts& session, ViewRows* rows) {
              {"extowner", Number(kOwnerOid)},
              {"extnamespace", Number(OidOfSchema("pg_catalog"))},
              {"extversion", Datum("1.0")}});
-  for (const auto& object : session.catalog().database_objects()) {
-    if (object->kind != Table::Kind::kExtension) continue;
+  for (const ExtensionDefinition* object : session.catalog().extensions()) {
     rows->Add({{"oid", Number(OidOf(*object))},
                {"extname", Text(object->name)},
                {"extowner", OwnerOidOf(session, *object)},
                {"extnamespace", SchemaOidOf(session, *object)},
-               {"extversion", Text(object->extension_version)}});
+               {"extversion", Text(object->version)}});
   }
 }
 
 void FillAvailableExtensions(const SessionFacts& session, ViewRows* rows) {
   const auto add = [&](const char* name, const char* version, const char* comment) {
-    const Table* const installed = session.catalog().FindExtension(name);
-    rows->Add(
-        {{"name", Datum(name)},
-         {"default_version", Datum(version)},
-         {"installed_version", installed != nullptr ? Text(installed->extension_version) : Datum()},
-         {"comment", Datum(comment)}});
+    const ExtensionDefinition* const installed = session.catalog().FindExtension(name);
+    rows->Add({{"name", Datum(name)},
+               {"default_version", Datum(version)},
+               {"installed_version", installed != nullptr ? Text(installed->version) : Datum()},
+               {"comment", Datum(comment)}});
   };
   add("pgcrypto", "1.3", "digests and random UUIDs");
   add("uuid-ossp", "1.1", "functions that generate UUIDs");

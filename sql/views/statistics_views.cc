@@ -27,7 +27,7 @@ void FillIndexStatistics(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDatabaseStatistics(const SessionFacts& session, ViewRows* rows) {
-  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+  ForEachDatabase(session, [&](const Object& database, const std::string& name) {
     rows->AddNulls();
     rows->Amend(
         {{"datid", Number(OidOf(database))}, {"datname", Text(name)}, {"conflicts", Number(0)}});
@@ -36,7 +36,7 @@ void FillDatabaseStatistics(const SessionFacts& session, ViewRows* rows) {
 
 // These are conflicts with the recovery of a standby server.
 void FillDatabaseConflicts(const SessionFacts& session, ViewRows* rows) {
-  ForEachDatabase(session, [&](const Table& database, const std::string& name) {
+  ForEachDatabase(session, [&](const Object& database, const std::string& name) {
     rows->Add({{"datid", Number(OidOf(database))}, {"datname", Text(name)}});
   });
 }

@@ -9,10 +9,10 @@
 namespace sql {
 
 void ForEachDatabase(const SessionFacts& session,
-                     const std::function<void(const Table&, const std::string& name)>& visit) {
+                     const std::function<void(const Object&, const std::string& name)>& visit) {
   const TableId own = session.catalog().scope().database;
-  if (own == kTemplateDatabase) visit(*session.catalog().FindTable(own), session.database());
-  for (const Table* const database : session.catalog().databases()) {
+  if (own == kTemplateDatabase) visit(*session.catalog().Find(own), session.database());
+  for (const Object* const database : session.catalog().databases()) {
     // A session may have reached its database under another name.
     if (database->id == own) {
       visit(*database, session.database());
@@ -24,14 +24,14 @@ void ForEachDatabase(const SessionFacts& session,
 
 void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit) {
   for (const auto& table : session.catalog().system_views()) visit(*table);
-  for (const auto& table : session.catalog().database_objects()) {
+  for (const auto* table : session.catalog().database_objects()) {
     if (table->is_relation()) visit(*table);
   }
 }
 
 void ForEachIndex(const SessionFacts& session,
                   const std::function<void(const Table&, const Index&)>& visit) {
-  for (const auto& table : session.catalog().database_objects()) {
+  for (const auto* table : session.catalog().database_objects()) {
     for (const Index& index : table->indexes) {
       const bool is_internal =
           IsPrimary(*table, index) && table->columns[index.columns.front().column].hidden;
@@ -43,32 +43,32 @@ void ForEachIndex(const SessionFacts& session,
 void ForEachDefault(const SessionFacts& session,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit) {
   uint32_t oid = kFirstTableId;
-  for (const auto& table : session.catalog().database_objects()) {
+  for (const auto* table : session.catalog().database_objects()) {
     for (const Column& column : table->columns) {
       if (table->is_relation() && ShowsDefault(column)) visit(*table, column, oid++);
     }
   }
 }
 
-ObjectClass ListingOf(const Table& object) {
+ObjectClass ListingOf(const Object& object) {
   if (object.is_type()) return ObjectClass::kType;
   if (object.is_relation()) return ObjectClass::kRelation;
   if (object.kind == Table::Kind::kSchema) return ObjectClass::kSchema;
   return object.kind == Table::Kind::kExtension ? ObjectClass::kExtension : ObjectClass::kDatabase;
 }
 
-Datum SchemaOidOf(const SessionFacts& session, const Table& object) {
-  const Table* const schema = session.catalog().FindSchema(object.schema);
+Datum SchemaOidOf(const SessionFacts& session, const Object& object) {
+  const Object* const schema = session.catalog().FindSchema(object.schema);
   return Number(schema != nullptr ? OidOf(*schema) : 0);
 }
 
-Datum OwnerOidOf(const SessionFacts& session, const Table& object) {
+Datum OwnerOidOf(const SessionFacts& session, const Object& object) {
   const RolesAndComments* const stored = session.roles_and_comments();
   const bool known = stored != nullptr && stored->role_oids.contains(object.owner);
   return Number(known ? stored->role_oids.at(object.owner) : kOwnerOid);
 }
 
-Datum OwnerNameOf(const SessionFacts& session, const Table& object) {
+Datum OwnerNameOf(const SessionFacts& session, const Object& object) {
   return Text(OwnerOidOf(session, object).integer() == kOwnerOid ? session.user() : object.owner);
 }
 

@@ -210,14 +210,14 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
                  {"typalign", Datum(type.length == 4 ? "i" : "d")},
                  {"typstorage", Datum(type.length > 0 ? "p" : "x")}});
   }
-  for (const auto& object : session.catalog().database_objects()) {
+  for (const auto* object : session.catalog().database_objects()) {
     if (DefinesType(*object)) AddDefinedType(session, *object, rows);
   }
 }
 
 void FillEnum(const SessionFacts& session, ViewRows* rows) {
   int64_t oid = kFirstTableId;
-  for (const auto& object : session.catalog().database_objects()) {
+  for (const auto* object : session.catalog().database_objects()) {
     if (object->kind != Table::Kind::kEnum) continue;
     double order = 0;
     for (const EnumLabel& label : LabelsOf(object->type)) {

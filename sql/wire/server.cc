@@ -142,7 +142,7 @@ Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
                       co_await database_.NewestCatalog());
   session->defaults = catalog;
-  if (const Table* const database = catalog->FindDatabase(name)) {
+  if (const Object* const database = catalog->FindDatabase(name)) {
     session->database_id = database->id;
     co_return absl::OkStatus();
   }

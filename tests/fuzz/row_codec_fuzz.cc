@@ -33,7 +33,7 @@ Table MakeTable() {
                                    {TypeId::kNumeric},
                                    {TypeId::kInterval},
                                    {.id = TypeId::kNumeric, .array = true}};
-  Table table{.id = sql::TableId(20'000), .name = "t", .columns = {}};
+  Table table{{.id = sql::TableId(20'000), .name = "t"}, {}};
   for (const Type& type : types) {
     const auto id = static_cast<uint32_t>(table.columns.size() + 1);
     table.columns.push_back({.id = ColumnId(id), .name = "c", .type = type});
@@ -72,6 +72,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   ReadRow(codec, *table, codec.All().start + std::string(input.substr(2, key)),
           input.substr(2 + key));
   const auto decoded = sql::DecodeTable(input);
-  if (decoded.ok()) CHECK(sql::DecodeTable(sql::EncodeTable(*decoded)).ok());
+  if (decoded.ok()) CHECK(sql::DecodeTable(sql::EncodeObject(*decoded)).ok());
   return 0;
 }

@@ -21,20 +21,17 @@ absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program
 
 // Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
 std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {
-  std::vector<std::shared_ptr<const Table>> tables;
+  CatalogChanges tables;
   while (table != nullptr) {
-    const auto found = std::lower_bound(catalog.tables().begin(), catalog.tables().end(), table->id,
-                                        [](const auto& one, TableId id) { return one->id < id; });
-    if (found == catalog.tables().end()) {
+    const std::shared_ptr<const Object>& found = catalog.objects().Find(table->id);
+    if (found == nullptr) {
       BrokenInvariant("a plan reads a table of another catalog");
       break;
     }
-    tables.push_back(*found);
+    tables[table->id] = found;
     table = table->interleave_in ? catalog.FindTable(*table->interleave_in) : nullptr;
   }
-  std::sort(tables.begin(), tables.end(),
-            [](const auto& a, const auto& b) { return a->id < b->id; });
-  return std::make_shared<const Catalog>(catalog.version(), std::move(tables));
+  return std::make_shared<const Catalog>(catalog.version(), ObjectSet().With(tables));
 }
 
 // Replaces variables and parameters with their values, so that expressions can run elsewhere.
@@ -187,8 +184,8 @@ ScanPassPtr ScanProgram::Begin() const {
 std::string ScanProgram::ToBytes() const {
   std::string out;
   storage::AppendVarint(parts_.catalog->tables().size(), &out);
-  for (const auto& table : parts_.catalog->tables()) {
-    storage::AppendBytes(EncodeTable(*table), &out);
+  for (const auto* table : parts_.catalog->tables()) {
+    storage::AppendBytes(EncodeObject(*table), &out);
   }
   storage::AppendVarint(parts_.table->id.value(), &out);
   storage::AppendVarint(parts_.index->id.value(), &out);
@@ -218,7 +215,7 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
     ASSIGN_OR_RETURN(Table table, DecodeTable(in.TakeBytes()));
     tables.push_back(std::make_shared<const Table>(std::move(table)));
   }
-  Parts parts{.catalog = std::make_shared<const Catalog>(0, std::move(tables))};
+  Parts parts{.catalog = std::make_shared<const Catalog>(0, tables)};
   parts.table = parts.catalog->FindTable(TableId(in.TakeVarint()));
   if (parts.table == nullptr) return InvalidProgram();
   parts.index = parts.table->FindIndex(IndexId(static_cast<uint32_t>(in.TakeVarint())));

@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<const Table*>> FindOwners(const Catalog& catalog,
   std::vector<std::string> path = catalog.lookup_path();
   if (name.size() > 1) {
     const std::string& written = name[name.size() - 2];
-    const Table* const schema = catalog.FindSchema(written);
+    const Object* const schema = catalog.FindSchema(written);
     if (schema == nullptr) {
       return SqlError(sqlstate::kInvalidSchema,
                       absl::StrCat("schema \"", written, "\" does not exist"));
@@ -56,8 +56,8 @@ absl::StatusOr<std::vector<const Table*>> FindOwners(const Catalog& catalog,
   }
   for (const std::string& schema : path) {
     std::vector<const Table*> owners;
-    for (const auto& table : catalog.database_objects()) {
-      if (table->schema == schema && DeferralOf(*table, name.back())) owners.push_back(table.get());
+    for (const auto* table : catalog.database_objects()) {
+      if (table->schema == schema && DeferralOf(*table, name.back())) owners.push_back(table);
     }
     if (!owners.empty()) return owners;
   }

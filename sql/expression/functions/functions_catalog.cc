@@ -149,12 +149,12 @@ std::optional<bool> TypeIsVisible(const Evaluation& in, int64_t oid) {
 
 int64_t OwnTemporarySchema(const Evaluation& in) {
   const Catalog& catalog = in.session->catalog();
-  const Table* const schema = catalog.FindSchema(catalog.scope().temporary_schema);
+  const Object* const schema = catalog.FindSchema(catalog.scope().temporary_schema);
   return schema == nullptr ? 0 : OidOf(*schema);
 }
 
 bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
-  const Table* const schema = ObjectOf(in, oid).table;
+  const Object* const schema = in.session->catalog().Find(ObjectId(static_cast<uint64_t>(oid)));
   return schema != nullptr && schema->kind == Table::Kind::kSchema && schema->temporary() &&
          oid != OwnTemporarySchema(in);
 }

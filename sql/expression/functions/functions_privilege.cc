@@ -111,7 +111,7 @@ absl::StatusOr<bool> SecurableExists(Securable kind, const NameOrNumber& object,
     return true;
   }
   const Catalog& catalog = in.session->catalog();
-  const auto is_given = [&object](const Table* entry) { return OidOf(*entry) == object.number; };
+  const auto is_given = [&object](const Object* entry) { return OidOf(*entry) == object.number; };
   if (kind == Securable::kSchema) return std::ranges::any_of(catalog.schemas(), is_given);
   if (kind == Securable::kDatabase) return std::ranges::any_of(catalog.databases(), is_given);
   if (kind == Securable::kFunction) return LibraryOf(&catalog).Find(object.number) != nullptr;

@@ -31,7 +31,7 @@ bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
 }
 
 // Returns the installed extension that has this function in PostgreSQL, or null.
-const Table* ExtensionOf(const Catalog& catalog, const std::string& function) {
+const Object* ExtensionOf(const Catalog& catalog, const std::string& function) {
   if (function.starts_with("uuid_")) return catalog.FindExtension("uuid-ossp");
   const bool is_crypto = function == "digest" || function == "hmac";
   return is_crypto ? catalog.FindExtension("pgcrypto") : nullptr;
@@ -45,7 +45,7 @@ std::string QualifyExtensionCalls(const Catalog& catalog, std::string text) {
   for (size_t i = tokens->size(); i-- > 1;) {
     const syntax::SourceToken& name = (*tokens)[i - 1];
     if (text[(*tokens)[i].begin] != '(' || (i > 1 && text[(*tokens)[i - 2].begin] == '.')) continue;
-    const Table* const extension =
+    const Object* const extension =
         ExtensionOf(catalog, absl::AsciiStrToLower(text.substr(name.begin, name.end - name.begin)));
     if (extension != nullptr && std::ranges::count(catalog.lookup_path(), extension->schema) == 0) {
       text.insert(name.begin, QuoteIdentifier(extension->schema) + ".");

@@ -52,7 +52,7 @@ MeasuredRanges RangesOfRelation(const std::string& function, const Catalog& cata
 // Without a database, returns the ranges of the whole cluster.
 MeasuredRanges RangesOfDatabase(const Catalog& catalog, std::optional<TableId> database) {
   std::vector<txn::KeyRange> ranges;
-  for (const auto& table : catalog.tables()) {
+  for (const auto* table : catalog.tables()) {
     if (database && table->database != *database) continue;
     for (const Index& index : table->indexes) {
       if (table->interleave_in && &index == &table->primary()) continue;  // The parent covers it.
@@ -70,10 +70,10 @@ absl::StatusOr<MeasuredRanges> RangesToMeasure(const std::string& function, cons
   if (function == "pg_database_size") {
     if (object.kind() == Datum::Kind::kText) {
       RETURN_IF_ERROR(RequireDatabase(object.text(), session));
-      const Table* const named = catalog.FindDatabase(object.text());
+      const Object* const named = catalog.FindDatabase(object.text());
       return RangesOfDatabase(catalog, named != nullptr ? named->id : catalog.scope().database);
     }
-    for (const Table* const database : catalog.databases()) {
+    for (const Object* const database : catalog.databases()) {
       if (OidOf(*database) == object.integer()) return RangesOfDatabase(catalog, database->id);
     }
     return MeasuredRanges();

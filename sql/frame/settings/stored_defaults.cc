@@ -36,8 +36,8 @@ SettingSource SourceOfDefault(const StoredSetting& setting) {
 std::map<std::string, StoredSetting> DefaultsInForce(const Catalog& catalog, TableId database,
                                                      const std::string& user) {
   std::map<std::string, StoredSetting> found;
-  for (const Table* const keeper :
-       {catalog.FindTable(kInitialDatabase), catalog.FindTable(database)}) {
+  for (const DatabaseDefinition* const keeper :
+       {catalog.FindDatabase(kInitialDatabase), catalog.FindDatabase(database)}) {
     if (keeper == nullptr) continue;
     for (const StoredSetting& setting : keeper->settings) {
       if (!setting.every_database && keeper->id != database) continue;

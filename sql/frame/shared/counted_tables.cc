@@ -58,7 +58,7 @@ Task<absl::Status> CountedTables::CountAll() {
   if (counter_ == nullptr) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
   std::vector<TableId> tables;
-  for (const auto& table : lease.catalog->tables()) tables.push_back(table->id);
+  for (const auto* table : lease.catalog->tables()) tables.push_back(table->id);
   co_return co_await Count(std::move(tables));
 }
 

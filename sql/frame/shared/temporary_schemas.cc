@@ -25,9 +25,9 @@ namespace {
 // its node the time to renew it.
 constexpr runtime::Duration kSweepInterval = 2 * kClaimLength;
 
-// Returns 0 unless the object is a temporary schema.
-uint64_t ClaimOfSchema(const Table& object) {
-  if (object.kind != Table::Kind::kSchema || !object.temporary()) return 0;
+// Returns 0 unless the schema is temporary.
+uint64_t ClaimOfSchema(const Object& object) {
+  if (!object.temporary()) return 0;
   const std::string numbers = object.name.substr(kTemporarySchemaPrefix.size());
   uint64_t claim = 0;
   return absl::SimpleAtoi(numbers.substr(0, numbers.find('_')), &claim) ? claim : 0;
@@ -73,9 +73,10 @@ Task<void> TemporarySchemas::SweepForever() {
 
 Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64_t> suspects) {
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().ReadNewest());
-  std::map<uint64_t, std::vector<const Table*>> by_claim;
-  for (const auto& object : lease.catalog->objects()) {
-    if (const uint64_t claim = ClaimOfSchema(*object)) by_claim[claim].push_back(object.get());
+  std::map<uint64_t, std::vector<const Object*>> by_claim;
+  for (const Object* object :
+       lease.catalog->objects().Listed(ObjectSet::List::OfKind(Object::Kind::kSchema))) {
+    if (const uint64_t claim = ClaimOfSchema(*object)) by_claim[claim].push_back(object);
   }
   std::set<uint64_t> expired;
   for (const auto& entry : by_claim) {
@@ -86,7 +87,7 @@ Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64
     if (alive) continue;
     expired.insert(claim);
     if (!suspects.contains(claim)) continue;
-    for (const Table* schema : entry.second) {
+    for (const Object* schema : entry.second) {
       CO_RETURN_IF_ERROR(co_await drop_(schema->database, schema->name));
     }
     CO_RETURN_IF_ERROR(co_await GiveUpClaim(&database_.gateway(), claim));

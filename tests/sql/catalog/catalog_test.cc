@@ -16,19 +16,16 @@ using ::testing::ElementsAre;
 using ::testing::SizeIs;
 
 Table Accounts() {
-  Table table{.id = TableId(kFirstTableId),
-              .name = "accounts",
-              .columns = {{.id = ColumnId(1), .name = "id", .type = kBigintType, .not_null = true},
-                          {.id = ColumnId(4),
-                           .name = "owner",
-                           .type = {.id = TypeId::kVarchar, .modifier = 24},
-                           .default_text = "'nobody'",
-                           .missing = Datum("nobody")}},
-              .checks = {{"accounts_check", "id > 0"}},
-              .interleave_in = TableId(77),
-              .split_at = "(1000)",
-              .next_column = ColumnId(5),
-              .next_index = IndexId(9)};
+  Table table{{.id = TableId(kFirstTableId), .name = "accounts"},
+              {.next_index = IndexId(9), .interleave_in = TableId(77), .split_at = "(1000)"},
+              {{.id = ColumnId(1), .name = "id", .type = kBigintType, .not_null = true},
+               {.id = ColumnId(4),
+                .name = "owner",
+                .type = {.id = TypeId::kVarchar, .modifier = 24},
+                .default_text = "'nobody'",
+                .missing = Datum("nobody")}},
+              ColumnId(5),
+              {{"accounts_check", "id > 0"}}};
   table.indexes = {{.id = IndexId(1),
                     .name = "accounts_pkey",
                     .unique = true,
@@ -67,9 +64,9 @@ TEST(Catalog, HasTheSystemsViews) {
 
 TEST(CatalogRecords, PreserveEveryFieldOfATable) {
   const Table table = Accounts();
-  const absl::StatusOr<Table> back = DecodeTable(EncodeTable(table));
+  const absl::StatusOr<Table> back = DecodeTable(EncodeObject(table));
   ASSERT_TRUE(back.ok()) << back.status();
-  EXPECT_EQ(EncodeTable(*back), EncodeTable(table));
+  EXPECT_EQ(EncodeObject(*back), EncodeObject(table));
   EXPECT_EQ(back->columns[1].missing.text(), "nobody");
   EXPECT_EQ(back->columns[1].type, table.columns[1].type);
   EXPECT_EQ(back->indexes[1].columns[0].column, 1u);
@@ -86,9 +83,9 @@ TEST(CatalogRecords, RollBackTheUnfinishedChangeOfAnOlderRelease) {
       "\x2a\x0b\x08\x09\x12\x01u\x22\x02\x08\x05\x30\x01"
       "\x32\x08\x0a\x01k\x12\x03n>0"
       "\x5a\x08\x08\x07\x12\x01k\x22\x01\x05";
-  const absl::StatusOr<Table> table = DecodeTable(EncodeTable(Accounts()) + unfinished);
+  const absl::StatusOr<Table> table = DecodeTable(EncodeObject(Accounts()) + unfinished);
   ASSERT_TRUE(table.ok()) << table.status();
-  EXPECT_EQ(EncodeTable(*table), EncodeTable(Accounts()));
+  EXPECT_EQ(EncodeObject(*table), EncodeObject(Accounts()));
 }
 
 TEST(CatalogRecords, ReadATableWithoutIdentityFields) {
@@ -101,10 +98,10 @@ TEST(CatalogRecords, ReadATableWithoutIdentityFields) {
   ASSERT_TRUE(table.ok()) << table.status();
   EXPECT_EQ(table->columns[0].identity, Column::Identity::kNone);
   EXPECT_EQ(table->columns[0].default_text, "isochron_row_id()");
-  EXPECT_EQ(EncodeTable(*table), record);
+  EXPECT_EQ(EncodeObject(*table), record);
 
   table->columns[0].identity = Column::Identity::kAlways;
-  EXPECT_EQ(DecodeTable(EncodeTable(*table))->columns[0].identity, Column::Identity::kAlways);
+  EXPECT_EQ(DecodeTable(EncodeObject(*table))->columns[0].identity, Column::Identity::kAlways);
 }
 
 TEST(KeySpace, InitialShardsCoverAllKeysEvenly) {

@@ -164,7 +164,7 @@ Column MakeColumn(const std::string& name, Type type, bool not_null) {
 
 Table MakeTable(uint64_t id, const std::string& name, std::vector<Column> columns,
                 std::vector<size_t> primary_key) {
-  Table table{.id = TableId(id), .name = name, .columns = std::move(columns)};
+  Table table{{.id = TableId(id), .name = name}, {}, std::move(columns)};
   for (size_t i = 0; i < table.columns.size(); ++i) {
     table.columns[i].id = ColumnId(static_cast<uint32_t>(i) + 1);
   }

@@ -44,12 +44,10 @@ void CatalogCluster::Crash(int node) {
 std::shared_ptr<const Table> SmallTable(TableId id, std::string name) {
   Index primary{.id = IndexId(1), .name = name + "_pkey", .unique = true, .columns = {{0}}};
   return std::make_shared<const Table>(
-      Table{.id = id,
-            .name = std::move(name),
-            .columns = {{.id = ColumnId(1), .name = "id", .type = kBigintType, .not_null = true}},
-            .indexes = {std::move(primary)},
-            .next_column = ColumnId(2),
-            .next_index = IndexId(2)});
+      Table{{.id = id, .name = std::move(name)},
+            {.indexes = {std::move(primary)}, .next_index = IndexId(2)},
+            {{.id = ColumnId(1), .name = "id", .type = kBigintType, .not_null = true}},
+            ColumnId(2)});
 }
 
 }  // namespace sql

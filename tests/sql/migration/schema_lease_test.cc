@@ -87,7 +87,7 @@ TEST(CatalogVersions, NewTablesSpreadOverTheShards) {
   sql.Run(2, "create table c ()");
   std::set<storage::GroupId> groups;
   const auto catalog = NewestAt(&sql, 1);
-  for (const auto& table : catalog->tables()) {
+  for (const auto* table : catalog->tables()) {
     EXPECT_LT(table->id.value(), uint64_t{1} << 31);
     groups.insert(sql.nodes().gateway(1)->map().Find(TableRange(table->id).start)->group);
   }

@@ -129,7 +129,7 @@ absl::StatusOr<PlannedStatement> PlannerStory::Plan(const std::string& text) {
 }
 
 absl::Status PlannerStory::Create(const syntax::CreateTable& create) {
-  Table table{.id = TableId(100 + tables_.size()), .name = create.table.back(), .columns = {}};
+  Table table{{.id = TableId(100 + tables_.size()), .name = create.table.back()}, {}};
   for (const syntax::ColumnDefinition& column : create.columns) {
     const bool serial = column.type.name.back() == "serial";
     ASSIGN_OR_RETURN(const Type type,

@@ -21,23 +21,21 @@ class KeyNamesTest : public ::testing::Test {
  protected:
   static std::shared_ptr<const Table> Accounts() {
     return std::make_shared<const Table>(Table{
-        .id = TableId(20'000),
-        .name = "accounts",
-        .columns = {{.id = ColumnId(1), .name = "id", .type = kBigintType},
-                    {.id = ColumnId(2), .name = "name", .type = kTextType}},
-        .indexes = {
-            {.id = IndexId(1), .name = "accounts_pkey", .unique = true, .columns = {{0}}},
-            {.id = IndexId(2), .name = "accounts_name_idx", .unique = false, .columns = {{1}}}}});
+        {.id = TableId(20'000), .name = "accounts"},
+        {.indexes =
+             {{.id = IndexId(1), .name = "accounts_pkey", .unique = true, .columns = {{0}}},
+              {.id = IndexId(2), .name = "accounts_name_idx", .unique = false, .columns = {{1}}}}},
+        {{.id = ColumnId(1), .name = "id", .type = kBigintType},
+         {.id = ColumnId(2), .name = "name", .type = kTextType}}});
   }
   static std::shared_ptr<const Table> Entries() {
     return std::make_shared<const Table>(Table{
-        .id = TableId(20'001),
-        .name = "entries",
-        .columns = {{.id = ColumnId(1), .name = "account", .type = kBigintType},
-                    {.id = ColumnId(2), .name = "number", .type = kBigintType}},
-        .indexes =
-            {{.id = IndexId(1), .name = "entries_pkey", .unique = true, .columns = {{0}, {1}}}},
-        .interleave_in = TableId(20'000)});
+        {.id = TableId(20'001), .name = "entries"},
+        {.indexes =
+             {{.id = IndexId(1), .name = "entries_pkey", .unique = true, .columns = {{0}, {1}}}},
+         .interleave_in = TableId(20'000)},
+        {{.id = ColumnId(1), .name = "account", .type = kBigintType},
+         {.id = ColumnId(2), .name = "number", .type = kBigintType}}});
   }
 
   const Catalog catalog_{1, {Accounts(), Entries()}};

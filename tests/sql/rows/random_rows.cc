@@ -158,7 +158,7 @@ Row RandomRow(const Table& table, runtime::Random* random) {
 }
 
 Table RandomTable(runtime::Random* random) {
-  Table table{.id = TableId(20'000), .name = "t", .columns = {}};
+  Table table{{.id = TableId(20'000), .name = "t"}, {}};
   const int64_t keys = random->Uniform(1, 5);
   const int64_t others = random->Uniform(0, 3);
   for (int64_t i = 0; i < keys + others; ++i) {

@@ -74,12 +74,11 @@ TEST(RowCodec, EntriesLeadToTheirRows) {
 
 TEST(RowCodec, DecodesRequestedColumnsInAnyOrder) {
   const Table table{
-      .id = TableId(20'000),
-      .name = "t",
-      .columns = {{.id = ColumnId(1), .name = "a", .type = kBigintType},
-                  {.id = ColumnId(2), .name = "b", .type = kTextType},
-                  {.id = ColumnId(3), .name = "c", .type = kBigintType}},
-      .indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}};
+      {.id = TableId(20'000), .name = "t"},
+      {.indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}},
+      {{.id = ColumnId(1), .name = "a", .type = kBigintType},
+       {.id = ColumnId(2), .name = "b", .type = kTextType},
+       {.id = ColumnId(3), .name = "c", .type = kBigintType}}};
   const IndexCodec codec(Catalog(1, {}), table, table.primary());
   const Row back =
       MustDecode(codec, codec.Encode({Datum(int64_t{7}), Datum("x"), Datum(int64_t{9})}), {2, 0});
@@ -91,12 +90,11 @@ TEST(RowCodec, DecodesRequestedColumnsInAnyOrder) {
 // --- Changes of the table ---
 
 TEST(RowCodec, OldRowsStayReadableWhenColumnsAreAddedOrDropped) {
-  Table table{.id = TableId(20'000),
-              .name = "t",
-              .columns = {{.id = ColumnId(1), .name = "a", .type = kBigintType},
-                          {.id = ColumnId(2), .name = "b", .type = kTextType},
-                          {.id = ColumnId(3), .name = "c", .type = kBigintType}},
-              .indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}};
+  Table table{{.id = TableId(20'000), .name = "t"},
+              {.indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}},
+              {{.id = ColumnId(1), .name = "a", .type = kBigintType},
+               {.id = ColumnId(2), .name = "b", .type = kTextType},
+               {.id = ColumnId(3), .name = "c", .type = kBigintType}}};
   const Catalog none(1, {});
   const StoredRow stored = IndexCodec(none, table, table.primary())
                                .Encode({Datum(int64_t{7}), Datum("gone"), Datum(int64_t{9})});
@@ -167,7 +165,7 @@ class Interleaved : public ::testing::Test {
  protected:
   static std::shared_ptr<const Table> Make(uint32_t id, std::string name, size_t key_columns,
                                            std::optional<TableId> parent) {
-    Table table{.id = TableId(id), .name = std::move(name), .columns = {}, .interleave_in = parent};
+    Table table{{.id = TableId(id), .name = std::move(name)}, {.interleave_in = parent}};
     Index primary{.id = IndexId(1), .name = "pkey", .unique = true, .columns = {}};
     for (uint32_t i = 0; i <= key_columns; ++i) {
       table.columns.push_back(
@@ -257,11 +255,13 @@ TEST_F(Interleaved, AShardBoundaryKeepsARowWithItsChildren) {
 }
 
 TEST(RowFamily, ASequenceHasNone) {
-  const Table sequence{.id = TableId(20'000),
-                       .name = "s",
-                       .kind = Table::Kind::kSequence,
-                       .columns = {},
-                       .sequence = SequenceDefinition()};
+  const Table sequence{{.id = TableId(20'000), .name = "s", .kind = Table::Kind::kSequence},
+                       {},
+                       {},
+                       ColumnId(1),
+                       {},
+                       {},
+                       SequenceDefinition()};
   const Catalog catalog(1, {std::make_shared<const Table>(sequence)});
   const storage::Key counter = TableRange(sequence.id).start + "0";
   EXPECT_EQ(FamilyStart(catalog, counter), counter);
@@ -271,11 +271,10 @@ TEST(RowFamily, ASequenceHasNone) {
 
 TEST(RowCodec, RefusesGarbage) {
   const Table table{
-      .id = TableId(20'000),
-      .name = "t",
-      .columns = {{.id = ColumnId(1), .name = "a", .type = kBigintType},
-                  {.id = ColumnId(2), .name = "b", .type = kTextType}},
-      .indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}};
+      {.id = TableId(20'000), .name = "t"},
+      {.indexes = {{.id = IndexId(1), .name = "t_pkey", .unique = true, .columns = {{0}}}}},
+      {{.id = ColumnId(1), .name = "a", .type = kBigintType},
+       {.id = ColumnId(2), .name = "b", .type = kTextType}}};
   const IndexCodec codec(Catalog(1, {}), table, table.primary());
   const StoredRow good = codec.Encode({Datum(int64_t{7}), Datum("text")});
   const auto refused = [&codec](const std::string& key, const std::string& value) {
@@ -295,10 +294,9 @@ TEST(RowCodec, RefusesGarbage) {
 TEST(RowCodec, BlanksBeyondTheDeclaredLengthAreDropped) {
   const Type five{.id = TypeId::kBpchar, .modifier = 9};
   ASSERT_EQ(LengthMax(five), 5);
-  const Table table{.id = TableId(20'000),
-                    .name = "t",
-                    .columns = {{.id = ColumnId(1), .name = "a", .type = five}},
-                    .indexes = {{.id = IndexId(1), .name = "t_pkey", .columns = {{0}}}}};
+  const Table table{{.id = TableId(20'000), .name = "t"},
+                    {.indexes = {{.id = IndexId(1), .name = "t_pkey", .columns = {{0}}}}},
+                    {{.id = ColumnId(1), .name = "a", .type = five}}};
   const IndexCodec codec(Catalog(1, {}), table, table.primary());
   ColumnWriter garbage;
   garbage.Append(ColumnId(1), kTextType, Datum("abcde   "));

@@ -1,0 +1,45 @@
+#include "sql/catalog/object.h"
+
+#include <utility>
+
+#include "sql/catalog/table.h"
+
+namespace sql {
+namespace {
+
+// Copies `whole`, which is a T, or makes an empty T if it is null.
+template <typename T>
+std::shared_ptr<Object> CopyOrMake(const Object* whole) {
+  return whole != nullptr ? std::make_shared<T>(*whole->As<T>()) : std::make_shared<T>();
+}
+
+std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole) {
+  switch (kind) {
+    case Object::Kind::kSchema:
+      return CopyOrMake<SchemaDefinition>(whole);
+    case Object::Kind::kExtension:
+      return CopyOrMake<ExtensionDefinition>(whole);
+    case Object::Kind::kDatabase:
+      return CopyOrMake<DatabaseDefinition>(whole);
+    default:
+      return CopyOrMake<Table>(whole);
+  }
+}
+
+}  // namespace
+
+bool Object::temporary() const {
+  return (kind == Kind::kSchema ? name : schema).starts_with(kTemporarySchemaPrefix);
+}
+
+std::shared_ptr<Object> NewObject(Object head) {
+  std::shared_ptr<Object> object = CopyOrMakeOfKind(head.kind, nullptr);
+  *object = std::move(head);
+  return object;
+}
+
+std::shared_ptr<Object> CopyObject(const Object& object) {
+  return CopyOrMakeOfKind(object.kind, &object);
+}
+
+}  // namespace sql

@@ -1,0 +1,112 @@
+// Object: the head that all catalog objects have, and the kinds that have no columns.
+//
+// Each kind is a plain struct that derives from Object and adds its body. Relations and types are
+// in table.h. An object never changes once a catalog holds it.
+#ifndef SQL_CATALOG_OBJECT_H_
+#define SQL_CATALOG_OBJECT_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/strong_id.h"
+
+namespace sql {
+
+// An object's id is also its PostgreSQL OID, so it must fit in 32 bits for clients.
+using ObjectId = runtime::StrongId<struct ObjectIdTag, uint64_t>;
+using TableId = ObjectId;
+
+// The two databases that a cluster starts with. Neither can be dropped.
+inline constexpr ObjectId kInitialDatabase = ObjectId(5);  // Named isochron.
+inline constexpr ObjectId kPostgresDatabase = ObjectId(4);
+
+// The name of a temporary schema is this prefix and a number.
+inline constexpr std::string_view kTemporarySchemaPrefix = "pg_temp_";
+
+struct Object {
+  // The numbers are stored.
+  enum class Kind : uint8_t {
+    kStored,      // A table or a materialized view.
+    kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.
+    kView,
+    kSequence,
+    kComposite,
+    kEnum,
+    kDomain,
+    kSchema,
+    kExtension,
+    kDatabase,
+  };
+
+  ObjectId id;
+  std::string schema = "public";  // Empty for a schema or a database.
+  std::string name;
+  Kind kind = Kind::kStored;
+  ObjectId database = kInitialDatabase;  // For a database, its own id.
+  std::string owner = {};                // A role's name. If empty, the built-in owner (oids.h).
+  // Changes whenever a transaction changes the definition.
+  uint64_t revision = 0;
+
+  // Returns the object with its body, or null if it is not a T.
+  template <typename T>
+  const T* As() const {
+    return T::HasKind(kind) ? static_cast<const T*>(this) : nullptr;
+  }
+  template <typename T>
+  T* As() {
+    return T::HasKind(kind) ? static_cast<T*>(this) : nullptr;
+  }
+  static bool HasKind(Kind) { return true; }
+
+  // Whether pg_class lists the object.
+  bool is_relation() const { return kind <= Kind::kComposite; }
+  bool is_type() const { return kind >= Kind::kComposite && kind <= Kind::kDomain; }
+  // Whether the object is a session's temporary schema, or is in one.
+  bool temporary() const;
+};
+
+// Like Object::As(), but `object` may be null.
+template <typename T>
+const T* ObjectAs(const Object* object) {
+  return object != nullptr ? object->As<T>() : nullptr;
+}
+
+// Returns an object with this head and an empty body of the head's kind.
+std::shared_ptr<Object> NewObject(Object head);
+// Copies the head and the body.
+std::shared_ptr<Object> CopyObject(const Object& object);
+
+struct SchemaDefinition : Object {
+  static bool HasKind(Kind kind) { return kind == Kind::kSchema; }
+};
+
+// Its schema is that of CREATE EXTENSION.
+struct ExtensionDefinition : Object {
+  static bool HasKind(Kind kind) { return kind == Kind::kExtension; }
+
+  std::string version = {};
+};
+
+// A setting's default for new sessions, from ALTER DATABASE ... SET or ALTER ROLE ... SET.
+struct StoredSetting {
+  std::string role;  // Empty for all roles.
+  // The default holds in all databases. The initial database keeps these besides its own.
+  bool every_database = false;
+  std::string name = {};
+  std::string value = {};
+};
+
+struct DatabaseDefinition : Object {
+  static bool HasKind(Kind kind) { return kind == Kind::kDatabase; }
+
+  // Whether it still has the schema public that it started with.
+  bool initial_schema = true;
+  std::vector<StoredSetting> settings = {};  // In the order of their creation.
+};
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_OBJECT_H_

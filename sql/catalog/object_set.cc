@@ -1,0 +1,123 @@
+#include "sql/catalog/object_set.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <utility>
+
+namespace sql {
+namespace {
+
+enum SetTree : uint8_t { kById, kByName, kByKind, kByDatabase, kBySchema, kByUsed, kSetTrees };
+
+// Names that collide share a group, and their users compare the names.
+uint64_t HashOfName(const ObjectName& name) {
+  const std::hash<std::string_view> hash;
+  return (hash(name.schema) * 31 + hash(name.name)) * 31 + (name.database.value() << 8) +
+         static_cast<uint64_t>(name.space);
+}
+
+// Calls `visit` with each name of the object, until it returns true.
+bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> visit) {
+  const auto in_schema = [&](NameSpace space, std::string_view name) {
+    return visit({space, object.database, object.schema, name});
+  };
+  switch (object.kind) {
+    case Object::Kind::kDatabase:
+      return visit({NameSpace::kDatabase, ObjectId(), "", object.name});
+    case Object::Kind::kSchema:
+      return visit({NameSpace::kSchema, object.database, "", object.name});
+    case Object::Kind::kExtension:
+      return visit({NameSpace::kExtension, object.database, "", object.name});
+    default:
+      return (object.is_relation() && in_schema(NameSpace::kRelation, object.name)) ||
+             (object.kind != Object::Kind::kSequence && in_schema(NameSpace::kType, object.name)) ||
+             std::ranges::any_of(object.As<Table>()->indexes, [&](const Index& index) {
+               return in_schema(NameSpace::kIndex, index.name);
+             });
+  }
+}
+
+std::vector<ObjectSet::List> ListsWith(const Object& object) {
+  using List = ObjectSet::List;
+  std::vector<List> lists = {List::All(), List::OfKind(object.kind)};
+  for (const ObjectName& name : NamesOf(object)) lists.push_back({kByName, HashOfName(name)});
+  if (!object.schema.empty()) lists.push_back(List::Near(object.database, object.schema));
+  if (const Table* const table = object.As<Table>()) {
+    lists.push_back(List::TablesOf(object.database));
+    for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
+  }
+  return lists;
+}
+
+template <typename Objects>
+CatalogChanges CreationsOf(const Objects& objects) {
+  CatalogChanges changes;
+  for (const auto& object : objects) changes[object->id] = object;
+  return changes;
+}
+
+}  // namespace
+
+std::vector<ObjectName> NamesOf(const Object& object) {
+  std::vector<ObjectName> names;
+  AnyName(object, [&names](const ObjectName& name) {
+    names.push_back(name);
+    return false;
+  });
+  return names;
+}
+
+ObjectSet::List ObjectSet::List::All() { return {kById, 0}; }
+ObjectSet::List ObjectSet::List::OfKind(Object::Kind kind) {
+  return {kByKind, static_cast<uint64_t>(kind)};
+}
+ObjectSet::List ObjectSet::List::TablesOf(ObjectId database) {
+  return {kByDatabase, database.value()};
+}
+ObjectSet::List ObjectSet::List::Near(ObjectId database, std::string_view schema) {
+  return {kBySchema, HashOfName({NameSpace::kSchema, database, "", schema})};
+}
+ObjectSet::List ObjectSet::List::UsersOf(ObjectId object) { return {kByUsed, object.value()}; }
+
+struct ObjectSet::Trees : std::array<ObjectTree, kSetTrees> {};
+
+ObjectSet::ObjectSet() : trees_(std::make_shared<const Trees>()) {}
+ObjectSet::ObjectSet(std::initializer_list<std::shared_ptr<const Object>> objects)
+    : ObjectSet(ObjectSet().With(CreationsOf(objects))) {}
+ObjectSet::ObjectSet(const std::vector<std::shared_ptr<const Table>>& tables)
+    : ObjectSet(ObjectSet().With(CreationsOf(tables))) {}
+
+ObjectSet ObjectSet::With(const CatalogChanges& changes) const {
+  Trees trees = *trees_;
+  for (const auto& [id, object] : changes) {
+    if (const std::shared_ptr<const Object>& old = Find(id)) {
+      for (const List list : ListsWith(*old)) trees[list.tree].Set({list.group, id}, nullptr);
+    }
+    if (object == nullptr) continue;
+    for (const List list : ListsWith(*object)) trees[list.tree].Set({list.group, id}, object);
+  }
+  ObjectSet next = *this;
+  next.trees_ = std::make_shared<const Trees>(std::move(trees));
+  return next;
+}
+
+CatalogChanges ObjectSet::ChangesSince(const ObjectSet& earlier) const {
+  return (*trees_)[kById].ChangesSince((*earlier.trees_)[kById]);
+}
+
+const std::shared_ptr<const Object>& ObjectSet::Find(ObjectId id) const {
+  return (*trees_)[kById].Find({0, id});
+}
+
+const Object* ObjectSet::Find(const ObjectName& name) const {
+  return FindIn({kByName, HashOfName(name)}, [&name](const Object& object) {
+    return AnyName(object, [&name](const ObjectName& own) { return own == name; });
+  });
+}
+
+const Object* ObjectSet::FindIn(List list, absl::FunctionRef<bool(const Object&)> wanted) const {
+  return (*trees_)[list.tree].FindIn(list.group, wanted);
+}
+
+}  // namespace sql

@@ -1,0 +1,86 @@
+// ObjectSet: the stored objects of one catalog version, with their indexes.
+//
+// A set never changes. With() makes the next one in O(log n) for each changed object, and shares
+// everything else. A copy costs one pointer.
+//
+// Concurrency: threads may share a set.
+#ifndef SQL_CATALOG_OBJECT_SET_H_
+#define SQL_CATALOG_OBJECT_SET_H_
+
+#include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "sql/catalog/object_tree.h"
+#include "sql/catalog/table.h"
+
+namespace sql {
+
+// Objects in different name spaces may have the same name. kIndex leads to the index's table.
+enum class NameSpace : uint8_t { kRelation, kIndex, kType, kSchema, kExtension, kDatabase };
+
+struct ObjectName {
+  NameSpace space;
+  ObjectId database;        // 0 for a database.
+  std::string_view schema;  // Empty unless it is the name of a relation, an index or a type.
+  std::string_view name;
+
+  friend bool operator==(const ObjectName&, const ObjectName&) = default;
+};
+// The result points into `object`.
+std::vector<ObjectName> NamesOf(const Object& object);
+
+class ObjectSet {
+ public:
+  // A list of objects that the set keeps sorted by id.
+  struct List {
+    static List All();
+    static List OfKind(Object::Kind kind);
+    // The relations and types of a database.
+    static List TablesOf(ObjectId database);
+    // The contents of a schema. It may also have objects of other schemas.
+    static List Near(ObjectId database, std::string_view schema);
+    // The objects whose definitions refer to this one by its id.
+    static List UsersOf(ObjectId object);
+
+    uint8_t tree;
+    uint64_t group;
+  };
+
+  ObjectSet();
+  ObjectSet(std::initializer_list<std::shared_ptr<const Object>> objects);
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  ObjectSet(const std::vector<std::shared_ptr<const Table>>& tables);
+
+  ObjectSet With(const CatalogChanges& changes) const;
+  // The inverse of With(). It compares pointers, and costs O(log n) for each difference if one set
+  // descends from the other.
+  CatalogChanges ChangesSince(const ObjectSet& earlier) const;
+
+  // These return null if there is no such object.
+  const std::shared_ptr<const Object>& Find(ObjectId id) const;
+  const Object* Find(const ObjectName& name) const;
+  const Object* FindIn(List list, absl::FunctionRef<bool(const Object&)> wanted) const;
+
+  // Returns the objects of a list that are a T.
+  template <typename T = Object>
+  std::vector<const T*> Listed(List list = List::All()) const {
+    std::vector<const T*> found;
+    FindIn(list, [&found](const Object& object) {
+      if (const T* const typed = object.As<T>()) found.push_back(typed);
+      return false;
+    });
+    return found;
+  }
+
+ private:
+  struct Trees;
+  std::shared_ptr<const Trees> trees_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_OBJECT_SET_H_
