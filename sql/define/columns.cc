@@ -85,7 +85,7 @@ absl::Status AppendColumn(Column column, Table* table) {
                  " specified more than once");
   }
   if (!column.hidden && table->columns.size() >= kColumnsMax) {
-    return Error(sqlstate::kLimitExceeded, "tables can have at most ", kColumnsMax, " columns");
+    return Error(sqlstate::kTooManyColumns, "tables can have at most ", kColumnsMax, " columns");
   }
   RETURN_IF_ERROR(RefusePseudoType(column.name, column.type));
   column.id = table->next_column;

@@ -17,6 +17,9 @@
 namespace sql {
 namespace {
 
+// The protocol counts the columns of a result in 16 bits.
+constexpr size_t kResultColumnsMax = UINT16_MAX;
+
 // Whether the plan reads only one row, by primary key.
 bool ReadsOneKey(const Plan& plan) {
   if (const auto* project = std::get_if<ProjectPlan>(&plan.node))
@@ -41,6 +44,10 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                                         std::shared_ptr<const Catalog> catalog) {
   RETURN_IF_ERROR(planner.status());
   RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (step.plan->output.size() > kResultColumnsMax) {
+    return SqlError(sqlstate::kTooManyColumns,
+                    absl::StrCat("target lists can have at most ", kResultColumnsMax, " entries"));
+  }
   PlannedStatement planned;
   planned.kind = kind;
   planned.plan = std::move(step.plan);

@@ -7,7 +7,7 @@ add_floor(
           zone_names.cc type_definition.cc enum_value.cc value_coding.cc json/jsonb.cc
           json/json_text.cc array_shape.cc range.cc tuple_text.cc network.cc interval_style.cc
           json/jsonpath.cc
-          zone_list.cc
+          zone_list.cc altered_types.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize)
