@@ -26,6 +26,6 @@ add_floor(
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc
-  FLOORS runtime sql/types sql/syntax sql/catalog
+  FLOORS runtime sql/types sql/syntax sql/catalog sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr ICU::uc)

@@ -169,15 +169,15 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   return FindRelation(*in.session, text);
 }
 
-std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
+std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
   if (oid == 0) return "-";
   if (type == TypeId::kRegtype) {
     if (const SignatureType* const known = FindSignatureType(oid)) return std::string(known->name);
-    const std::optional<Type> named = TypeOfOid(NamingCatalog(in), static_cast<uint32_t>(oid));
-    return named ? ShownName(NamingCatalog(in), *named) : absl::StrCat(oid);
+    const std::optional<Type> named = TypeOfOid(catalog, static_cast<uint32_t>(oid));
+    return named ? ShownName(catalog, *named) : absl::StrCat(oid);
   }
   if (type == TypeId::kRegnamespace) {
-    for (const Object* const schema : NamingCatalog(in).schemas()) {
+    for (const Object* const schema : catalog.schemas()) {
       if (OidOf(*schema) == oid) return QuoteIdentifier(schema->name);
     }
     return absl::StrCat(oid);
@@ -189,10 +189,15 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
     if (found != std::end(kKnownFunctions)) {
       return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
     }
-    const Function* const numbered = LibraryOf(in).Find(oid);
-    return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(LibraryOf(in), type, *numbered);
+    const Function* const numbered = LibraryOf(&catalog).Find(oid);
+    return numbered == nullptr ? absl::StrCat(oid)
+                               : RegisteredName(LibraryOf(&catalog), type, *numbered);
   }
-  return in.session == nullptr ? absl::StrCat(oid) : RelationName(in.session->catalog(), oid);
+  return RelationName(catalog, oid);
+}
+
+std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
+  return WriteRegistered(type, oid, NamingCatalog(in));
 }
 
 }  // namespace sql

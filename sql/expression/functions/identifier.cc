@@ -1,37 +1,14 @@
 #include "sql/expression/functions/identifier.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "sql/syntax/keywords.h"
 #include "sql/types/error.h"
 
 namespace sql {
-namespace {
-
-// Whether the name is a keyword that is reserved in at least some contexts.
-bool IsKeyword(absl::string_view name) {
-  const auto found = syntax::Keywords().find(std::string_view(name.data(), name.size()));
-  return found != syntax::Keywords().end() && found->second != syntax::KeywordUse::kAnyName;
-}
-
-bool IsPlain(char c) {
-  return absl::ascii_islower(static_cast<unsigned char>(c)) ||
-         absl::ascii_isdigit(static_cast<unsigned char>(c)) || c == '_';
-}
-
-}  // namespace
-
-std::string QuoteIdentifier(absl::string_view name) {
-  const bool plain = !name.empty() && std::all_of(name.begin(), name.end(), IsPlain) &&
-                     !absl::ascii_isdigit(static_cast<unsigned char>(name[0]));
-  if (plain && !IsKeyword(name)) return std::string(name);
-  return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
-}
 
 std::string QuoteLiteral(absl::string_view text) {
   const std::string quoted =

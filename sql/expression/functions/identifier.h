@@ -1,4 +1,4 @@
-// Quotes identifiers and literals, and splits qualified names.
+// Quotes literals, and splits qualified names. QuoteIdentifier() is in sql/print/names.h.
 #ifndef SQL_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
 #define SQL_EXPRESSION_FUNCTIONS_IDENTIFIER_H_
 
@@ -7,11 +7,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/print/names.h"
 
 namespace sql {
 
-// Adds double quotes only if the name needs them.
-std::string QuoteIdentifier(absl::string_view name);
 // Returns a literal like 'it''s', or like E'a\\b' if the text contains backslashes.
 std::string QuoteLiteral(absl::string_view text);
 

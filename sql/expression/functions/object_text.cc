@@ -9,19 +9,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/registered.h"
+#include "sql/print/print.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/stored_text.h"
 #include "sql/syntax/tokens.h"
 #include "sql/types/format.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
 
 namespace {
-
-std::string QuotedPair(const std::string& schema, const std::string& name) {
-  return absl::StrCat(QuoteIdentifier(schema), ".", QuoteIdentifier(name));
-}
 
 bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
                const std::string& name) {
@@ -53,6 +52,22 @@ std::string QualifyExtensionCalls(const Catalog& catalog, std::string text) {
   }
   return text;
 }
+
+// Writes the constants of regclass and its relatives outside a session.
+class NamesInCatalog final : public ObjectNames {
+ public:
+  explicit NamesInCatalog(const Catalog* catalog) : catalog_(*catalog) {}
+
+  std::string NameOf(TypeId registered, uint32_t oid) const override {
+    return WriteRegistered(registered, oid, catalog_);
+  }
+  absl::StatusOr<uint32_t> OidOf(TypeId, absl::string_view) const override {
+    return InternalError("printing reads no names");
+  }
+
+ private:
+  const Catalog& catalog_;
+};
 
 template <typename Node>
 bool ParsesAs(const std::string& text) {
@@ -124,23 +139,23 @@ bool IsOnSearchPath(const Catalog& catalog, const CatalogObject& relation) {
 std::string ShownName(const Catalog& catalog, const CatalogObject& relation) {
   const std::string& name = relation.index != nullptr ? relation.index->name : relation.table->name;
   return IsOnSearchPath(catalog, relation) ? QuoteIdentifier(name)
-                                           : QuotedPair(relation.table->schema, name);
+                                           : QuoteQualified(relation.table->schema, name);
 }
 
-bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
-  if (!type.definition || type.definition->oid == 0) return true;
-  return PathFinds(catalog, /*is_type=*/true, type.definition->schema, type.definition->name);
+std::string NameWithSchema(const Table& object) {
+  return QuoteQualified(object.schema, object.name);
 }
 
-std::string ShownName(const Catalog& catalog, const Type& type) {
-  if (!type.definition || type.definition->oid == 0) return TypeName(type);
-  const TypeDefinition& defined = *type.definition;
-  return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
-                                                    : QuotedPair(defined.schema, defined.name),
-                      OidOf(type) == defined.oid ? "" : "[]");
+std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree) {
+  const Catalog pathless(catalog, {.database = catalog.scope().database, .search_path = {}});
+  const NamesInCatalog names(&pathless);
+  return std::string(absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,
+                                                                 .owner = owner,
+                                                                 .format = {.names = &names},
+                                                                 .pretty = true,
+                                                                 .wrap_column = -1,
+                                                                 .portable = true})));
 }
-
-std::string NameWithSchema(const Table& object) { return QuotedPair(object.schema, object.name); }
 
 std::string ShownText(const Catalog& catalog, const std::string& stored) {
   std::string text = QualifyExtensionCalls(catalog, stored);

@@ -8,8 +8,13 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/print/names.h"
 
 namespace sql {
+
+namespace syntax {
+struct Tree;
+}  // namespace syntax
 
 // Whether pg_class has a row for the object.
 bool IsInPgClass(const CatalogObject& object);
@@ -17,9 +22,11 @@ bool IsInPgClass(const CatalogObject& object);
 bool IsOnSearchPath(const Catalog& catalog, const CatalogObject& relation);
 std::string ShownName(const Catalog& catalog, const CatalogObject& relation);
 
-bool IsOnSearchPath(const Catalog& catalog, const Type& type);
-std::string ShownName(const Catalog& catalog, const Type& type);
 std::string NameWithSchema(const Table& object);
+
+// Prints a resolved tree as text that every release binds with the same meaning, in any session.
+// `owner` is as in PrintOptions.
+std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree);
 
 // Shortens the names in an expression or a query that the catalog stores.
 std::string ShownText(const Catalog& catalog, const std::string& stored);

@@ -1,0 +1,5 @@
+add_floor(
+  sql/print
+  SOURCES calls.cc expressions.cc names.cc piece.cc print.cc queries.cc ranges.cc
+  FLOORS sql/types sql/syntax sql/catalog
+  PACKAGES absl::strings)

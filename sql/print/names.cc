@@ -1,0 +1,63 @@
+#include "sql/print/names.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "sql/catalog/catalog.h"
+#include "sql/syntax/keywords.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+namespace {
+
+// Whether the name is a keyword that is reserved in at least some contexts.
+bool IsKeyword(absl::string_view name) {
+  const auto found = syntax::Keywords().find(std::string_view(name.data(), name.size()));
+  return found != syntax::Keywords().end() && found->second != syntax::KeywordUse::kAnyName;
+}
+
+bool IsPlain(char c) {
+  return absl::ascii_islower(static_cast<unsigned char>(c)) ||
+         absl::ascii_isdigit(static_cast<unsigned char>(c)) || c == '_';
+}
+
+}  // namespace
+
+std::string QuoteIdentifier(absl::string_view name) {
+  const bool plain = !name.empty() && std::all_of(name.begin(), name.end(), IsPlain) &&
+                     !absl::ascii_isdigit(static_cast<unsigned char>(name[0]));
+  if (plain && !IsKeyword(name)) return std::string(name);
+  return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
+}
+
+std::string QuoteQualified(absl::string_view schema, absl::string_view name) {
+  return absl::StrCat(QuoteIdentifier(schema), ".", QuoteIdentifier(name));
+}
+
+bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
+  if (!type.definition || type.definition->oid == 0) return true;
+  const TypeDefinition& defined = *type.definition;
+  if (FindType(defined.name)) return defined.schema == "pg_catalog";
+  const auto* const found = catalog.FindType("", defined.name);
+  return found != nullptr && found->schema == defined.schema;
+}
+
+std::string ShownName(const Catalog& catalog, const Type& type) {
+  if (!type.definition || type.definition->oid == 0) return TypeName(type);
+  const TypeDefinition& defined = *type.definition;
+  return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
+                                                    : QuoteQualified(defined.schema, defined.name),
+                      OidOf(type) == defined.oid ? "" : "[]");
+}
+
+std::string CastName(const Catalog& catalog, const Type& type) {
+  // "character" and "bit" would be read back with length 1.
+  const bool padded = type.id == TypeId::kBpchar || type.id == TypeId::kBit;
+  if (!padded || type.modifier >= 0 || type.definition) return ShownName(catalog, type);
+  return absl::StrCat(type.id == TypeId::kBit ? "\"bit\"" : "bpchar", type.array ? "[]" : "");
+}
+
+}  // namespace sql

@@ -1,0 +1,26 @@
+// The SQL text of names. As in PostgreSQL, a name has its schema only if the catalog's search path
+// does not find it.
+#ifndef SQL_PRINT_NAMES_H_
+#define SQL_PRINT_NAMES_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+class Catalog;
+
+// Adds double quotes only if the name needs them.
+std::string QuoteIdentifier(absl::string_view name);
+std::string QuoteQualified(absl::string_view schema, absl::string_view name);
+
+bool IsOnSearchPath(const Catalog& catalog, const Type& type);
+std::string ShownName(const Catalog& catalog, const Type& type);
+// Like ShownName(), but the text also reads back as this type after "::".
+std::string CastName(const Catalog& catalog, const Type& type);
+
+}  // namespace sql
+
+#endif  // SQL_PRINT_NAMES_H_

@@ -1,0 +1,51 @@
+#include "sql/print/print.h"
+
+#include <utility>
+#include <variant>
+
+#include "sql/print/names.h"
+#include "sql/print/printer.h"
+
+namespace sql {
+namespace {
+
+std::string WithLineBreaks(const std::string& marked) {
+  std::string text;
+  text.reserve(marked.size());
+  for (const char c : marked) {
+    if (c == print::kBreak) text.erase(text.find_last_not_of(' ') + 1);
+    text += c == print::kBreak ? '\n' : c;
+  }
+  return text;
+}
+
+void ExposeOwnColumns(const Table& owner, print::Printer* printer) {
+  printer->columns[{syntax::kOwnRange, syntax::ColumnKey::kWholeRow}] = {
+      QuoteIdentifier(owner.name), "", printer->level};
+  for (const Column& column : owner.columns) {
+    printer->columns[{syntax::kOwnRange, column.id.value()}] = {
+        "", owner.kind == Table::Kind::kDomain ? "VALUE" : QuoteIdentifier(column.name),
+        printer->level};
+  }
+}
+
+}  // namespace
+
+std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
+  print::Level outermost;
+  print::Printer printer{.options = options, .level = &outermost};
+  if (tree.query != nullptr)
+    return WithLineBreaks(print::PrintQuery(&printer, *tree.query, {.view = options.owner}));
+  if (options.owner != nullptr) ExposeOwnColumns(*options.owner, &printer);
+  print::Piece piece = print::Print(&printer, *tree.expression);
+  const Type* const target = options.assigned_to;
+  if (target != nullptr && !IsDomain(*target) && *target != piece.type) piece.converted = *target;
+  return WithLineBreaks(printer.join.Hidden(std::move(piece)).text);
+}
+
+bool PrintsLikeCall(const syntax::Expression& expression) {
+  return std::holds_alternative<syntax::FunctionCall>(expression.node) ||
+         std::holds_alternative<syntax::Special>(expression.node);
+}
+
+}  // namespace sql

@@ -1,0 +1,38 @@
+// Prints a resolved tree (sql/syntax/resolved.h) as PostgreSQL does. Any thread.
+#ifndef SQL_PRINT_PRINT_H_
+#define SQL_PRINT_PRINT_H_
+
+#include <string>
+
+#include "sql/catalog/catalog.h"
+#include "sql/syntax/resolved.h"
+#include "sql/types/format.h"
+
+namespace sql {
+
+struct PrintOptions {
+  // Has every object that the tree names. Its search path decides which names need a schema.
+  const Catalog* catalog = nullptr;
+  // The table or domain whose columns an expression reads, or the view that names a query's
+  // outputs. May be null.
+  const Table* owner = nullptr;
+  FormatOptions format = {};
+  // Omits the parentheses that precedence makes redundant.
+  bool pretty = false;
+  // The items of a select list or of FROM share a line up to this length, or always if negative.
+  int wrap_column = 0;
+  // The text is for a binder: it keeps IN lists and output positions, and every relation has its
+  // schema.
+  bool portable = false;
+  // The type to which the value of the expression is assigned, if any.
+  const Type* assigned_to = nullptr;
+};
+
+std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options);
+
+// Whether the text of the expression can be a key of CREATE INDEX without parentheses around it.
+bool PrintsLikeCall(const syntax::Expression& expression);
+
+}  // namespace sql
+
+#endif  // SQL_PRINT_PRINT_H_

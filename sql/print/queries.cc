@@ -1,0 +1,402 @@
+// Prints queries. Each clause starts a line, whose indentation depends on the query's depth.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "sql/print/names.h"
+#include "sql/print/printer.h"
+
+namespace sql::print {
+namespace {
+
+using syntax::Select;
+
+constexpr int kStep = 8;  // The indentation of one level.
+
+// Whether the query has clauses that need parentheses within a set operation.
+bool HasOuterClauses(const Select& query) {
+  return !query.with.empty() || !query.order_by.empty() || query.limit != nullptr ||
+         query.offset != nullptr || query.locking != Select::Locking::kNone;
+}
+
+bool IsBareSetOperation(const Select& query) {
+  return query.operation != Select::SetOperation::kNone && !HasOuterClauses(query);
+}
+
+std::string NameList(const std::vector<std::string>& names) {
+  return Parenthesized(absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) {
+    out->append(QuoteIdentifier(name));
+  }));
+}
+
+size_t LastBreak(const std::string& text) { return text.find_last_of({'\n', kBreak}); }
+
+// Prints one query. While it lives, it is the printer's innermost level.
+class QueryPrinter {
+ public:
+  QueryPrinter(Printer* printer, const Select* query, OutputNames names)
+      : printer_(printer),
+        options_(printer->options),
+        query_(*query),
+        names_(names),
+        indent_(printer->indent),
+        ranges_(options_.catalog, query->from, printer->level->ranges),
+        level_{.query = query, .outer = printer->level, .ranges = &ranges_} {
+    printer_->level = &level_;
+  }
+  ~QueryPrinter() {
+    printer_->level = level_.outer;
+    printer_->indent = indent_;
+  }
+  QueryPrinter(const QueryPrinter&) = delete;
+  QueryPrinter& operator=(const QueryPrinter&) = delete;
+
+  std::string Print();
+
+ private:
+  std::string Clause(const char* keyword, int blanks) const {
+    return absl::StrCat(printer_->Line(-kStep, blanks), " ", keyword, " ");
+  }
+  // Appends an item to a list, on a new line if it does not fit or if `forced`.
+  void AppendWrapped(const std::string& item, bool forced, std::string* text) const;
+  std::string OutputName(size_t index, const std::string& own) const;
+
+  std::string With();
+  std::string SetOperation(const Select& operation, OutputNames names);
+  std::string SetInput(const Select& input, OutputNames names);
+  std::string Values();
+  std::string PlainSelect();
+  void AppendItems(std::string* text);
+  std::string Limits();
+  std::string Locking();
+  void AddLockable(const syntax::FromItem& item, std::vector<std::string>* names) const;
+
+  std::string FromItem(const syntax::FromItem& item);
+  std::string Join(const syntax::Join& join, const Range& range);
+  std::string Function(const syntax::FunctionTable& function);
+  std::string RelationName(const Table& relation) const;
+  std::string Alias(const syntax::FromItem& item, const Range& range) const;
+  // Makes the columns of an item known to the expressions that are printed from now on.
+  void Expose(const syntax::FromItem& item, const Range& range);
+
+  Printer* const printer_;
+  const PrintOptions& options_;
+  const Select& query_;
+  const OutputNames names_;
+  const int indent_;
+  const Ranges ranges_;
+  Level level_;
+};
+
+std::string QueryPrinter::Print() {
+  std::string text = With();
+  if (query_.operation != Select::SetOperation::kNone) {
+    text += SetOperation(query_, names_);
+  } else {
+    printer_->indent += kStep;
+    text += query_.values.empty() ? PlainSelect() : Values();
+  }
+  // ORDER BY may use a window that nothing else uses.
+  const std::string order = PrintOrder(printer_, query_.order_by);
+  if (!level_.windows.empty())
+    text += Clause("WINDOW", 1) + absl::StrJoin(level_.windows, ", ", absl::PairFormatter(" AS "));
+  if (!order.empty()) text += Clause("ORDER BY", 1) + order;
+  return absl::StrCat(text, Limits(), Locking());
+}
+
+std::string QueryPrinter::With() {
+  if (query_.with.empty()) return "";
+  std::string text;
+  printer_->indent += kStep;
+  for (const syntax::CommonTable& table : query_.with) {
+    text += !text.empty() ? ", " : table.recursive ? " WITH RECURSIVE " : " WITH ";
+    absl::StrAppend(&text, QuoteIdentifier(table.name),
+                    table.column_aliases.empty() ? "" : NameList(table.column_aliases), " AS ",
+                    table.not_materialized ? "NOT " : "",
+                    table.materialized || table.not_materialized ? "MATERIALIZED (" : "(",
+                    printer_->Line(), PrintQuery(printer_, *table.select, {}), printer_->Line(),
+                    ")");
+  }
+  printer_->indent -= kStep;
+  return text + printer_->Line();
+}
+
+std::string QueryPrinter::SetInput(const Select& input, OutputNames names) {
+  if (!IsBareSetOperation(input)) {
+    const std::string text = PrintQuery(printer_, input, names);
+    return HasOuterClauses(input) ? Parenthesized(text) : text;
+  }
+  printer_->indent += kStep;
+  const std::string text = printer_->Line() + SetOperation(input, names);
+  printer_->indent -= kStep;
+  return Parenthesized(text + printer_->Line());
+}
+
+std::string QueryPrinter::SetOperation(const Select& operation, OutputNames names) {
+  constexpr const char* kWords[] = {"", "UNION ", "INTERSECT ", "EXCEPT "};
+  // A chain of equal operations needs no parentheses. It is listed here from its end.
+  std::vector<const Select*> chain = {&operation};
+  for (const Select* left = operation.left.get();
+       IsBareSetOperation(*left) && left->operation == operation.operation &&
+       left->all == operation.all;
+       left = left->left.get())
+    chain.push_back(left);
+  const Select& first = *chain.back()->left;
+  std::string text = SetInput(first, names);
+  for (size_t i = chain.size(); i-- > 0;) {
+    const Select& right = *chain[i]->right;
+    absl::StrAppend(
+        &text, i + 1 == chain.size() && IsBareSetOperation(first) ? " " : printer_->Line(),
+        kWords[static_cast<size_t>(operation.operation)], operation.all ? "ALL " : "",
+        IsBareSetOperation(right) ? "" : printer_->Line(), SetInput(right, {names.view, false}));
+  }
+  return text;
+}
+
+std::string QueryPrinter::OutputName(size_t index, const std::string& own) const {
+  const bool renamed = names_.view != nullptr && index < names_.view->columns.size() &&
+                       !names_.view->columns[index].hidden;
+  return renamed ? names_.view->columns[index].name : own;
+}
+
+std::string QueryPrinter::Values() {
+  std::string rows;
+  for (const syntax::Expressions& row : query_.values) {
+    rows += rows.empty() ? "VALUES (" : ", (";
+    for (const syntax::ExpressionPtr& value : row) {
+      absl::StrAppend(&rows, &value == row.data() ? "" : ",",
+                      printer_->join.Hidden(PrintItem(printer_, *value)).text);
+    }
+    rows += ")";
+  }
+  // Only a select list can give the columns other names.
+  std::string select = " SELECT ";
+  bool renamed = false;
+  for (size_t i = 0; i < query_.values[0].size(); ++i) {
+    const std::string own = absl::StrCat("column", i + 1);
+    const std::string name = OutputName(i, own);
+    renamed |= name != own;
+    const std::string item =
+        absl::StrCat("\"*VALUES*\".", own, name == own ? "" : " AS " + QuoteIdentifier(name));
+    if (i == 0) {
+      select += item;
+    } else {
+      AppendWrapped(item, /*forced=*/false, &select);
+    }
+  }
+  if (!renamed) return " " + rows;
+  return absl::StrCat(select, Clause("FROM", 2), "(", rows, ") \"*VALUES*\"");
+}
+
+void QueryPrinter::AppendWrapped(const std::string& item, bool forced, std::string* text) const {
+  *text += ", ";
+  const size_t line = text->size() - (LastBreak(*text) + 1);
+  if (options_.wrap_column >= 0 && !item.starts_with(kBreak) &&
+      (forced || line + item.size() > static_cast<size_t>(options_.wrap_column)))
+    *text += printer_->Line(-kStep, 4);
+  *text += item;
+}
+
+void QueryPrinter::AppendItems(std::string* text) {
+  bool after_several_lines = false;
+  for (size_t i = 0; i < query_.items.size(); ++i) {
+    const syntax::Expression& expression = *query_.items[i].expression;
+    std::string item = printer_->join.Shown(PrintItem(printer_, expression)).text;
+    const std::string name = QuoteIdentifier(OutputName(i, query_.items[i].alias));
+    const auto* const column = std::get_if<syntax::ColumnKey>(&expression.node);
+    const bool implied = column != nullptr ? printer_->columns[*column].name == name
+                                           : !names_.matter && name == "\"?column?\"";
+    if (!implied) absl::StrAppend(&item, " AS ", name);
+    if (i == 0) {
+      absl::StrAppend(text, " ", item);
+    } else {
+      AppendWrapped(item, after_several_lines, text);
+    }
+    after_several_lines = LastBreak(item) + 1 > 1;
+  }
+}
+
+std::string QueryPrinter::PlainSelect() {
+  // FROM goes first, because it decides how the other clauses refer to columns.
+  std::string from;
+  for (const syntax::FromItemPtr& item : query_.from) {
+    if (from.empty()) {
+      from = Clause("FROM", 2) + FromItem(*item);
+    } else {
+      AppendWrapped(FromItem(*item), /*forced=*/false, &from);
+    }
+  }
+  std::string text = query_.distinct ? " SELECT DISTINCT" : " SELECT";
+  if (!query_.distinct_on.empty())
+    text += " ON " + Parenthesized(PrintKeys(printer_, query_.distinct_on));
+  AppendItems(&text);
+  text += from;
+  if (query_.where != nullptr) text += Clause("WHERE", 1) + WithoutCast(printer_, *query_.where);
+  if (!query_.group_by.empty())
+    text += Clause("GROUP BY", 1) + PrintKeys(printer_, query_.group_by);
+  if (query_.having != nullptr) text += Clause("HAVING", 0) + WithoutCast(printer_, *query_.having);
+  return text;
+}
+
+std::string QueryPrinter::Limits() {
+  std::string text;
+  if (query_.offset != nullptr) text = Clause("OFFSET", 0) + WithoutCast(printer_, *query_.offset);
+  if (query_.limit == nullptr) return text;
+  const auto* const constant = std::get_if<syntax::TypedValue>(&query_.limit->node);
+  const bool all = constant != nullptr && constant->value.is_null();
+  return absl::StrCat(text, Clause("LIMIT", 0), all ? "ALL" : WithoutCast(printer_, *query_.limit));
+}
+
+void QueryPrinter::AddLockable(const syntax::FromItem& item,
+                               std::vector<std::string>* names) const {
+  if (const auto* const join = std::get_if<syntax::Join>(&item.node)) {
+    AddLockable(*join->left, names);
+    AddLockable(*join->right, names);
+    return;
+  }
+  const Range& range = ranges_.Of(item);
+  const bool lockable = RelationOf(*options_.catalog, item) != nullptr ||
+                        std::holds_alternative<syntax::SubqueryTable>(item.node);
+  // The clause has the name that a table had when the query was written.
+  const auto* const table = std::get_if<syntax::TableName>(&item.node);
+  const std::string& name =
+      table != nullptr && table->alias.empty() ? table->name.back() : range.written;
+  if (query_.locked_names.empty() ? lockable : std::ranges::count(query_.locked_names, name) > 0)
+    names->push_back(QuoteIdentifier(range.name));
+}
+
+std::string QueryPrinter::Locking() {
+  constexpr const char* kStrengths[] = {"", "FOR KEY SHARE", "FOR SHARE", "FOR NO KEY UPDATE",
+                                        "FOR UPDATE"};
+  constexpr const char* kWaits[] = {"", " SKIP LOCKED", " NOWAIT"};
+  if (query_.locking == Select::Locking::kNone) return "";
+  std::vector<std::string> names;
+  for (const syntax::FromItemPtr& item : query_.from) AddLockable(*item, &names);
+  // Several locking clauses are read as one that locks every table, and cannot skip rows.
+  if (!query_.locked_names.empty() || query_.lock_wait == Select::LockWait::kSkip)
+    names = {absl::StrJoin(names, ", ")};
+  std::string text;
+  for (const std::string& name : names) {
+    absl::StrAppend(&text, printer_->Line(-kStep), " ",
+                    kStrengths[static_cast<size_t>(query_.locking)], name.empty() ? "" : " OF ",
+                    name, kWaits[static_cast<size_t>(query_.lock_wait)]);
+  }
+  return text;
+}
+
+// --- FROM ---
+
+std::string QueryPrinter::FromItem(const syntax::FromItem& item) {
+  const Range& range = ranges_.Of(item);
+  std::string text;
+  if (const Table* const relation = RelationOf(*options_.catalog, item)) {
+    text = RelationName(*relation);
+  } else if (const auto* const with = std::get_if<syntax::TableName>(&item.node)) {
+    text = QuoteIdentifier(with->name.back());
+  } else if (const auto* const subquery = std::get_if<syntax::SubqueryTable>(&item.node)) {
+    text = absl::StrCat(subquery->lateral ? "LATERAL (" : "(",
+                        PrintQuery(printer_, *subquery->select, {}), ")");
+  } else if (const auto* const function = std::get_if<syntax::FunctionTable>(&item.node)) {
+    text = Function(*function);
+  } else {
+    text = Join(std::get<syntax::Join>(item.node), range);
+  }
+  Expose(item, range);
+  return text + Alias(item, range);
+}
+
+std::string QueryPrinter::RelationName(const Table& relation) const {
+  bool visible = !options_.portable && options_.catalog->FindTable("", relation.name) == &relation;
+  for (const Level* level = &level_; level->query != nullptr; level = level->outer)
+    visible &=
+        std::ranges::count(level->query->with, relation.name, &syntax::CommonTable::name) == 0;
+  return visible ? QuoteIdentifier(relation.name) : QuoteQualified(relation.schema, relation.name);
+}
+
+std::string QueryPrinter::Function(const syntax::FunctionTable& function) {
+  const size_t columns_read = level_.columns_read;
+  std::string text = WithCast(printer_, *function.call);
+  const auto& call = std::get<syntax::FunctionCall>(function.call->node);
+  if (text.starts_with("unnest(") && call.arguments.size() > 1) text.replace(0, 6, "UNNEST");
+  const bool lateral = function.lateral || level_.columns_read != columns_read;
+  return absl::StrCat(lateral ? "LATERAL " : "", text,
+                      function.with_ordinality ? " WITH ORDINALITY" : "");
+}
+
+std::string QueryPrinter::Join(const syntax::Join& join, const Range& range) {
+  constexpr const char* kWords[] = {"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "CROSS JOIN"};
+  // A NATURAL JOIN without common columns has no condition.
+  const bool unconditional = join.on == nullptr && range.using_names.empty();
+  const syntax::Join::Kind kind = unconditional && join.kind == syntax::Join::Kind::kInner
+                                      ? syntax::Join::Kind::kCross
+                                      : join.kind;
+  std::string text = FromItem(*join.left);
+  const std::string right = FromItem(*join.right);
+  const auto* const inner = std::get_if<syntax::Join>(&join.right->node);
+  const bool enclosed = options_.pretty && inner != nullptr && inner->alias.empty();
+  absl::StrAppend(&text, Clause(kWords[static_cast<size_t>(kind)], 4),
+                  enclosed ? Parenthesized(right) : right);
+  if (join.on != nullptr) {
+    const std::string on = WithoutCast(printer_, *join.on);
+    absl::StrAppend(&text, " ON ", options_.pretty ? on : Parenthesized(on));
+  } else if (kind != syntax::Join::Kind::kCross) {
+    text += unconditional ? " ON TRUE" : " USING " + NameList(range.using_names);
+  }
+  return options_.pretty && join.alias.empty() ? text : Parenthesized(text);
+}
+
+std::string QueryPrinter::Alias(const syntax::FromItem& item, const Range& range) const {
+  const auto* const table = std::get_if<syntax::TableName>(&item.node);
+  const auto* const function = std::get_if<syntax::FunctionTable>(&item.node);
+  const bool lists_columns = range.renames_columns || function != nullptr;
+  const bool implied = table != nullptr && table->alias.empty() && range.name == range.written;
+  if (range.name.empty() || (implied && !lists_columns)) return "";
+  std::vector<std::string> columns;
+  for (size_t i = 0; lists_columns && i < range.columns.size(); ++i) {
+    columns.push_back(QuoteIdentifier(range.columns[i].name));
+    if (function == nullptr || function->column_types.empty()) continue;
+    if (i < function->column_types.size()) {
+      columns.back() += " " + CastName(*options_.catalog, function->column_types[i].resolved);
+    } else {
+      columns.pop_back();
+    }
+  }
+  return absl::StrCat(" ", QuoteIdentifier(range.name),
+                      columns.empty() ? "" : Parenthesized(absl::StrJoin(columns, ", ")));
+}
+
+void QueryPrinter::Expose(const syntax::FromItem& item, const Range& range) {
+  const std::string name = range.name.empty() ? "" : QuoteIdentifier(range.name);
+  printer_->columns[{item.range, syntax::ColumnKey::kWholeRow}] = {name, "", &level_};
+  // A hidden column can be read by its name, but has no place in a list of aliases.
+  if (const Table* const relation = RelationOf(*options_.catalog, item)) {
+    for (const Column& column : relation->columns) {
+      if (!column.hidden) continue;
+      printer_->columns[{item.range, column.id.value()}] = {name, column.name, &level_};
+    }
+  }
+  for (const syntax::RangeColumn& column : range.columns) {
+    if (!name.empty() || column.key.range == item.range)
+      printer_->columns[column.key] = {name, QuoteIdentifier(column.name), &level_};
+  }
+}
+
+}  // namespace
+
+std::string PrintQuery(Printer* printer, const Select& query, OutputNames names) {
+  return QueryPrinter(printer, &query, names).Print();
+}
+
+// Deep levels are indented less, and start again at the margin, so the text stays short.
+std::string Printer::Line(int shift, int blanks) const {
+  constexpr int kIndentMax = 40;
+  const int wanted = std::max(indent + shift, 0);
+  const int width = wanted < kIndentMax ? wanted : (wanted - kIndentMax) / 4 % kIndentMax;
+  return kBreak + std::string(static_cast<size_t>(width + blanks), ' ');
+}
+
+}  // namespace sql::print
