@@ -63,7 +63,7 @@ absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
   editor->Publish();  // The default may use a new sequence.
   ASSIGN_OR_RETURN(const StoredExpression value,
                    StoreExpression(*editor, text, nullptr, column->type));
-  if (VolatilityOf(*value.bound) != Volatility::kVolatile) {
+  if (VolatilityOf(*value.bound) != Volatility::kVolatile && !Waits(*value.bound)) {
     absl::StatusOr<Datum> constant = Evaluate(*value.bound, {.session = &editor->session()});
     if (constant.ok()) {
       column->missing = *std::move(constant);

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
+#include "sql/exec/subquery.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
@@ -39,6 +40,7 @@ class MeasuredCursor final : public Cursor {
   void ExpectMatches(const JoinFilter& filter) override { step_->ExpectMatches(filter); }
   void ExpectTop(const TopRows& top) override { step_->ExpectTop(top); }
   void IgnoreOrder() override { step_->IgnoreOrder(); }
+  bool Alternate() override { return step_->Alternate(); }
 
  private:
   const CursorPtr step_;
@@ -49,7 +51,7 @@ class MeasuredCursor final : public Cursor {
 class StatementCursor final : public Cursor {
  public:
   StatementCursor(const PlannedStatement& statement, ExecutionContext* context)
-      : statement_(statement), context_(*context), constraints_(context) {
+      : statement_(statement), context_(*context), constraints_(context), subqueries_(context) {
     context->catalog = statement.catalog.get();
     context->variables.assign(statement.variables, Datum());
     context->working_tables.assign(statement.working_tables, nullptr);
@@ -58,6 +60,8 @@ class StatementCursor final : public Cursor {
     context->held_writes = held_ ? &*held_ : nullptr;
     context->constraints = &constraints_;
     context->kept = &kept_;
+    context->subqueries = &subqueries_;
+    context->arrays = &arrays_;
   }
   void set_input(CursorPtr input) { input_ = std::move(input); }
 
@@ -97,6 +101,8 @@ class StatementCursor final : public Cursor {
   ExecutionContext& context_;
   std::optional<DeferredWrites> held_;
   ConstraintQueue constraints_;
+  SubqueryRunner subqueries_;
+  ArrayCache arrays_;
   KeptRows kept_;
   CursorPtr input_;
   std::optional<RowStore> results_;  // Set once a statement that changes rows has run.
@@ -126,6 +132,18 @@ CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) 
 }
 
 }  // namespace
+
+Task<absl::StatusOr<Datum>> SystemViews::Invoke(const Function* function, Row arguments,
+                                                const SessionFacts* session) {
+  const std::string name = absl::StrCat(function->schema, ".", function->name);
+  CO_ASSIGN_OR_RETURN(std::vector<Row> rows, co_await Call(name, std::move(arguments), session));
+  if (function->returns_set) {
+    Array all;
+    for (Row& row : rows) all.elements.push_back(std::move(row[0]));
+    co_return Datum(std::move(all));
+  }
+  co_return rows.empty() ? Datum() : std::move(rows[0][0]);
+}
 
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
   CursorPtr step;

@@ -24,6 +24,7 @@
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/evaluator.h"
 #include "sql/plan/planned_statement.h"
 #include "sql/types/datum.h"
 
@@ -49,12 +50,17 @@ class Cursor {
   virtual void ExpectTop(const TopRows& /*top*/) {}
   // Allows the cursor to return its rows in any order. Call it before the first Next().
   virtual void IgnoreOrder() {}
+  // Says that the caller calls functions with effects for each row. A cursor that does so too then
+  // returns one row at a time, so that the calls of both alternate as in PostgreSQL. Returns
+  // whether the batches become smaller. Call it before the first Next().
+  virtual bool Alternate() { return false; }
 };
 
 // Supplies the rows of system views. The session implements it, and it outlives the statement.
-class SystemViews {
+class SystemViews : public WaitingBodies {
  public:
-  virtual ~SystemViews() = default;
+  runtime::Task<absl::StatusOr<Datum>> Invoke(const Function* function, Row arguments,
+                                              const SessionFacts* session) final;
   // Returns the rows of `view`, with all its columns.
   virtual runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
                                                                const SessionFacts* session) = 0;
@@ -91,6 +97,8 @@ struct ExecutionContext {
   const DeferredWrites* held_writes = nullptr;  // Null unless it is `writes`.
   ConstraintQueue* constraints = nullptr;
   KeptRows* kept = nullptr;
+  Subqueries* subqueries = nullptr;
+  ArrayCache* arrays = nullptr;
   bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
 };
 

@@ -6,7 +6,6 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
-#include "sql/exec/waiting_calls.h"
 #include "sql/expression/function.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -24,8 +23,9 @@ class FunctionCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_) {
-      CO_ASSIGN_OR_RETURN(Row arguments,
-                          co_await EvaluateAllWaiting(&plan_.arguments, nullptr, &context_));
+      RowEvaluator evaluator(&plan_.arguments, On(&context_, nullptr));
+      if (!evaluator.Run()) co_await evaluator.Finish();
+      CO_ASSIGN_OR_RETURN(Row arguments, evaluator.TakeRow());
       CO_RETURN_IF_ERROR(Guarded([&] { return Begin(std::move(arguments)); }));
     }
     co_return Guarded([&] { return NextRows(); });

@@ -17,7 +17,7 @@ void JoinedRows::Begin(Row left) {
 
 absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
-  if (needs_right()) {
+  if (needs_right() && !evaluator_) {
     if (both_.empty()) {
       both_.reserve(left_width_ + right_width_);
       both_.assign(left_.begin(), left_.end());
@@ -25,19 +25,27 @@ absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
     both_.resize(left_width_);
     both_.insert(both_.end(), right.begin(), right.end());
   }
-  ASSIGN_OR_RETURN(const bool matches, Matches(both_));
+  ASSIGN_OR_RETURN(const bool matches, Matches());
   if (!matches) return false;
   matched_ = true;
   if (gives_both()) rows->push_back(std::exchange(both_, Row()));
   return true;
 }
 
-absl::StatusOr<bool> JoinedRows::Matches(const Row& both) const {
+absl::StatusOr<bool> JoinedRows::Matches() {
   if (condition_ == nullptr) return true;
-  if (kind_ != JoinKind::kNullAnti) return Holds(*condition_, On(&context_, &both));
   // For NOT IN, a comparison that yields null counts as a match.
-  ASSIGN_OR_RETURN(const Datum value, Evaluate(*condition_, On(&context_, &both)));
-  return value.is_null() || value.boolean();
+  const bool null_matches = kind_ == JoinKind::kNullAnti;
+  if (!evaluator_) {
+    evaluator_.emplace(*condition_, On(&context_, &both_),
+                       null_matches ? Evaluator::Use::kValue : Evaluator::Use::kFilter);
+    waits_ = !evaluator_->Run();
+  }
+  if (waits_) return false;
+  const absl::StatusOr<Datum> value = evaluator_->TakeValue();
+  evaluator_.reset();
+  RETURN_IF_ERROR(value.status());
+  return value->is_null() ? null_matches : value->boolean();
 }
 
 void JoinedRows::End(Batch* rows) {

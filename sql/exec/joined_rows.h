@@ -4,15 +4,19 @@
 //   joined.Begin(std::move(left));
 //   while (!joined.decided() && ...) {
 //     ASSIGN_OR_RETURN(bool matches, joined.Show(right, &batch));
+//     if (joined.waits()) co_await joined.Wait();  // And show the same row again.
 //   }
 //   joined.End(&batch);
 #ifndef SQL_EXEC_JOINED_ROWS_H_
 #define SQL_EXEC_JOINED_ROWS_H_
 
 #include <cstddef>
+#include <optional>
 
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/expression/evaluator.h"
 #include "sql/expression/expression.h"
 #include "sql/plan/plan.h"
 
@@ -32,6 +36,13 @@ class JoinedRows {
   void Begin(Row left);
   // Returns whether `right` matches. If so, appends the joined row, except in semi and anti joins.
   absl::StatusOr<bool> Show(const Row& right, Batch* rows);
+  // Whether the condition has stopped at a step that waits. Show() has then returned false. Await
+  // Wait(), and pass the same row to Show() again, which then has the result.
+  bool waits() const { return waits_; }
+  runtime::Task<> Wait() {
+    waits_ = false;
+    return evaluator_->Finish();
+  }
   // Whether further right rows can no longer change the output for this left row.
   bool decided() const { return matched_ && !gives_both(); }
   // Finishes the left row, and appends it if an outer, semi or anti join requires that.
@@ -51,7 +62,7 @@ class JoinedRows {
   bool gives_both() const {
     return kind_ != JoinKind::kSemi && kind_ != JoinKind::kAnti && kind_ != JoinKind::kNullAnti;
   }
-  absl::StatusOr<bool> Matches(const Row& both) const;
+  absl::StatusOr<bool> Matches();
 
   const JoinKind kind_;
   const Expression* const condition_;
@@ -61,6 +72,8 @@ class JoinedRows {
   Row left_;
   Row both_;  // The buffer for the next joined row, reused between candidates.
   bool matched_ = false;
+  std::optional<Evaluator> evaluator_;  // Runs the condition on `both_`.
+  bool waits_ = false;
 };
 
 }  // namespace sql

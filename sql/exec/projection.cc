@@ -1,29 +1,73 @@
-#include "sql/exec/projection.h"
-
+// Projections: they compute an output row from each input row.
 #include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
-#include "sql/exec/waiting_calls.h"
 #include "sql/expression/value_budget.h"
-#include "sql/plan/attribute.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 
 using runtime::Task;
 
-Projection::Projection(const std::vector<ExpressionPtr>* expressions,
-                       const ExecutionContext* context)
-    : expressions_(*expressions), context_(*context) {
-  keeps_all_ = true;
+namespace {
+
+class ProjectCursor final : public Cursor {
+ public:
+  ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends, CursorPtr input,
+                const ExecutionContext* context);
+
+  Task<absl::StatusOr<Batch>> Next() override;
+  void Expect(size_t rows) override {
+    // Subqueries and calls that wait should not run for rows that the caller does not need.
+    if (waits_) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
+    input_->Expect(rows);
+  }
+  bool Alternate() override {
+    if (!has_effects_) return input_->Alternate();
+    rows_max_ = 1;
+    return true;
+  }
+
+ private:
+  // An expression that is a plain column reference. The last one of a column moves its value.
+  struct Column {
+    size_t to = 0;
+    size_t from = 0;
+    bool last = true;
+  };
+
+  // Adds the plain columns of `*row` to `made`, which then replaces the row.
+  absl::Status Replace(Row made, ValueBudget budget, Row* row) const;
+
+  const std::vector<ExpressionPtr>& expressions_;
+  const bool appends_;
+  const CursorPtr input_;
+  const ExecutionContext& context_;
+  std::vector<Column> columns_;
+  std::vector<size_t> computed_;  // The positions of the other expressions.
+  bool keeps_all_ = true;         // The output is a prefix of the input row, or all of it.
+  bool waits_ = false;
+  bool has_effects_ = false;
+  bool gathers_ = false;  // The input returns single rows, which this step joins into batches.
+  size_t rows_max_ = kBatchRows;
+  Batch rest_;  // Input rows for which the last batch had no room.
+  size_t next_ = 0;
+  bool ended_ = false;
+};
+
+ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends,
+                             CursorPtr input, const ExecutionContext* context)
+    : expressions_(*expressions), appends_(appends), input_(std::move(input)), context_(*context) {
   for (size_t i = 0; i < expressions_.size(); ++i) {
-    const auto* const column = As<ColumnRef>(expressions_[i]);
+    const auto* const column = appends ? nullptr : As<ColumnRef>(expressions_[i]);
     keeps_all_ = keeps_all_ && column != nullptr && column->slot == i;
     if (column == nullptr) {
       computed_.push_back(i);
+      waits_ = waits_ || Waits(*expressions_[i]);
+      has_effects_ = has_effects_ || (waits_ && HasEffects(expressions_[i]));
       continue;
     }
     for (Column& before : columns_) {
@@ -31,16 +75,41 @@ Projection::Projection(const std::vector<ExpressionPtr>* expressions,
     }
     columns_.push_back({.to = i, .from = column->slot});
   }
+  gathers_ = has_effects_ && input_->Alternate();
 }
 
-absl::Status Projection::Apply(Row* row) const {
-  if (keeps_all_ && row->size() == expressions_.size()) return absl::OkStatus();
-  ValueBudget budget;
-  Row made(expressions_.size());
-  for (const size_t i : computed_) {
-    ASSIGN_OR_RETURN(made[i], Evaluate(*expressions_[i], On(&context_, row)));
-    if (!budget.Add(made[i])) return ValueBudget::Exceeded();
+Task<absl::StatusOr<Batch>> ProjectCursor::Next() {
+  Batch batch;
+  size_t done = 0;
+  for (BatchMeter meter; !ended_ && done < rows_max_ && !meter.IsFull(batch, done); ++done) {
+    if (done == batch.size() && next_ == rest_.size()) {
+      if (done > 0 && !gathers_) break;
+      CO_ASSIGN_OR_RETURN(rest_, co_await input_->Next());
+      next_ = 0;
+      ended_ = rest_.empty();
+      if (ended_) break;
+      // Usually the whole batch is changed in place.
+      if (done == 0 && rest_.size() <= rows_max_) batch.swap(rest_);
+    }
+    if (done == batch.size()) batch.push_back(std::move(rest_[next_++]));
+    Row& row = batch[done];
+    if (keeps_all_ && row.size() == expressions_.size()) continue;
+    ValueBudget budget;
+    Row made(appends_ ? 0 : expressions_.size());
+    for (const size_t i : computed_) {
+      Evaluator evaluator(*expressions_[i], On(&context_, &row));
+      if (!evaluator.Run()) co_await evaluator.Finish();
+      CO_ASSIGN_OR_RETURN(Datum value, evaluator.TakeValue());
+      if (!budget.Add(value)) co_return ValueBudget::Exceeded();
+      (appends_ ? row.emplace_back() : made[i]) = std::move(value);
+    }
+    if (!appends_) CO_RETURN_IF_ERROR(Replace(std::move(made), budget, &row));
   }
+  if (done < batch.size()) rest_ = SplitBatch(&batch, done);
+  co_return batch;
+}
+
+absl::Status ProjectCursor::Replace(Row made, ValueBudget budget, Row* row) const {
   for (const Column& column : columns_) {
     if (column.from >= row->size()) return InternalError("a projected column is missing");
     Datum& value = (*row)[column.from];
@@ -55,62 +124,16 @@ absl::Status Projection::Apply(Row* row) const {
   return absl::OkStatus();
 }
 
-namespace {
-
-class ProjectCursor final : public Cursor {
- public:
-  ProjectCursor(const std::vector<ExpressionPtr>* expressions, CursorPtr input,
-                const ExecutionContext* context)
-      : expressions_(expressions),
-        context_(context),
-        waits_(AnyWaits(*expressions)),
-        projection_(expressions, context),
-        input_(std::move(input)) {}
-
-  Task<absl::StatusOr<Batch>> Next() override {
-    Batch batch = std::exchange(rest_, {});
-    if (batch.empty()) {
-      CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
-    }
-    size_t done = 0;
-    for (BatchMeter meter; done < std::min(batch.size(), rows_max_) && !meter.IsFull(batch, done);
-         ++done) {
-      if (waits_) {
-        CO_ASSIGN_OR_RETURN(Row made,
-                            co_await EvaluateAllWaiting(expressions_, &batch[done], context_));
-        batch[done] = std::move(made);
-      } else {
-        CO_RETURN_IF_ERROR(projection_.Apply(&batch[done]));
-      }
-    }
-    rest_ = SplitBatch(&batch, done);
-    co_return batch;
-  }
-  void Expect(size_t rows) override {
-    // Calls with effects must not run for rows that a LIMIT drops.
-    if (waits_) rows_max_ = std::max<size_t>(rows, 1);
-    input_->Expect(rows);
-  }
-
- private:
-  const std::vector<ExpressionPtr>* const expressions_;
-  const ExecutionContext* const context_;
-  const bool waits_;
-  size_t rows_max_ = kBatchRows;
-  const Projection projection_;
-  const CursorPtr input_;
-  Batch rest_;  // Input rows for which the last batch had no room.
-};
-
 }  // namespace
 
 CursorPtr OpenProject(const ProjectPlan& node, CursorPtr input, ExecutionContext* context) {
-  return std::make_unique<ProjectCursor>(&node.expressions, std::move(input), context);
+  return std::make_unique<ProjectCursor>(&node.expressions, node.appends, std::move(input),
+                                         context);
 }
 CursorPtr OpenReturning(const std::vector<ExpressionPtr>* returning, CursorPtr change,
                         ExecutionContext* context) {
   if (returning->empty()) return change;
-  return std::make_unique<ProjectCursor>(returning, std::move(change), context);
+  return std::make_unique<ProjectCursor>(returning, /*appends=*/false, std::move(change), context);
 }
 CursorPtr OpenStep(const ProjectPlan& node, ExecutionContext* context) {
   return OpenProject(node, OpenPlan(*node.input, context), context);

@@ -1,31 +1,18 @@
 // The steps that look at one row at a time: VALUES, filters, LIMIT, UNION ALL.
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
-#include "sql/exec/waiting_calls.h"
-#include "sql/plan/attribute.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 
 using runtime::Task;
-
-absl::Status KeepWhere(const Expression& condition, const ExecutionContext* context, Batch* rows) {
-  size_t kept = 0;
-  for (size_t i = 0; i < rows->size(); ++i) {
-    ASSIGN_OR_RETURN(const bool holds, Holds(condition, On(context, &(*rows)[i])));
-    if (!holds) continue;
-    if (kept != i) (*rows)[kept] = std::move((*rows)[i]);
-    ++kept;
-  }
-  rows->resize(kept);
-  return absl::OkStatus();
-}
 
 Batch SplitBatch(Batch* rows, size_t first) {
   Batch rest(std::make_move_iterator(rows->begin() + static_cast<ptrdiff_t>(first)),
@@ -45,12 +32,10 @@ Batch TakeBatch(std::vector<Row>* rows, size_t* next) {
 
 namespace {
 
-absl::StatusOr<std::optional<uint64_t>> CountOf(const ExpressionPtr& count,
-                                                const ExecutionContext* context,
+// Interprets `value`, which is the result of `count`.
+absl::StatusOr<std::optional<uint64_t>> CountOf(const ExpressionPtr& count, const Datum& value,
                                                 absl::string_view sqlstate,
                                                 absl::string_view name) {
-  if (count == nullptr) return std::nullopt;
-  ASSIGN_OR_RETURN(const Datum value, Evaluate(*count, On(context, nullptr)));
   if (value.is_null()) return std::nullopt;
   if (!IsHeldAs(kBigintType, value)) return InternalError("a row count is not an integer");
   if (value.integer() < 0) {
@@ -66,67 +51,68 @@ class ValuesCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    for (BatchMeter meter; next_ < plan_.rows.size() && !meter.IsFull(batch); ++next_) {
-      CO_ASSIGN_OR_RETURN(Row row,
-                          co_await EvaluateAllWaiting(&plan_.rows[next_], nullptr, &context_));
-      batch.push_back(std::move(row));
+    for (BatchMeter meter;
+         next_ < plan_.rows.size() && batch.size() < rows_max_ && !meter.IsFull(batch); ++next_) {
+      RowEvaluator values(&plan_.rows[next_], On(&context_, nullptr));
+      if (!values.Run()) co_await values.Finish();
+      CO_ASSIGN_OR_RETURN(batch.emplace_back(), values.TakeRow());
     }
     co_return batch;
+  }
+  bool Alternate() override {
+    const auto has_effects = [](const auto& row) { return std::ranges::any_of(row, HasEffects); };
+    if (plan_.rows.size() > 1 && std::ranges::any_of(plan_.rows, has_effects)) rows_max_ = 1;
+    return rows_max_ == 1;
   }
 
  private:
   const ValuesPlan& plan_;
   const ExecutionContext& context_;
   size_t next_ = 0;
+  size_t rows_max_ = kBatchRows;
 };
 
+// A filter with effects, such as WHERE pg_try_advisory_lock(id), returns one row at a time, so it
+// tests no more rows than its reader takes.
 class FilterCursor final : public Cursor {
  public:
   FilterCursor(const FilterPlan* plan, CursorPtr input, const ExecutionContext* context)
-      : condition_(*plan->condition), input_(std::move(input)), context_(*context) {}
-
-  Task<absl::StatusOr<Batch>> Next() override {
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-      if (batch.empty()) co_return batch;
-      CO_RETURN_IF_ERROR(KeepWhere(condition_, &context_, &batch));
-      if (!batch.empty()) co_return batch;
-    }
+      : condition_(plan->condition), input_(std::move(input)), context_(*context) {
+    if (!HasEffects(condition_)) return;
+    rows_max_ = 1;
+    input_->Alternate();
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-
- private:
-  const Expression& condition_;
-  const CursorPtr input_;
-  const ExecutionContext& context_;
-};
-
-// A filter with effects, such as WHERE pg_try_advisory_lock(id). It returns one row at a time, so
-// it tests no more rows than its reader takes.
-class WaitingFilterCursor final : public Cursor {
- public:
-  WaitingFilterCursor(const FilterPlan* plan, CursorPtr input, const ExecutionContext* context)
-      : condition_(*plan->condition), input_(std::move(input)), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    for (;;) {
+    Batch kept;
+    while (kept.empty()) {
       if (next_ == rows_.size()) {
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
         next_ = 0;
-        if (rows_.empty()) co_return Batch();
+        if (rows_.empty()) break;
       }
-      const Row& row = rows_[next_++];
-      CO_ASSIGN_OR_RETURN(const Datum holds,
-                          co_await EvaluateWaiting(&condition_, &row, &context_));
-      if (IsTrue(holds)) co_return Batch(1, row);
+      for (; next_ < rows_.size() && kept.size() < rows_max_; ++next_) {
+        Evaluator condition(*condition_, On(&context_, &rows_[next_]), Evaluator::Use::kFilter);
+        if (!condition.Run()) co_await condition.Finish();
+        CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
+        if (!holds) continue;
+        if (kept.empty()) kept.reserve(std::min(rows_max_, rows_.size() - next_));
+        kept.push_back(std::move(rows_[next_]));
+      }
     }
+    co_return kept;
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
+  void Expect(size_t rows) override {
+    if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
+    input_->Expect(rows);
+  }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
-  const Expression& condition_;
+  const ExpressionPtr& condition_;
   const CursorPtr input_;
   const ExecutionContext& context_;
+  size_t rows_max_ = kBatchRows;
   Batch rows_;
   size_t next_ = 0;
 };
@@ -137,6 +123,14 @@ class LimitCursor final : public Cursor {
       : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
+    // As in PostgreSQL, OFFSET is computed first.
+    for (; counts_known_ < counts_.size(); ++counts_known_) {
+      const ExpressionPtr& written = counts_known_ == 0 ? plan_.offset : plan_.count;
+      if (written == nullptr) continue;
+      Evaluator count(*written, On(&context_, nullptr));
+      if (!count.Run()) co_await count.Finish();
+      CO_ASSIGN_OR_RETURN(counts_[counts_known_], count.TakeValue());
+    }
     if (!begun_) CO_RETURN_IF_ERROR(Begin());
     while (left_ > 0) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
@@ -152,15 +146,18 @@ class LimitCursor final : public Cursor {
     co_return Batch();
   }
   void Expect(size_t rows) override { expected_ = rows; }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   absl::Status Begin() {
     begun_ = true;
-    ASSIGN_OR_RETURN(const std::optional<uint64_t> count, LimitOf(plan_.count, &context_));
+    ASSIGN_OR_RETURN(const std::optional<uint64_t> count,
+                     CountOf(plan_.count, counts_[1], sqlstate::kInvalidLimit, "LIMIT"));
     ASSIGN_OR_RETURN(const std::optional<uint64_t> offset,
-                     CountOf(plan_.offset, &context_, sqlstate::kInvalidOffset, "OFFSET"));
+                     CountOf(plan_.offset, counts_[0], sqlstate::kInvalidOffset, "OFFSET"));
     left_ = count.value_or(left_);
     skip_ = offset.value_or(0);
+    if (count) input_->Alternate();  // Effects must not run for rows beyond the limit.
     const uint64_t wanted = std::min<uint64_t>(left_, expected_);
     if (wanted < kBatchRows && skip_ < kBatchRows) input_->Expect(wanted + skip_);
     return absl::OkStatus();
@@ -170,6 +167,8 @@ class LimitCursor final : public Cursor {
   const CursorPtr input_;
   const ExecutionContext& context_;
   size_t expected_ = std::numeric_limits<size_t>::max();
+  std::array<Datum, 2> counts_;  // The values of OFFSET and LIMIT.
+  size_t counts_known_ = 0;
   bool begun_ = false;
   uint64_t left_ = std::numeric_limits<uint64_t>::max();
   uint64_t skip_ = 0;
@@ -202,15 +201,15 @@ class AppendCursor final : public Cursor {
 
 absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
                                                 const ExecutionContext* context) {
-  return CountOf(limit, context, sqlstate::kInvalidLimit, "LIMIT");
+  if (limit == nullptr) return std::nullopt;
+  ASSIGN_OR_RETURN(const Datum value, Evaluate(*limit, On(context, nullptr)));
+  return CountOf(limit, value, sqlstate::kInvalidLimit, "LIMIT");
 }
 
 CursorPtr OpenStep(const ValuesPlan& node, ExecutionContext* context) {
   return std::make_unique<ValuesCursor>(&node, context);
 }
 CursorPtr OpenFilter(const FilterPlan& node, CursorPtr input, ExecutionContext* context) {
-  if (Waits(*node.condition))
-    return std::make_unique<WaitingFilterCursor>(&node, std::move(input), context);
   return std::make_unique<FilterCursor>(&node, std::move(input), context);
 }
 CursorPtr OpenStep(const FilterPlan& node, ExecutionContext* context) {

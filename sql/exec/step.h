@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "sql/exec/execute.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/evaluator.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -67,19 +68,19 @@ inline Evaluation On(const ExecutionContext* context, const Row* row) {
   return {.row = row,
           .parameters = &context->parameters,
           .variables = &context->variables,
-          .session = context->session};
+          .session = context->session,
+          .subqueries = context->subqueries,
+          .arrays = context->arrays,
+          .functions = context->views};
 }
 
 // Sets the variables of a subquery from its outer row.
 absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,
                           ExecutionContext* context);
 
-// Evaluates a LIMIT. Returns nullopt for no limit, and fails with 2201W if it is negative.
+// Evaluates a LIMIT that does not wait. Returns nullopt for no limit, and 2201W for a negative one.
 absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
                                                 const ExecutionContext* context);
-
-// Drops the rows for which `condition` does not hold.
-absl::Status KeepWhere(const Expression& condition, const ExecutionContext* context, Batch* rows);
 
 // Removes the rows from `first` on and returns them.
 Batch SplitBatch(Batch* rows, size_t first);

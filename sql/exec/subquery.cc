@@ -1,8 +1,10 @@
-// Subqueries and LATERAL joins: plans that run once per input row, with variables set from it.
+#include "sql/exec/subquery.h"
+
 #include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
@@ -10,12 +12,62 @@
 #include "sql/exec/step.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
 
 using runtime::Task;
 
 namespace {
+
+Task<absl::StatusOr<Datum>> OnlyValue(Cursor* subquery) {
+  subquery->Expect(2);
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
+  if (batch.empty()) co_return Datum();
+  CO_ASSIGN_OR_RETURN(const Batch second, co_await subquery->Next());
+  if (batch.size() + second.size() > 1) {
+    co_return SqlError(sqlstate::kCardinalityViolation,
+                       "more than one row returned by a subquery used as an expression");
+  }
+  co_return std::move(batch[0][0]);
+}
+
+Task<absl::StatusOr<Datum>> AllValues(Cursor* subquery, bool of_arrays,
+                                      const ExecutionContext* context) {
+  Array array;
+  MemoryHold memory(context);
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
+    if (batch.empty() && of_arrays) {
+      CO_ASSIGN_OR_RETURN(array, StackArrays(array.elements));
+    }
+    if (batch.empty()) co_return Datum(std::move(array));
+    for (Row& row : batch) {
+      CO_RETURN_IF_ERROR(memory.Take(row[0].bytes()));
+      array.elements.push_back(std::move(row[0]));
+    }
+  }
+}
+
+// Runs a subquery whose variables are set.
+Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan* plan,
+                                             ExecutionContext* context) {
+  CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const CursorPtr subquery = OpenPlan(*plan, context);
+  if (kind == SubqueryPlan::Kind::kScalar) co_return co_await OnlyValue(subquery.get());
+  if (kind == SubqueryPlan::Kind::kArray)
+    co_return co_await AllValues(subquery.get(), plan->output[0].type.array, context);
+  subquery->Expect(1);
+  CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
+  co_return Datum(!batch.empty());
+}
+
+// Unlike comparison, the bytes tell 1.0 from 1.00.
+std::string BytesOfArguments(const Row& arguments) {
+  std::string bytes;
+  for (const Datum& argument : arguments) AppendDatum(argument, &bytes);
+  return bytes;
+}
 
 class SubqueryCursor final : public Cursor {
  public:
@@ -40,7 +92,8 @@ class SubqueryCursor final : public Cursor {
       // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
-        CO_ASSIGN_OR_RETURN(value_, co_await Run());
+        CO_ASSIGN_OR_RETURN(value_,
+                            co_await ResultOfSubquery(plan_.kind, plan_.subquery.get(), &context_));
       }
       row.push_back(*value_);
     }
@@ -50,50 +103,6 @@ class SubqueryCursor final : public Cursor {
   void Expect(size_t rows) override { input_->Expect(rows); }
 
  private:
-  Task<absl::StatusOr<Datum>> Run() {
-    const CursorPtr subquery = OpenPlan(*plan_.subquery, &context_);
-    switch (plan_.kind) {
-      case SubqueryPlan::Kind::kScalar:
-        co_return co_await OnlyValue(subquery.get());
-      case SubqueryPlan::Kind::kExists: {
-        subquery->Expect(1);
-        CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
-        co_return Datum(!batch.empty());
-      }
-      case SubqueryPlan::Kind::kArray:
-        break;
-    }
-    co_return co_await AllValues(subquery.get());
-  }
-
-  static Task<absl::StatusOr<Datum>> OnlyValue(Cursor* subquery) {
-    subquery->Expect(2);
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
-    if (batch.empty()) co_return Datum();
-    CO_ASSIGN_OR_RETURN(const Batch second, co_await subquery->Next());
-    if (batch.size() + second.size() > 1) {
-      co_return SqlError(sqlstate::kCardinalityViolation,
-                         "more than one row returned by a subquery used as an expression");
-    }
-    co_return std::move(batch[0][0]);
-  }
-
-  Task<absl::StatusOr<Datum>> AllValues(Cursor* subquery) const {
-    Array array;
-    MemoryHold memory(&context_);
-    for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
-      if (batch.empty() && plan_.subquery->output[0].type.array) {
-        CO_ASSIGN_OR_RETURN(array, StackArrays(array.elements));
-      }
-      if (batch.empty()) co_return Datum(std::move(array));
-      for (Row& row : batch) {
-        CO_RETURN_IF_ERROR(memory.Take(row[0].bytes()));
-        array.elements.push_back(std::move(row[0]));
-      }
-    }
-  }
-
   const SubqueryPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
@@ -135,7 +144,12 @@ class LateralJoinCursor final : public Cursor {
         }
         continue;
       }
-      CO_RETURN_IF_ERROR(joined_.Show(right_rows_[next_right_++], &batch).status());
+      CO_RETURN_IF_ERROR(joined_.Show(right_rows_[next_right_], &batch).status());
+      if (joined_.waits()) {
+        co_await joined_.Wait();
+      } else {
+        ++next_right_;
+      }
     }
     co_return batch;
   }
@@ -159,6 +173,31 @@ class LateralJoinCursor final : public Cursor {
 };
 
 }  // namespace
+
+const Datum* SubqueryRunner::Find(const SubqueryExpression& subquery, const Row& arguments) {
+  // As in PostgreSQL, even a volatile subquery runs once if it has no outer references.
+  if (subquery.is_volatile && !arguments.empty()) return nullptr;
+  const auto last = last_runs_.find(subquery.number);
+  if (last == last_runs_.end() || last->second.arguments != BytesOfArguments(arguments))
+    return nullptr;
+  return &last->second.result;
+}
+
+Task<absl::StatusOr<Datum>> SubqueryRunner::Run(const SubqueryExpression* subquery, Row arguments) {
+  const Subplan& plan = *subquery->plan;
+  LastRun run{.arguments = BytesOfArguments(arguments)};
+  for (size_t i = 0; i < arguments.size(); ++i)
+    context_.variables[plan.variables[i]] = std::move(arguments[i]);
+  CO_ASSIGN_OR_RETURN(run.result,
+                      co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_));
+  LastRun& last = last_runs_[subquery->number];
+  memory_.Give(last.bytes);
+  last = {};
+  run.bytes = run.arguments.size() + run.result.bytes();
+  CO_RETURN_IF_ERROR(memory_.Take(run.bytes));
+  last = std::move(run);
+  co_return last.result;
+}
 
 absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,
                           ExecutionContext* context) {

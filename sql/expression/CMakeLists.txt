@@ -2,7 +2,8 @@ find_package(ICU REQUIRED COMPONENTS uc)
 
 add_floor(
   sql/expression
-  SOURCES evaluate.cc expression.cc expression_text.cc fold.cc function.cc letters.cc
+  SOURCES array_search.cc evaluator.cc expression.cc expression_text.cc fold.cc function.cc
+          letters.cc program.cc shared_operands.cc
           function_library.cc function_text.cc registered.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
@@ -28,4 +29,5 @@ add_floor(
           resolver/resolver_common.cc resolver/subscripts.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
-           absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref mpfr ICU::uc)
+           absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref
+           absl::fixed_array absl::inlined_vector mpfr ICU::uc)

@@ -1,4 +1,5 @@
-// Evaluates a bound expression on a row.
+// What an expression can read, and the evaluation of expressions that never wait. evaluator.h runs
+// those that may.
 #ifndef SQL_EXPRESSION_EVALUATE_H_
 #define SQL_EXPRESSION_EVALUATE_H_
 
@@ -20,7 +21,10 @@ class Random;
 
 namespace sql {
 
+class ArrayCache;  // Defined in array_search.h.
 class Catalog;
+class Subqueries;  // Defined in evaluator.h.
+class WaitingBodies;
 struct RolesAndComments;
 
 // The session state that functions can read. It must outlive the statement.
@@ -61,15 +65,16 @@ struct Evaluation {
   const Row* parameters = nullptr;  // The values that ParameterRef nodes read.
   const Row* variables = nullptr;   // The values that VariableRef nodes read.
   const SessionFacts* session = nullptr;
+  // These belong to the running statement, and are null outside of one.
+  Subqueries* subqueries = nullptr;
+  ArrayCache* arrays = nullptr;
+  WaitingBodies* functions = nullptr;
 };
 
+// These two are for expressions that do not wait (see Waits()).
 absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in);
 // Evaluates a condition. Null counts as false.
 absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in);
-
-// Like Evaluate(), but avoids a copy, for inner loops. The result points into the row or the plan,
-// or to `*place` if the value had to be computed.
-absl::StatusOr<const Datum*> Peek(const Expression& expression, const Evaluation& in, Datum* place);
 
 // Evaluates all constant subexpressions. A subexpression that fails is kept, so that its error
 // occurs at run time.

@@ -1,48 +1,55 @@
 #include "sql/expression/expression.h"
 
-#include <iterator>
+#include <algorithm>
 #include <utility>
 
+#include "sql/expression/function.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
 
-// Appends the parts of each kind of node, in order.
+// Visits the parts of each kind of node, in order.
 struct PartLister {
-  std::vector<ExpressionPtr>* parts;
+  absl::FunctionRef<void(const ExpressionPtr&)> visit;
 
-  void Add(const ExpressionPtr& part) { parts->push_back(part); }
-  void Add(const std::vector<ExpressionPtr>& some) {
-    parts->insert(parts->end(), some.begin(), some.end());
+  void Add(const ExpressionPtr& part) const { visit(part); }
+  void Add(const std::vector<ExpressionPtr>& some) const {
+    for (const ExpressionPtr& part : some) visit(part);
   }
 
-  void operator()(const Constant&) {}
-  void operator()(const ColumnRef&) {}
-  void operator()(const ParameterRef&) {}
-  void operator()(const VariableRef&) {}
-  void operator()(const Call& node) { Add(node.arguments); }
-  void operator()(const AndExpression& node) { Add(node.terms); }
-  void operator()(const OrExpression& node) { Add(node.terms); }
-  void operator()(const NotExpression& node) { Add(node.term); }
-  void operator()(const IsNullExpression& node) { Add(node.operand); }
-  void operator()(const InExpression& node) {
+  void operator()(const Constant&) const {}
+  void operator()(const ColumnRef&) const {}
+  void operator()(const ParameterRef&) const {}
+  void operator()(const VariableRef&) const {}
+  void operator()(const Call& node) const { Add(node.arguments); }
+  void operator()(const AndExpression& node) const { Add(node.terms); }
+  void operator()(const OrExpression& node) const { Add(node.terms); }
+  void operator()(const NotExpression& node) const { Add(node.term); }
+  void operator()(const IsNullExpression& node) const { Add(node.operand); }
+  void operator()(const InExpression& node) const {
     Add(node.operand);
     Add(node.values);
   }
-  void operator()(const ArrayComparisonExpression& node) {
+  void operator()(const ArrayComparisonExpression& node) const {
     Add(node.operand);
     Add(node.array);
   }
-  void operator()(const CaseExpression& node) {
+  void operator()(const CaseExpression& node) const {
     for (const auto& [condition, result] : node.whens) {
       Add(condition);
       Add(result);
     }
     Add(node.otherwise);
   }
-  void operator()(const CoalesceExpression& node) { Add(node.terms); }
-  void operator()(const ArrayExpression& node) { Add(node.elements); }
+  void operator()(const CoalesceExpression& node) const { Add(node.terms); }
+  void operator()(const ArrayExpression& node) const { Add(node.elements); }
+  void operator()(const LetExpression& node) const {
+    Add(node.operand);
+    Add(node.body);
+  }
+  void operator()(const OperandRef&) const {}
+  void operator()(const SubqueryExpression& node) const { Add(node.arguments); }
 };
 
 // Replaces a node's children, in the order in which PartLister lists them.
@@ -67,7 +74,6 @@ struct PartSetter {
   void operator()(InExpression& node) {
     Set(node.operand);
     Set(node.values);
-    node.sorted = nullptr;
   }
   void operator()(ArrayComparisonExpression& node) {
     Set(node.operand);
@@ -82,9 +88,20 @@ struct PartSetter {
   }
   void operator()(CoalesceExpression& node) { Set(node.terms); }
   void operator()(ArrayExpression& node) { Set(node.elements); }
+  void operator()(LetExpression& node) {
+    Set(node.operand);
+    Set(node.body);
+  }
+  void operator()(OperandRef&) {}
+  void operator()(SubqueryExpression& node) { Set(node.arguments); }
 };
 
 }  // namespace
+
+uint64_t NewExpressionId() {
+  static std::atomic<uint64_t> last = 0;
+  return last.fetch_add(1, std::memory_order_relaxed) + 1;
+}
 
 ExpressionPtr MakeExpression(Type type, Expression::Node node, int position) {
   return std::make_shared<const Expression>(Expression{type, std::move(node), position});
@@ -121,7 +138,8 @@ ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms) {
 
 std::vector<ExpressionPtr> PartsOf(const Expression& expression) {
   std::vector<ExpressionPtr> parts;
-  std::visit(PartLister{&parts}, expression.node);
+  const auto append = [&](const ExpressionPtr& part) { parts.push_back(part); };
+  std::visit(PartLister{append}, expression.node);
   return parts;
 }
 
@@ -131,6 +149,68 @@ ExpressionPtr WithParts(const Expression& expression, std::vector<ExpressionPtr>
   std::visit(setter, node);
   if (setter.next != parts.size()) BrokenInvariant("an expression got too many parts");
   return MakeExpression(expression.type, std::move(node), expression.position);
+}
+
+bool AnyPart(const Expression& expression, absl::FunctionRef<bool(const Expression&)> test) {
+  bool found = test(expression);
+  const auto search = [&](const ExpressionPtr& part) { found = found || AnyPart(*part, test); };
+  if (!found) std::visit(PartLister{search}, expression.node);
+  return found;
+}
+
+ExpressionPtr Rewrite(const ExpressionPtr& expression,
+                      absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace) {
+  if (ExpressionPtr other = replace(expression); other != nullptr) return other;
+  std::vector<ExpressionPtr> parts = PartsOf(*expression);
+  bool changed = false;
+  for (ExpressionPtr& part : parts) {
+    ExpressionPtr other = Rewrite(part, replace);
+    changed |= other != part;
+    part = std::move(other);
+  }
+  return changed ? WithParts(*expression, std::move(parts)) : expression;
+}
+
+bool IsLeaf(const Expression& expression) {
+  const Expression::Node& node = expression.node;
+  return std::holds_alternative<Constant>(node) || std::holds_alternative<ColumnRef>(node) ||
+         std::holds_alternative<ParameterRef>(node) || std::holds_alternative<VariableRef>(node) ||
+         std::holds_alternative<OperandRef>(node);
+}
+
+Volatility VolatilityOf(const Expression& expression) {
+  Volatility highest = Volatility::kImmutable;
+  AnyPart(expression, [&](const Expression& part) {
+    if (const auto* call = std::get_if<Call>(&part.node)) {
+      highest = std::max(highest, call->function->volatility);
+    } else if (const auto* subquery = std::get_if<SubqueryExpression>(&part.node)) {
+      highest = subquery->is_volatile ? Volatility::kVolatile : Volatility::kStable;
+    }
+    return highest == Volatility::kVolatile;
+  });
+  return highest;
+}
+
+bool Waits(const Expression& expression) {
+  return AnyPart(expression, [](const Expression& part) {
+    const auto* const call = std::get_if<Call>(&part.node);
+    return call != nullptr ? call->function->waits()
+                           : std::holds_alternative<SubqueryExpression>(part.node);
+  });
+}
+
+bool AnyWaits(const std::vector<ExpressionPtr>& expressions) {
+  return std::ranges::any_of(expressions, [](const ExpressionPtr& part) { return Waits(*part); });
+}
+
+bool HasEffects(const ExpressionPtr& expression) {
+  return Waits(*expression) && VolatilityOf(*expression) == Volatility::kVolatile;
+}
+
+bool HasSubquery(const ExpressionPtr& expression) {
+  return AnyPart(*expression, [](const Expression& part) {
+    return std::holds_alternative<SubqueryExpression>(part.node);
+  });
 }
 
 }  // namespace sql

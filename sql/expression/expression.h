@@ -1,17 +1,20 @@
 // Bound expressions: types and functions are resolved, and column names have become positions.
 //
 // Trees are immutable and shared, so a plan can be cached and run many times concurrently.
-// Evaluate() (evaluate.h) never waits, because the planner replaces subqueries, which need the
-// database, with a VariableRef.
+// To be evaluated, a tree is compiled once into a list of steps (program.h).
 #ifndef SQL_EXPRESSION_EXPRESSION_H_
 #define SQL_EXPRESSION_EXPRESSION_H_
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
@@ -20,6 +23,9 @@ namespace sql {
 struct Expression;
 using ExpressionPtr = std::shared_ptr<const Expression>;
 struct Function;  // Defined in function.h.
+enum class Volatility : uint8_t;
+struct Program;  // Defined in program.h.
+struct Subplan;  // Defined by the planner.
 
 struct Constant {
   Datum value;
@@ -33,7 +39,7 @@ struct ColumnRef {
 struct ParameterRef {
   size_t index = 0;
 };
-// A value that the executor sets: the result of a subquery, or a column of an outer query's row.
+// A value that the executor sets: a column of an outer query's row, or a key that it has computed.
 struct VariableRef {
   size_t index = 0;
 };
@@ -60,9 +66,6 @@ struct InExpression {
   const Function* equal = nullptr;
   ExpressionPtr operand;
   std::vector<ExpressionPtr> values;
-  // The non-null values in ascending order, for binary search. Fold() sets this for long lists of
-  // constants.
-  std::shared_ptr<const std::vector<Datum>> sorted = {};
 };
 // Compares an operand with an array's elements: `x op ANY (array)` or `x op ALL (array)`.
 struct ArrayComparisonExpression {
@@ -82,19 +85,57 @@ struct CoalesceExpression {
 struct ArrayExpression {
   std::vector<ExpressionPtr> elements;
 };
+// Computes `operand` once, and then `body`, in which each OperandRef with this `id` stands for the
+// operand's value. shared_operands.h builds these.
+struct LetExpression {
+  uint64_t id = 0;
+  ExpressionPtr operand;
+  ExpressionPtr body = {};
+  // The operand is an array, and the body runs for each element. The result is an array too.
+  bool for_each_element = false;
+};
+struct OperandRef {
+  uint64_t id = 0;
+};
+// A subquery that runs only if the evaluation reaches it.
+struct SubqueryExpression {
+  size_t number = 0;                     // Unique within the statement.
+  std::vector<ExpressionPtr> arguments;  // The values of its outer references.
+  bool is_volatile = false;
+  std::shared_ptr<const Subplan> plan = {};  // Null until the planner has built it.
+};
+
+// Holds the program of an expression once it is compiled. A copy is empty.
+class ProgramCache {
+ public:
+  ProgramCache() = default;
+  ProgramCache(const ProgramCache& /*other*/) {}
+  ProgramCache& operator=(const ProgramCache&) = delete;
+  ~ProgramCache();
+
+ private:
+  friend const Program& ProgramOf(const Expression& expression);
+
+  mutable std::atomic<const Program*> program_ = nullptr;
+};
 
 struct Expression {
-  using Node =
-      std::variant<Constant, ColumnRef, ParameterRef, VariableRef, Call, AndExpression,
-                   OrExpression, NotExpression, IsNullExpression, InExpression,
-                   ArrayComparisonExpression, CaseExpression, CoalesceExpression, ArrayExpression>;
+  // Nodes send each other the index of an alternative (program_coding.h), so add new ones last.
+  using Node = std::variant<Constant, ColumnRef, ParameterRef, VariableRef, Call, AndExpression,
+                            OrExpression, NotExpression, IsNullExpression, InExpression,
+                            ArrayComparisonExpression, CaseExpression, CoalesceExpression,
+                            ArrayExpression, LetExpression, OperandRef, SubqueryExpression>;
 
   Type type;
   Node node;
   // The position in the statement for run-time errors, or -1. PostgreSQL reports one only for
   // literals.
   int position = -1;
+  ProgramCache compiled = {};
 };
+
+// Returns a number that is not 0 and is unique in the process.
+uint64_t NewExpressionId();
 
 ExpressionPtr MakeExpression(Type type, Expression::Node node, int position = -1);
 ExpressionPtr MakeConstant(Type type, Datum value);
@@ -115,6 +156,25 @@ const T* As(const ExpressionPtr& expression) {
 // PartsOf() returns an expression's children in order. WithParts() copies it with new children.
 std::vector<ExpressionPtr> PartsOf(const Expression& expression);
 ExpressionPtr WithParts(const Expression& expression, std::vector<ExpressionPtr> parts);
+
+// Whether `test` holds for the expression or any expression within it.
+bool AnyPart(const Expression& expression, absl::FunctionRef<bool(const Expression&)> test);
+
+// Returns `expression` with subexpressions replaced, from the top down. `replace` returns the
+// replacement for a node, or null to keep the node and visit its children.
+ExpressionPtr Rewrite(const ExpressionPtr& expression,
+                      absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace);
+
+// Whether the expression only names a value that is there already, as a column or a constant does.
+bool IsLeaf(const Expression& expression);
+// Returns the highest volatility among the expression's calls and subqueries.
+Volatility VolatilityOf(const Expression& expression);
+// Whether the expression has a subquery or calls a function that may wait.
+bool Waits(const Expression& expression);
+bool AnyWaits(const std::vector<ExpressionPtr>& expressions);
+// Whether it waits and is volatile, like nextval(). The number and order of its evaluations show.
+bool HasEffects(const ExpressionPtr& expression);
+bool HasSubquery(const ExpressionPtr& expression);
 
 // Formats the expression as SQL, for EXPLAIN.
 std::string ToText(const Expression& expression);

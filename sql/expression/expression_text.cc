@@ -1,4 +1,5 @@
 // Expressions as text, for EXPLAIN: fully parenthesized, as PostgreSQL shows them.
+#include <set>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/types/format.h"
 
 namespace sql {
@@ -79,6 +81,29 @@ struct ExpressionWriter {
   }
   std::string operator()(const ArrayExpression& node) const {
     return absl::StrCat("ARRAY[", Join(node.elements, ", "), "]");
+  }
+  // An operand that is not cheap is written once, and gets a name that the body does not use yet.
+  std::string operator()(const LetExpression& node) const {
+    if (!node.for_each_element && IsCheapToRepeat(*node.operand))
+      return ToText(*WithOperandCopied(node));
+    std::set<std::string> names;
+    AnyPart(*node.body, [&](const Expression& part) {
+      const auto* const column = std::get_if<ColumnRef>(&part.node);
+      if (column != nullptr && column->name.starts_with('#')) names.insert(column->name);
+      return false;
+    });
+    size_t number = 1;
+    while (names.contains(absl::StrCat("#", number))) ++number;
+    const std::string name = absl::StrCat("#", number);
+    const ExpressionPtr body = WithOperandCopied(
+        {.id = node.id, .operand = MakeColumnRef(kUnknownType, 0, name), .body = node.body});
+    return absl::StrCat("(", ToText(*body), " WITH ", name, node.for_each_element ? " IN " : " = ",
+                        ToText(*node.operand), ")");
+  }
+  std::string operator()(const OperandRef&) const { return "#"; }
+  std::string operator()(const SubqueryExpression& node) const {
+    return absl::StrCat("(SubPlan ", node.number + 1, node.arguments.empty() ? "" : " of ",
+                        Join(node.arguments, ", "), ")");
   }
 };
 

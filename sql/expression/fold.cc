@@ -1,11 +1,11 @@
 // Constant folding: implements Fold() and FoldForRun() from evaluate.h.
 #include <algorithm>
-#include <memory>
 #include <utility>
 #include <vector>
 
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/shared_operands.h"
 
 namespace sql {
 namespace {
@@ -40,28 +40,6 @@ ExpressionPtr FoldTerms(const ExpressionPtr& expression, const std::vector<Expre
                   : MakeAnd(std::move(left));
 }
 
-// The length of an IN list from which binary search beats a linear scan.
-constexpr size_t kSortedValuesMin = 8;
-
-ExpressionPtr SortValues(const ExpressionPtr& expression, InExpression node) {
-  if (node.values.size() < kSortedValuesMin || !AllConstant(node.values)) return expression;
-  // Do not sort if the two types may order values differently, as char(n) and text do.
-  if (!SameKind(node.equal->arguments[0], node.equal->arguments[1]) &&
-      !IsInteger(node.equal->arguments[0].id)) {
-    return expression;
-  }
-  std::vector<Datum> sorted;
-  for (const ExpressionPtr& value : node.values) {
-    const Datum& datum = As<Constant>(value)->value;
-    if (!datum.is_null()) sorted.push_back(datum);
-  }
-  const Type& type = node.equal->arguments[1];
-  std::sort(sorted.begin(), sorted.end(),
-            [&](const Datum& a, const Datum& b) { return Compare(type, a, b) < 0; });
-  node.sorted = std::make_shared<const std::vector<Datum>>(std::move(sorted));
-  return MakeExpression(expression->type, std::move(node), expression->position);
-}
-
 // Plans are cached and sent to shards, so a short statement must not fold into a huge constant.
 bool IsTooLargeToKeep(const Expression& expression, const Datum& value) {
   if (!std::holds_alternative<Call>(expression.node)) return false;
@@ -78,6 +56,7 @@ class Folder {
   explicit Folder(const Evaluation* run) : run_(run) {}
 
   ExpressionPtr Fold(const ExpressionPtr& expression) const {
+    if (const auto* node = As<LetExpression>(expression)) return FoldLet(expression, *node);
     std::vector<ExpressionPtr> parts = PartsOf(*expression);
     if (parts.empty()) return FoldLeaf(expression);
     bool changed = false;
@@ -111,8 +90,8 @@ class Folder {
     if (const auto* node = As<CoalesceExpression>(expression)) {
       return FoldCoalesce(expression, *node);
     }
-    if (AllConstant(PartsOf(*expression))) return Evaluated(expression);
-    if (const auto* node = As<InExpression>(expression)) return SortValues(expression, *node);
+    if (!As<SubqueryExpression>(expression) && AllConstant(PartsOf(*expression)))
+      return Evaluated(expression);
     return expression;
   }
 
@@ -126,6 +105,15 @@ class Folder {
         run_ != nullptr && run_->session != nullptr ? Volatility::kStable : Volatility::kImmutable;
     if (function.volatility > volatility_max || !AllConstant(call.arguments)) return expression;
     return Evaluated(expression);
+  }
+
+  // An operand that has become a constant or a column needs no sharing.
+  ExpressionPtr FoldLet(const ExpressionPtr& expression, LetExpression node) const {
+    node.operand = Fold(node.operand);
+    if (!node.for_each_element && IsLeaf(*node.operand))
+      return Relabelled(Fold(WithOperandCopied(node)), expression->type);
+    node.body = Fold(node.body);
+    return MakeExpression(expression->type, std::move(node), expression->position);
   }
 
   // Drops the branches that are never true, and all branches after one that is always true.

@@ -1,53 +1,46 @@
-// SharedOperands: evaluates a volatile operand once although an expression uses it several times.
+// Builds expressions that use an operand several times but compute it once.
 //
-// CASE random() WHEN ..., NULLIF and IS DISTINCT FROM expand to expressions that repeat an operand.
-// A volatile one becomes with_operands(operands..., body), and the body refers to it as operand(i).
-// The evaluator implements these two functions itself.
+// NULLIF, CASE x WHEN, IS DISTINCT FROM, row comparisons, domain checks and casts between records
+// all repeat an operand. As a LetExpression they stay linear in size however deeply they nest.
 #ifndef SQL_EXPRESSION_SHARED_OPERANDS_H_
 #define SQL_EXPRESSION_SHARED_OPERANDS_H_
 
-#include <cstdint>
-#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
 #include "sql/expression/expression.h"
-#include "sql/expression/function.h"
 
 namespace sql {
 
-inline const Function kWithOperands{.name = "with_operands",
-                                    .arguments = {},
-                                    .result = {},
-                                    .strict = false,
-                                    .volatility = Volatility::kVolatile};
-// Refers to the innermost with_operands() whose body it is in.
-inline const Function kSharedOperand{.name = "operand",
-                                     .arguments = {},
-                                     .result = {},
-                                     .strict = false,
-                                     .volatility = Volatility::kVolatile};
+// Whether the operand is small, has no effects and does not wait.
+bool IsCheapToRepeat(const Expression& operand);
 
 class SharedOperands {
  public:
-  // Returns the placeholder to use for `operand` in the body.
-  ExpressionPtr Share(const ExpressionPtr& operand) {
-    const Datum index(static_cast<int64_t>(operands_.size()));
-    operands_.push_back(operand);
-    return MakeExpression(operand->type,
-                          Call{&kSharedOperand, {MakeConstant(kIntegerType, index)}});
-  }
-
-  // Wraps `body` in with_operands() if any operand was shared.
-  ExpressionPtr Around(const ExpressionPtr& body) const {
-    if (operands_.empty()) return body;
-    std::vector<ExpressionPtr> arguments = operands_;
-    arguments.push_back(body);
-    return MakeExpression(body->type, Call{&kWithOperands, std::move(arguments)});
-  }
+  // Returns what stands for `operand` in the body. A column, a constant and the like stand for
+  // themselves.
+  ExpressionPtr Share(const ExpressionPtr& operand);
+  // Like Share(), but a cheap operand is repeated, so that the planner still finds the keys of
+  // indexes and joins in the body.
+  ExpressionPtr ShareUnlessSmall(const ExpressionPtr& operand);
+  // Returns an expression that computes the operands in order, and then `body`.
+  ExpressionPtr Around(ExpressionPtr body) const;
 
  private:
-  std::vector<ExpressionPtr> operands_;
+  std::vector<LetExpression> operands_;  // Without bodies.
 };
+
+using BodyMaker = absl::FunctionRef<absl::StatusOr<ExpressionPtr>(const ExpressionPtr& value)>;
+
+// These apply the body to one value, and to each element of an array.
+absl::StatusOr<ExpressionPtr> Applied(const ExpressionPtr& operand, BodyMaker make_body);
+absl::StatusOr<ExpressionPtr> AppliedToElements(const ExpressionPtr& array, BodyMaker make_body);
+
+// Returns the body with a copy of the operand at each use.
+ExpressionPtr WithOperandCopied(const LetExpression& let);
+// Does that throughout `expression` for all operands that are cheap to repeat.
+ExpressionPtr WithSmallOperandsCopied(const ExpressionPtr& expression);
 
 }  // namespace sql
 

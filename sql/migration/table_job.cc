@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/waiting_calls.h"
 #include "sql/exec/write/index_rows.h"
+#include "sql/expression/evaluator.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/definition_binder.h"
@@ -68,7 +68,10 @@ class TableJob final : public RowJob {
   };
 
   Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
-  absl::Status Validate(const Row& row) const;
+  Evaluation On(const Row* row) const {
+    return {.row = row, .session = context_.session, .functions = context_.views};
+  }
+  absl::Status CheckNotNull(const Row& row) const;
   absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
                                                          std::vector<txn::ScannedRow> rows) const;
@@ -160,7 +163,13 @@ Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn:
     if (rewrite_) {
       CO_ASSIGN_OR_RETURN(row, co_await Rewrite(&*row));
     }
-    CO_RETURN_IF_ERROR(Guarded([&] { return Validate(*row); }));
+    CO_RETURN_IF_ERROR(CheckNotNull(*row));
+    for (const Condition& condition : conditions_) {
+      Evaluator check(*condition.expression, On(&*row));
+      if (!check.Run()) co_await check.Finish();
+      CO_ASSIGN_OR_RETURN(const Datum satisfied, check.TakeValue());
+      if (!satisfied.is_null() && !satisfied.boolean()) co_return SqlError(condition.violation);
+    }
     CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(stored.key, &*row, &entries); }));
   }
   co_return entries;
@@ -171,19 +180,18 @@ Task<absl::StatusOr<Row>> TableJob::Rewrite(const Row* old) const {
   for (size_t i = 0; i < row.size(); ++i) {
     row[i] = old_positions_[i] ? (*old)[*old_positions_[i]] : table_.columns[i].missing;
   }
-  const ExecutionContext execution{.views = context_.views, .session = context_.session};
   for (const Computed& computed : new_values_) {
-    CO_ASSIGN_OR_RETURN(row[computed.column],
-                        co_await EvaluateWaiting(computed.value.get(), old, &execution));
+    Evaluator value(*computed.value, On(old));
+    if (!value.Run()) co_await value.Finish();
+    CO_ASSIGN_OR_RETURN(row[computed.column], value.TakeValue());
   }
   for (const Computed& computed : generated_) {
-    CO_ASSIGN_OR_RETURN(row[computed.column],
-                        Evaluate(*computed.value, {.row = &row, .session = context_.session}));
+    CO_ASSIGN_OR_RETURN(row[computed.column], Evaluate(*computed.value, On(&row)));
   }
   co_return row;
 }
 
-absl::Status TableJob::Validate(const Row& row) const {
+absl::Status TableJob::CheckNotNull(const Row& row) const {
   for (const size_t position : not_null_) {
     if (!row[position].is_null()) continue;
     const std::string& column = table_.columns[position].name;
@@ -192,11 +200,6 @@ absl::Status TableJob::Validate(const Row& row) const {
                                                    table_.name, "\" contains null values"));
     violation.column = column;
     return SqlError(std::move(violation));
-  }
-  for (const Condition& condition : conditions_) {
-    ASSIGN_OR_RETURN(const Datum satisfied,
-                     Evaluate(*condition.expression, {.row = &row, .session = context_.session}));
-    if (!satisfied.is_null() && !satisfied.boolean()) return SqlError(condition.violation);
   }
   return absl::OkStatus();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/expression/shared_operands.h"
 #include "sql/types/format.h"
 
 namespace sql {
@@ -40,6 +41,15 @@ struct SameNode {
   bool operator()(const ArrayComparisonExpression& node) const {
     const auto& other = std::get<ArrayComparisonExpression>(b.node);
     return node.function == other.function && node.all == other.all;
+  }
+  bool operator()(const LetExpression& node) const {
+    return node.for_each_element == std::get<LetExpression>(b.node).for_each_element;
+  }
+  bool operator()(const OperandRef& node) const {
+    return node.id == std::get<OperandRef>(b.node).id;
+  }
+  bool operator()(const SubqueryExpression& node) const {
+    return node.number == std::get<SubqueryExpression>(b.node).number;
   }
   template <typename Other>
   bool operator()(const Other&) const {
@@ -82,11 +92,10 @@ bool AttributeSet::HasAnyOf(const AttributeSet& other) const {
 }
 
 void AddAttributes(const Expression& expression, AttributeSet* attributes) {
-  if (const auto* column = std::get_if<ColumnRef>(&expression.node)) {
-    attributes->Add(column->slot);
-    return;
-  }
-  for (const ExpressionPtr& part : PartsOf(expression)) AddAttributes(*part, attributes);
+  AnyPart(expression, [&](const Expression& part) {
+    if (const auto* column = std::get_if<ColumnRef>(&part.node)) attributes->Add(column->slot);
+    return false;
+  });
 }
 
 AttributeSet AttributesOf(const Expression& expression) {
@@ -110,28 +119,15 @@ bool AlikeButForType(const Expression& a, const Expression& b) {
   if (a.node.index() != b.node.index()) return false;
   if (!std::visit(SameNode{a, b}, a.node)) return false;
   const std::vector<ExpressionPtr> parts = PartsOf(a);
-  const std::vector<ExpressionPtr> others = PartsOf(b);
+  std::vector<ExpressionPtr> others = PartsOf(b);
+  if (const auto* let = std::get_if<LetExpression>(&b.node)) {
+    // The bodies are compared with one name for both operands.
+    const OperandRef same{std::get<LetExpression>(a.node).id};
+    others.back() = WithOperandCopied(
+        {.id = let->id, .operand = MakeExpression(kUnknownType, same), .body = let->body});
+  }
   return std::equal(parts.begin(), parts.end(), others.begin(), others.end(),
                     [](const auto& part, const auto& other) { return Alike(*part, *other); });
-}
-
-Volatility VolatilityOf(const Expression& expression) {
-  Volatility volatility = Volatility::kImmutable;
-  if (const auto* call = std::get_if<Call>(&expression.node))
-    volatility = call->function->volatility;
-  for (const ExpressionPtr& part : PartsOf(expression))
-    volatility = std::max(volatility, VolatilityOf(*part));
-  return volatility;
-}
-
-bool Waits(const Expression& expression) {
-  if (const auto* call = std::get_if<Call>(&expression.node))
-    return call->function->waits() || AnyWaits(call->arguments);
-  return AnyWaits(PartsOf(expression));
-}
-
-bool AnyWaits(const std::vector<ExpressionPtr>& expressions) {
-  return std::ranges::any_of(expressions, [](const ExpressionPtr& part) { return Waits(*part); });
 }
 
 bool IsConstant(const ExpressionPtr& expression) { return As<Constant>(expression) != nullptr; }

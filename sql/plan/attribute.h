@@ -65,28 +65,8 @@ bool Alike(const Expression& a, const Expression& b);
 // Like Alike(), but ignores a change of type by Relabelled().
 bool AlikeButForType(const Expression& a, const Expression& b);
 
-// Returns the highest volatility among the expression's function calls.
-Volatility VolatilityOf(const Expression& expression);
-// Whether the expression calls a function that may wait, which Evaluate() cannot run.
-bool Waits(const Expression& expression);
-bool AnyWaits(const std::vector<ExpressionPtr>& expressions);
 // Whether the expression is a Constant node.
 bool IsConstant(const ExpressionPtr& expression);
-
-// Returns `expression` with subexpressions replaced, from the top down. `replace` returns the
-// replacement for a node, or null to keep the node and visit its children.
-template <typename Replace>
-ExpressionPtr Rewrite(const ExpressionPtr& expression, const Replace& replace) {
-  if (ExpressionPtr other = replace(expression); other != nullptr) return other;
-  std::vector<ExpressionPtr> parts = PartsOf(*expression);
-  bool changed = false;
-  for (ExpressionPtr& part : parts) {
-    ExpressionPtr other = Rewrite(part, replace);
-    changed |= other != part;
-    part = std::move(other);
-  }
-  return changed ? WithParts(*expression, std::move(parts)) : expression;
-}
 
 }  // namespace sql
 

@@ -142,6 +142,9 @@ struct FilterPlan {
 struct ProjectPlan {
   PlanPtr input;
   std::vector<ExpressionPtr> expressions;
+  // The step keeps the input's columns and appends the values. Each expression can read those
+  // before it.
+  bool appends = false;
 };
 struct SortPlan {
   PlanPtr input;
@@ -302,6 +305,12 @@ struct SubqueryPlan {
   PlanPtr subquery;
   std::vector<SubqueryArgument> arguments;
   ExpressionPtr guard = {};  // Rows for which it does not hold get null instead.
+};
+// The plan of a SubqueryExpression, whose arguments go into `variables`.
+struct Subplan {
+  SubqueryPlan::Kind kind = SubqueryPlan::Kind::kScalar;
+  PlanPtr query;
+  std::vector<size_t> variables;
 };
 // FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's.
 struct LateralJoinPlan {

@@ -138,6 +138,7 @@ class HashJoinCursor final : public Cursor {
     while (!meter_.IsFull(batch) && !left_ended_) {
       if (table_->in_row() || next_left_ < left_rows_.size()) {
         CO_RETURN_IF_ERROR(Guarded([&] { return Probe(&batch); }));
+        if (table_->waits()) co_await table_->Wait();
       } else {
         CO_RETURN_IF_ERROR(co_await FetchLeft());
       }
@@ -245,7 +246,7 @@ class HashJoinCursor final : public Cursor {
     if (!keeps_order_) co_return absl::OkStatus();
     output_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}},
                                           context_.memory);
-    CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->Run(output_.get()); }));
+    CO_RETURN_IF_ERROR(co_await partitioned_->Run(output_.get()));
     co_return Guarded([&] { return output_->Finish(); });
   }
 

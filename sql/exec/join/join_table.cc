@@ -55,6 +55,7 @@ absl::Status JoinTable::Continue(BatchMeter* meter, Batch* batch) {
     if (meter->IsFull(*batch)) return absl::OkStatus();
     ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
     ASSIGN_OR_RETURN(const bool matches, joined_.Show(*right, batch));
+    if (joined_.waits()) return absl::OkStatus();
     if (matches) matched_[candidate_] = true;
   }
   in_row_ = false;

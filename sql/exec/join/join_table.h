@@ -37,10 +37,12 @@ class JoinTable {
   RowStore& rows() { return rows_; }
   const KeyTable& keys() const { return keys_; }
 
-  // Starts to join a left row. Continue() appends its output until the row is done or the batch is
-  // full.
+  // Starts to join a left row. Continue() appends its output until the row is done, the batch is
+  // full or the condition waits. In the last case, await Wait() first.
   absl::Status Begin(Row left);
   absl::Status Continue(BatchMeter* meter, Batch* batch);
+  bool waits() const { return joined_.waits(); }
+  runtime::Task<> Wait() { return joined_.Wait(); }
   bool in_row() const { return in_row_; }
   // After the last left row, appends the next unmatched right rows of a RIGHT or FULL join.
   absl::Status AddUnmatched(BatchMeter* meter, Batch* batch);

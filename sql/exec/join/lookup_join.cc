@@ -104,6 +104,7 @@ class LookupJoinCursor final : public Cursor {
         if (next_left_ == group_end_) break;
       }
       CO_RETURN_IF_ERROR(Join(&batch));
+      if (joined_.waits()) co_await joined_.Wait();
     }
     co_return batch;
   }
@@ -252,9 +253,10 @@ absl::Status LookupJoinCursor::Join(Batch* batch) {
     while (!lookup.runs.empty() && !joined_.decided()) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
       const FoundRows::Run& run = lookup.runs.front();
-      ASSIGN_OR_RETURN(const Row* const right, found_.At(run.begin + lookup.joined++));
+      ASSIGN_OR_RETURN(const Row* const right, found_.At(run.begin + lookup.joined));
       RETURN_IF_ERROR(joined_.Show(*right, batch).status());
-      if (run.begin + lookup.joined < run.end) continue;
+      if (joined_.waits()) return absl::OkStatus();
+      if (run.begin + ++lookup.joined < run.end) continue;
       lookup.runs.remove_prefix(1);
       lookup.joined = 0;
     }

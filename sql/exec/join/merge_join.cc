@@ -105,6 +105,7 @@ class MergeJoinCursor final : public Cursor {
         candidate_ = 0;
       }
       CO_RETURN_IF_ERROR(Join(&batch));
+      if (joined_.waits()) co_await joined_.Wait();
     }
     co_return batch;
   }
@@ -136,12 +137,13 @@ class MergeJoinCursor final : public Cursor {
     }
   }
 
-  // Joins one left row, and pauses if the batch fills up.
+  // Joins one left row, and pauses if the batch fills up or the condition waits.
   absl::Status Join(Batch* batch) {
     for (; matches_ && candidate_ < group_.size(); ++candidate_) {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
       ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
       RETURN_IF_ERROR(joined_.Show(*right, batch).status());
+      if (joined_.waits()) return absl::OkStatus();
     }
     in_row_ = false;
     joined_.End(batch);

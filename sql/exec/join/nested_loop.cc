@@ -35,6 +35,7 @@ class NestedLoopCursor final : public Cursor {
         continue;
       }
       CO_RETURN_IF_ERROR(Guarded([&] { return Join(&batch); }));
+      if (joined_.waits()) co_await joined_.Wait();
     }
     if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
@@ -51,7 +52,7 @@ class NestedLoopCursor final : public Cursor {
     co_return absl::OkStatus();
   }
 
-  // Joins one left row, and pauses if the batch fills up.
+  // Joins one left row, and pauses if the batch fills up or the condition waits.
   absl::Status Join(Batch* batch) {
     if (!in_row_) joined_.Begin(std::move(left_rows_[next_left_++]));
     if (!in_row_) candidate_ = 0;
@@ -60,6 +61,7 @@ class NestedLoopCursor final : public Cursor {
       if (meter_.IsFull(*batch)) return absl::OkStatus();
       ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
       ASSIGN_OR_RETURN(const bool matches, joined_.Show(*right, batch));
+      if (joined_.waits()) return absl::OkStatus();
       if (matches) matched_[candidate_] = true;
     }
     in_row_ = false;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -20,24 +21,30 @@ absl::Status MoveToRun(Batch* batch, int64_t number, RowSorter* output) {
   return absl::OkStatus();
 }
 
-absl::Status ProbeAll(RowStore* left, JoinTable* table, RowSorter* output) {
+runtime::Task<absl::Status> ProbeAll(RowStore* left, JoinTable* table, RowSorter* output) {
   Batch batch;
   BatchMeter meter;
-  for (size_t i = 0; i < left->size(); ++i) {
-    ASSIGN_OR_RETURN(Row row, left->Take(i));
-    const int64_t number = row.back().integer();
-    row.pop_back();
-    RETURN_IF_ERROR(table->Begin(std::move(row)));
-    while (table->in_row()) {
+  int64_t number = 0;
+  for (size_t next = 0; table->in_row() || next < left->size();) {
+    CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+      if (!table->in_row()) {
+        ASSIGN_OR_RETURN(Row row, left->Take(next++));
+        number = row.back().integer();
+        row.pop_back();
+        RETURN_IF_ERROR(table->Begin(std::move(row)));
+      }
       RETURN_IF_ERROR(table->Continue(&meter, &batch));
-      RETURN_IF_ERROR(MoveToRun(&batch, number, output));
+      return MoveToRun(&batch, number, output);
+    }));
+    if (table->waits()) co_await table->Wait();
+  }
+  co_return Guarded([&]() -> absl::Status {
+    for (;;) {
+      RETURN_IF_ERROR(table->AddUnmatched(&meter, &batch));
+      if (batch.empty()) return output->EndRun();
+      RETURN_IF_ERROR(MoveToRun(&batch, std::numeric_limits<int64_t>::max(), output));
     }
-  }
-  for (;;) {
-    RETURN_IF_ERROR(table->AddUnmatched(&meter, &batch));
-    if (batch.empty()) return output->EndRun();
-    RETURN_IF_ERROR(MoveToRun(&batch, std::numeric_limits<int64_t>::max(), output));
-  }
+  });
 }
 
 }  // namespace
@@ -70,11 +77,11 @@ absl::Status PartitionedJoin::AddLeft(Row row) {
   return left_.Add(HashOfKey(key_types_, key_), std::move(row));
 }
 
-absl::Status PartitionedJoin::Run(RowSorter* output) {
+runtime::Task<absl::Status> PartitionedJoin::Run(RowSorter* output) {
   for (;;) {
-    ASSIGN_OR_RETURN(const Pair pair, NextPair());
-    if (pair.right == nullptr) return absl::OkStatus();
-    RETURN_IF_ERROR(ProbeAll(pair.left.get(), pair.right.get(), output));
+    CO_ASSIGN_OR_RETURN(const Pair pair, Guarded([&] { return NextPair(); }));
+    if (pair.right == nullptr) co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(co_await ProbeAll(pair.left.get(), pair.right.get(), output));
   }
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/task.h"
 #include "sql/exec/join/join_table.h"
 #include "sql/exec/spill/partitions.h"
 #include "sql/exec/spill/row_sorter.h"
@@ -29,7 +30,7 @@ class PartitionedJoin {
   absl::Status AddLeft(Row row);
 
   // Adds the joined rows to `output` as runs, each with its number as the last column.
-  absl::Status Run(RowSorter* output);
+  runtime::Task<absl::Status> Run(RowSorter* output);
 
   // A caller that needs no order does not number the left rows, and probes each pair itself instead
   // of calling Run(). After the last pair, both members are null.

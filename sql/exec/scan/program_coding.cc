@@ -1,6 +1,5 @@
 #include "sql/exec/scan/program_coding.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -158,6 +157,8 @@ struct PortableNode {
 
   bool operator()(const ParameterRef&) const { return false; }
   bool operator()(const VariableRef&) const { return false; }
+  bool operator()(const LetExpression&) const { return false; }
+  bool operator()(const SubqueryExpression&) const { return false; }
   bool operator()(const Call& node) const { return IsPortableFunction(*node.function); }
   bool operator()(const InExpression& node) const { return IsPortableFunction(*node.equal); }
   bool operator()(const ArrayComparisonExpression& node) const {
@@ -172,10 +173,8 @@ struct PortableNode {
 }  // namespace
 
 bool IsPortable(const Expression& expression) {
-  if (!std::visit(PortableNode{}, expression.node)) return false;
-  const std::vector<ExpressionPtr> parts = PartsOf(expression);
-  return std::all_of(parts.begin(), parts.end(),
-                     [](const ExpressionPtr& part) { return IsPortable(*part); });
+  return !AnyPart(expression,
+                  [](const Expression& part) { return !std::visit(PortableNode{}, part.node); });
 }
 
 void AppendExpression(const Expression& expression, std::string* out) {

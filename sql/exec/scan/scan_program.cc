@@ -11,6 +11,7 @@
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function_library.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/plan/attribute.h"
 #include "sql/types/internal_error.h"
 
@@ -46,7 +47,8 @@ class Fixer {
       if (variable == nullptr) return nullptr;
       return MakeConstant(part->type, context_.variables[variable->index]);
     });
-    fixed = FoldForRun(fixed, On(&context_, nullptr));
+    // The coding has no shared operands.
+    fixed = WithSmallOperandsCopied(FoldForRun(fixed, On(&context_, nullptr)));
     portable_ = portable_ && IsPortable(*fixed);
     return fixed;
   }
@@ -92,8 +94,7 @@ std::vector<ExpressionPtr> ListOf(const ExpressionPtr& expression) {
 absl::Status Take(storage::Decoder* in, ExpressionPtr* expression) {
   std::vector<ExpressionPtr> some;
   RETURN_IF_ERROR(Take(in, &some));
-  // Fold again to rebuild precomputed state, which is not serialized.
-  if (!some.empty()) *expression = Fold(some.front());
+  if (!some.empty()) *expression = some.front();
   return absl::OkStatus();
 }
 

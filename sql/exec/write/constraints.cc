@@ -19,7 +19,7 @@ std::string TextOf(const Column& column, const Datum& value, const FormatOptions
 }  // namespace
 
 RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* context)
-    : table_(*rules->table), rules_(*rules), context_(*context) {
+    : table_(*rules->table), rules_(*rules), context_(*context), waits_(AnyWaits(rules->checks)) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].not_null) not_null_.push_back(i);
   }
@@ -46,19 +46,31 @@ absl::Status RowConstraints::Check(const Row& row) const {
                      .column = column,
                      .schema = table_.schema});
   }
-  for (size_t i = 0; i < rules_.checks.size(); ++i) {
-    ASSIGN_OR_RETURN(const Datum satisfied, Evaluate(*rules_.checks[i], On(&context_, &row)));
-    if (satisfied.is_null() || satisfied.boolean()) continue;
-    const std::string& check = table_.checks[i].name;
-    return SqlError({.sqlstate = sqlstate::kCheckViolation,
-                     .message = absl::StrCat("new row for relation \"", table_.name,
-                                             "\" violates check constraint \"", check, "\""),
-                     .detail = FailingRow(row),
-                     .table = table_.name,
-                     .constraint = check,
-                     .schema = table_.schema});
-  }
+  for (size_t i = 0; i < rules_.checks.size() && !waits_; ++i)
+    RETURN_IF_ERROR(Judge(i, Evaluate(*rules_.checks[i], On(&context_, &row)), row));
   return absl::OkStatus();
+}
+
+runtime::Task<absl::Status> RowConstraints::Finish(const Row* row) const {
+  for (size_t i = 0; i < rules_.checks.size(); ++i) {
+    Evaluator check(*rules_.checks[i], On(&context_, row));
+    if (!check.Run()) co_await check.Finish();
+    CO_RETURN_IF_ERROR(Guarded([&] { return Judge(i, check.TakeValue(), *row); }));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status RowConstraints::Judge(size_t check, const absl::StatusOr<Datum>& result,
+                                   const Row& row) const {
+  if (!result.ok() || result->is_null() || result->boolean()) return result.status();
+  const std::string& name = table_.checks[check].name;
+  return SqlError({.sqlstate = sqlstate::kCheckViolation,
+                   .message = absl::StrCat("new row for relation \"", table_.name,
+                                           "\" violates check constraint \"", name, "\""),
+                   .detail = FailingRow(row),
+                   .table = table_.name,
+                   .constraint = name,
+                   .schema = table_.schema});
 }
 
 std::string RowConstraints::FailingRow(const Row& row) const {

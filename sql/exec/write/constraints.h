@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/catalog/table.h"
 #include "sql/exec/execute.h"
 #include "sql/expression/expression.h"
@@ -22,14 +24,20 @@ class RowConstraints {
 
   // Computes the generated columns of a new row, then fails with 23502 (NOT NULL) or 23514 (CHECK).
   absl::Status Apply(Row* row) const;
+  // Whether a CHECK may wait. Apply() then leaves all CHECKs to Finish().
+  bool waits() const { return waits_; }
+  runtime::Task<absl::Status> Finish(const Row* row) const;
 
  private:
   absl::Status Check(const Row& row) const;
+  // Returns the violation of CHECK number `check` if `result` is false.
+  absl::Status Judge(size_t check, const absl::StatusOr<Datum>& result, const Row& row) const;
   std::string FailingRow(const Row& row) const;
 
   const Table& table_;
   const TableRules& rules_;
   const ExecutionContext& context_;
+  const bool waits_;
   std::vector<size_t> not_null_;
 };
 

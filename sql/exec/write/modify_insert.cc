@@ -37,6 +37,7 @@ class InsertCursor final : public Cursor {
         constraints_(plan->rules, context),
         streams_(ReadsNoTable(*plan->input)),
         read_(context->memory) {
+    if (constraints_.waits()) input_->Alternate();
     if (plan->conflict) {
       on_conflict_.emplace(plan, &constraints_, context);
     } else {
@@ -50,13 +51,17 @@ class InsertCursor final : public Cursor {
     for (;;) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await NextProposed());
       if (batch.empty()) co_return batch;
-      for (Row& row : batch) CO_RETURN_IF_ERROR(constraints_.Apply(&row));
+      for (Row& row : batch) {
+        CO_RETURN_IF_ERROR(constraints_.Apply(&row));
+        if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(&row));
+      }
       CO_RETURN_IF_ERROR(co_await Write(&batch));
       if (plan_.counted) context_.rows_changed += batch.size();
       if (batch.empty() || plan_.returning.empty()) continue;
       co_return batch;
     }
   }
+  bool Alternate() override { return streams_ && input_->Alternate(); }
 
  private:
   Task<absl::StatusOr<Batch>> NextProposed() {

@@ -9,7 +9,6 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
-#include "sql/exec/waiting_calls.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/deferred_writes.h"
 #include "sql/exec/write/table_writer.h"
@@ -129,11 +128,14 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
     size_t done = 0;
     for (BatchMeter meter; done < rows->size() && !meter.IsFull(*rows, done); ++done) {
       Row& row = (*rows)[done];
-      CO_ASSIGN_OR_RETURN(Row values, co_await EvaluateAllWaiting(&plan_.values, &row, &context_));
+      RowEvaluator evaluator(&plan_.values, On(&context_, &row));
+      if (!evaluator.Run()) co_await evaluator.Finish();
+      CO_ASSIGN_OR_RETURN(Row values, evaluator.TakeRow());
       if (writer_.needs_old_rows())
         old.emplace_back(row.begin(), row.begin() + std::ssize(plan_.table->columns));
       for (size_t i = 0; i < values.size(); ++i) row[plan_.columns[i]] = std::move(values[i]);
       CO_RETURN_IF_ERROR(constraints_.Apply(&row));
+      if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(&row));
     }
     *rest = SplitBatch(rows, done);
     co_return old;

@@ -7,7 +7,6 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
-#include "sql/exec/waiting_calls.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -161,15 +160,18 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row r
     both = std::move(extended.front());
   }
   if (conflict_.condition != nullptr) {
-    CO_ASSIGN_OR_RETURN(const Datum holds,
-                        co_await EvaluateWaiting(conflict_.condition.get(), &both, &context_));
-    if (!IsTrue(holds)) co_return std::nullopt;
+    Evaluator condition(*conflict_.condition, On(&context_, &both), Evaluator::Use::kFilter);
+    if (!condition.Run()) co_await condition.Finish();
+    CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
+    if (!holds) co_return std::nullopt;
   }
   for (const size_t i : assigned_) {
-    CO_ASSIGN_OR_RETURN(existing[i],
-                        co_await EvaluateWaiting(conflict_.update[i].get(), &both, &context_));
+    Evaluator value(*conflict_.update[i], On(&context_, &both));
+    if (!value.Run()) co_await value.Finish();
+    CO_ASSIGN_OR_RETURN(existing[i], value.TakeValue());
   }
   CO_RETURN_IF_ERROR(constraints_.Apply(&existing));
+  if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(&existing));
   co_return existing;
 }
 

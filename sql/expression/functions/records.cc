@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/applied.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/records.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -106,12 +107,14 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
     return MakeExpression(kBooleanType,
                           InExpression{call->function, call->arguments[0], std::move(values)});
   }
+  SharedOperands shared;
+  operand = shared.ShareUnlessSmall(operand);
   std::vector<ExpressionPtr> terms;
   for (ExpressionPtr& value : values) {
     ASSIGN_OR_RETURN(ExpressionPtr term, MakeOperator("=", {operand, std::move(value)}, position));
     terms.push_back(std::move(term));
   }
-  return MakeExpression(kBooleanType, OrExpression{std::move(terms)});
+  return shared.Around(MakeExpression(kBooleanType, OrExpression{std::move(terms)}));
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view name, bool all,

@@ -29,11 +29,6 @@ bool IsRow(const syntax::Expression& expression) {
 }
 ExpressionPtr Boolean(bool value) { return MakeConstant(kBooleanType, Datum(value)); }
 
-// Returns `operand` in a form that is safe to repeat: a volatile operand is evaluated once.
-ExpressionPtr Repeatable(const ExpressionPtr& operand, SharedOperands* shared) {
-  return VolatilityOf(*operand) == Volatility::kVolatile ? shared->Share(operand) : operand;
-}
-
 }  // namespace
 
 ExpressionPtr OrFalse(ExpressionPtr expression) {
@@ -285,22 +280,22 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctF
   if (left.size() != right.size())
     return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
                     position);
-  SharedOperands shared;
   std::vector<ExpressionPtr> same;
   for (size_t i = 0; i < left.size(); ++i) {
-    ASSIGN_OR_RETURN(
-        ExpressionPtr equal,
-        binding_.resolver().MakeOperator(
-            "=", {Repeatable(left[i], &shared), Repeatable(right[i], &shared)}, position));
+    SharedOperands shared;
+    left[i] = shared.Share(left[i]);
+    right[i] = shared.Share(right[i]);
+    ASSIGN_OR_RETURN(ExpressionPtr equal,
+                     binding_.resolver().MakeOperator("=", {left[i], right[i]}, position));
     // Resolving may have decided the types of literals and parameters.
     const Call* const call = As<Call>(equal);
     const ExpressionPtr a = call != nullptr ? call->arguments[0] : left[i];
     const ExpressionPtr b = call != nullptr ? call->arguments[1] : right[i];
-    same.push_back(MakeExpression(
+    same.push_back(shared.Around(MakeExpression(
         kBooleanType,
-        CaseExpression{{{IsNull(a), IsNull(b)}, {IsNull(b), Boolean(false)}}, std::move(equal)}));
+        CaseExpression{{{IsNull(a), IsNull(b)}, {IsNull(b), Boolean(false)}}, std::move(equal)})));
   }
-  ExpressionPtr all = shared.Around(MakeAnd(std::move(same)));
+  ExpressionPtr all = MakeAnd(std::move(same));
   return node.negated ? std::move(all) : Not(std::move(all));
 }
 
@@ -309,7 +304,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
   ExpressionPtr operand;
   if (node.operand != nullptr) {
     ASSIGN_OR_RETURN(operand, Bind(*node.operand));
-    operand = Repeatable(operand, &shared);
+    operand = shared.Share(operand);
   }
   const size_t outer_guards = guards_.size();
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
@@ -360,7 +355,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
                                         std::move(arguments), position);
   }
   SharedOperands shared;
-  arguments[0] = Repeatable(arguments[0], &shared);
+  arguments[0] = shared.Share(arguments[0]);
   ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
   // The result has the type used for the comparison: nullif(1, 2.5) is a numeric. The types below
   // are exceptions, because PostgreSQL compares them with wider types without a cast.
@@ -428,18 +423,22 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
   ASSIGN_OR_RETURN(ExpressionPtr decided,
                    resolver.MakeOperator(name, {left.back(), right.back()}, position));
   for (size_t i = left.size() - 1; i-- > 0;) {
-    ASSIGN_OR_RETURN(ExpressionPtr here,
-                     resolver.MakeOperator(strict, {left[i], right[i]}, position));
-    ASSIGN_OR_RETURN(ExpressionPtr equal,
-                     resolver.MakeOperator("=", {left[i], right[i]}, position));
+    SharedOperands shared;
+    const std::vector<ExpressionPtr> pair = {shared.ShareUnlessSmall(left[i]),
+                                             shared.ShareUnlessSmall(right[i])};
+    ASSIGN_OR_RETURN(ExpressionPtr here, resolver.MakeOperator(strict, pair, position));
+    ASSIGN_OR_RETURN(ExpressionPtr equal, resolver.MakeOperator("=", pair, position));
     decided = MakeExpression(
         kBooleanType,
         OrExpression{{std::move(here), MakeAnd({std::move(equal), std::move(decided)})}});
+    if (i == 0) {
+      // This redundant bound on the first column lets the planner use an index range.
+      ASSIGN_OR_RETURN(ExpressionPtr range, resolver.MakeOperator(strict + "=", pair, position));
+      decided = MakeAnd({std::move(range), std::move(decided)});
+    }
+    decided = shared.Around(std::move(decided));
   }
-  // This redundant bound on the first column lets the planner use an index range.
-  ASSIGN_OR_RETURN(ExpressionPtr range,
-                   resolver.MakeOperator(strict + "=", {left[0], right[0]}, position));
-  return MakeAnd({std::move(range), std::move(decided)});
+  return decided;
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator& node,
@@ -476,13 +475,15 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::InList& n
     ASSIGN_OR_RETURN(
         in, binding_.resolver().MakeIn(std::move(operand[0]), std::move(values), position));
   } else {
+    SharedOperands shared;
+    for (ExpressionPtr& field : operand) field = shared.ShareUnlessSmall(field);
     std::vector<ExpressionPtr> terms;
     for (const syntax::ExpressionPtr& value : node.values) {
       ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> row, BindRow(*value));
       ASSIGN_OR_RETURN(ExpressionPtr term, Compare("=", operand, row, position));
       terms.push_back(std::move(term));
     }
-    in = MakeExpression(kBooleanType, OrExpression{std::move(terms)});
+    in = shared.Around(MakeExpression(kBooleanType, OrExpression{std::move(terms)}));
   }
   return node.negated ? Not(std::move(in)) : std::move(in);
 }

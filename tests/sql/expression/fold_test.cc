@@ -5,6 +5,7 @@
 
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/program.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {
@@ -65,7 +66,7 @@ TEST(Fold, SearchesLongLists) {
   for (int64_t i = 20; i > 0; i -= 2) values.push_back(MakeConstant(kIntegerType, Datum(i)));
   values.push_back(MakeConstant(kUnknownType, Datum()));
   const ExpressionPtr in = Fold(*resolver.MakeIn(column, values, 0));
-  ASSERT_NE(As<InExpression>(in)->sorted, nullptr);
+  ASSERT_EQ(ProgramOf(*in).sorted.size(), 1);
   const auto holds = [&](int64_t value) {
     const Row row = {Datum(value)};
     return *Evaluate(*in, {.row = &row});

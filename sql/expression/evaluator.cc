@@ -1,0 +1,427 @@
+#include "sql/expression/evaluator.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/function.h"
+#include "sql/types/calendar.h"
+#include "sql/types/error.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The results of conditions point to these, so that they cost no assignment of a Datum.
+const Datum kNullResult;
+const Datum kFalseResult(false);
+const Datum kTrueResult(true);
+
+const Datum* ResultOf(bool value) { return value ? &kTrueResult : &kFalseResult; }
+
+[[gnu::cold]] const Datum& MissingValue() {
+  BrokenInvariant("an expression refers to a column or parameter that is missing");
+  return kNullResult;
+}
+
+const Datum& ValueAt(const Row* values, size_t index) {
+  return values != nullptr && index < values->size() ? (*values)[index] : MissingValue();
+}
+
+// Returns the value of the most frequent expressions, which need no program, and else null.
+const Datum* ValueWithoutSteps(const Expression& expression, const Evaluation& in) {
+  const auto at = [](const Row* values, size_t index) {
+    return values != nullptr && index < values->size() ? &(*values)[index] : nullptr;
+  };
+  const Expression::Node& node = expression.node;
+  if (const auto* column = std::get_if<ColumnRef>(&node)) return at(in.row, column->slot);
+  if (const auto* constant = std::get_if<Constant>(&node)) return &constant->value;
+  if (const auto* parameter = std::get_if<ParameterRef>(&node))
+    return at(in.parameters, parameter->index);
+  return nullptr;
+}
+
+// Whether a function of this value may take more than a millisecond.
+bool IsLarge(const Datum& value) {
+  constexpr size_t kTextBytes = 256 << 10, kNumberBytes = 4 << 10;
+  if (value.kind() == Datum::Kind::kText) return value.text().size() > kTextBytes;
+  return value.kind() == Datum::Kind::kDecimal && value.bytes() > kNumberBytes;
+}
+
+absl::Status CannotWait() { return InternalError("an expression waits in a step that cannot"); }
+
+}  // namespace
+
+Evaluator::Evaluator(const Expression& expression, const Evaluation& in, Use use)
+    : in_(in),
+      rows_{in.row, in.parameters, in.variables},
+      use_(use),
+      result_(ValueWithoutSteps(expression, in)),
+      program_(result_ == nullptr ? &ProgramOf(expression) : nullptr),
+      registers_(program_ == nullptr ? 0 : program_->registers) {}
+
+bool Evaluator::Run() {
+  if (runtime::Interrupted()) [[unlikely]] {
+    error_ = runtime::InterruptReason();
+  } else if (result_ == nullptr) {
+    absl::Status guarded = Guarded([this] { RunSteps(); });
+    if (!guarded.ok()) error_ = std::move(guarded);
+  }
+  return result_ != nullptr || !error_.ok();
+}
+
+Task<> Evaluator::Finish() {
+  do {
+    const Step& step = program_->steps[next_ - 1];
+    Row arguments = std::exchange(waiting_arguments_, {});
+    auto wait = step.op == Program::Op::kSubquery
+                    ? in_.subqueries->Run(&std::get<SubqueryExpression>(step.expression->node),
+                                          std::move(arguments))
+                    : in_.functions->Invoke(step.function, std::move(arguments), in_.session);
+    absl::StatusOr<Datum> result = co_await std::move(wait);
+    if (!result.ok()) {
+      error_ = std::move(result).status();
+      co_return;
+    }
+    registers_[step.target].own = *std::move(result);
+    if (!Keep(step)) co_return;
+  } while (!Run());
+}
+
+absl::StatusOr<Datum> Evaluator::TakeValue() {
+  if (!error_.ok()) return std::move(error_);
+  if (!registers_.empty() && result_ == &registers_[0].own) return std::move(registers_[0].own);
+  return *result_;
+}
+
+absl::StatusOr<bool> Evaluator::TakeIsTrue() {
+  if (!error_.ok()) return std::move(error_);
+  if (result_->is_null()) return false;
+  if (result_->kind() == Datum::Kind::kBoolean) return result_->boolean();
+  return InternalError("a condition is not a boolean");
+}
+
+// --- Registers ---
+
+inline const Datum& Evaluator::Get(const Program::Operand& operand) const {
+  using Source = Program::Operand::Source;
+  if (operand.source == Source::kRegister) return *registers_[operand.index].value;
+  if (operand.source == Source::kConstant) return *operand.constant;
+  return ValueAt(rows_[static_cast<size_t>(operand.source)], operand.index);
+}
+
+inline void Evaluator::Point(uint32_t target, const Datum* value) {
+  Register& place = registers_[target];
+  place.value = value;
+  if (!large_.empty()) [[unlikely]]
+    Release(value == &place.own ? target + 1 : target);
+}
+
+inline bool Evaluator::Keep(const Step& step) {
+  Register& place = registers_[step.target];
+  place.value = &place.own;
+  return (place.own.kind() < Datum::Kind::kText && large_.empty()) || CountLarge(step);
+}
+
+bool Evaluator::CountLarge(const Step& step) {
+  constexpr size_t kLargeBytes = 4096;
+  Release(step.target + 1);
+  if (!large_.empty() && large_.back().first == step.target) large_.pop_back();
+  ValueBudget budget = large_.empty() ? ValueBudget() : large_.back().second;
+  const size_t before = budget.bytes();
+  if (!budget.Add(registers_[step.target].own)) return Fail(step, ValueBudget::Exceeded());
+  if (budget.bytes() - before < kLargeBytes) return true;
+  large_.emplace_back(step.target, budget);
+  // A large value took long to compute, and one expression may compute many.
+  return !runtime::Interrupted() || Fail(step, runtime::InterruptReason());
+}
+
+void Evaluator::Release(uint32_t first) {
+  for (; !large_.empty() && large_.back().first >= first; large_.pop_back())
+    registers_[large_.back().first].own = Datum();
+}
+
+[[gnu::cold]] bool Evaluator::Fail(const Step& step, absl::Status error) {
+  error_ = At(step.position, std::move(error));
+  return false;
+}
+
+// --- Steps ---
+
+inline const Datum* Evaluator::Compare(const Function& function, const Datum& left,
+                                       const Datum& right) {
+  if (left.is_null() || right.is_null()) return &kNullResult;
+  if (function.comparison != Comparison::kNone) [[likely]] {
+    const int order = sql::Compare(function.arguments[0], left, right);
+    return ResultOf(Satisfies(function.comparison, order));
+  }
+  const std::array<const Datum*, 2> values = {&left, &right};
+  Datum result;
+  error_ = function.plain()(function, Arguments(values), in_, &result);
+  if (!error_.ok()) return nullptr;
+  return result.is_null() ? &kNullResult : ResultOf(result.boolean());
+}
+
+[[gnu::always_inline]] inline bool Evaluator::RunStep(const Step& step) {
+  using Op = Program::Op;
+  const auto set = [&](const Datum* result) {
+    if (result != nullptr) Point(step.target, result);
+    return result != nullptr;
+  };
+  const auto jump_if = [&](bool condition) {
+    if (condition) next_ = step.jump;
+    return true;
+  };
+  switch (step.op) {
+    case Op::kMove:
+      return Move(step);
+    case Op::kCall:
+      return Call(step);
+    case Op::kComparedDate:
+      return CastComparedDate(step);
+    case Op::kWaitingCall:
+    case Op::kSubquery:
+      return BeginWait(step);
+    case Op::kArray:
+      return MakeArray(step);
+    case Op::kCompare:
+      return set(Compare(*step.function, Get(step.a), Get(step.b)));
+    case Op::kSearch:
+      return Search(step);
+    case Op::kNot:
+      return set(Get(step.a).is_null() ? &kNullResult : ResultOf(!Get(step.a).boolean()));
+    case Op::kIsNull:
+      return set(ResultOf(Get(step.a).is_null()));
+    case Op::kAnd:
+    case Op::kOr: {
+      const Datum& term = Get(step.a);
+      const bool decisive = step.op == Op::kOr;
+      if (!term.is_null()) return term.boolean() != decisive || jump_if(set(ResultOf(decisive)));
+      return set(&kNullResult) && jump_if(!decisive && step.outermost && use_ == Use::kFilter);
+    }
+    case Op::kJump:
+      return jump_if(true);
+    case Op::kJumpUnlessTrue:
+      return jump_if(Get(step.a).is_null() || !Get(step.a).boolean());
+    case Op::kJumpIfNull:
+      return jump_if(Get(step.a).is_null());
+    case Op::kJumpUnlessNull:
+      return jump_if(!Get(step.a).is_null());
+    case Op::kRecall:
+      return jump_if(in_.arrays != nullptr && set(in_.arrays->Recall(step.cache_key)));
+    case Op::kRemember:
+      if (in_.arrays != nullptr)
+        error_ = in_.arrays->Remember(step.cache_key, *registers_[step.target].value);
+      return error_.ok();
+    case Op::kBeginElements:
+      loops_.emplace_back();
+      return true;
+    case Op::kNextElement:
+      return NextElement(step);
+    case Op::kAddElement:
+      return AddElement(step) && jump_if(true);
+  }
+  return false;
+}
+
+void Evaluator::RunSteps() {
+  const Step* const steps = program_->steps.data();
+  for (const size_t end = program_->steps.size(); next_ < end;) {
+    if (!RunStep(steps[next_++])) return;
+  }
+  result_ = &Get(program_->result);
+}
+
+bool Evaluator::Move(const Step& step) {
+  const Datum* const value = &Get(step.a);
+  // The registers above the target are free after this step.
+  if (step.a.source == Program::Operand::Source::kRegister && step.a.index > step.target &&
+      value == &registers_[step.a.index].own) {
+    registers_[step.target].own = std::move(registers_[step.a.index].own);
+    return Keep(step);
+  }
+  Point(step.target, value);
+  return true;
+}
+
+bool Evaluator::Call(const Step& step) {
+  constexpr uint32_t kCallsPerCheck = 32;
+  if (++calls_ % kCallsPerCheck == 0 && runtime::Interrupted())
+    return Fail(step, runtime::InterruptReason());
+  std::array<const Datum*, 8> few;
+  if (step.count <= few.size()) return Invoke(step, few.data());
+  std::vector<const Datum*> many(step.count);
+  return Invoke(step, many.data());
+}
+
+bool Evaluator::Invoke(const Step& step, const Datum** arguments) {
+  const Function& function = *step.function;
+  bool large = false;
+  for (size_t i = 0; i < step.count; ++i) {
+    const Datum& argument = Argument(step, i);
+    if (function.strict && argument.is_null()) {
+      Point(step.target, &kNullResult);
+      return true;
+    }
+    large |= IsLarge(argument);
+    arguments[i] = &argument;
+  }
+  // Not every function checks for interrupts, so other sessions must not wait for a long call.
+  std::optional<runtime::SelfContained> alone;
+  if (large && function.volatility == Volatility::kImmutable) alone.emplace().LeaveLoop();
+  absl::Status status =
+      function.plain()(function, Arguments({arguments, step.count}, &step.expression->type), in_,
+                       &registers_[step.target].own);
+  return status.ok() ? Keep(step) : Fail(step, std::move(status));
+}
+
+// A date beyond the range of timestamps cannot be cast to one, but can be compared with one. It
+// sorts between the finite timestamps and infinity.
+bool Evaluator::CastComparedDate(const Step& step) {
+  if (Call(step)) return true;
+  if (!HasState(error_, "22008")) return false;
+  error_ = absl::OkStatus();
+  const int64_t days = Argument(step, 0).integer();
+  registers_[step.target].own =
+      Datum(days + (days > 0 ? kInfiniteFuture - INT32_MAX : kInfinitePast + INT32_MAX));
+  return Keep(step);
+}
+
+bool Evaluator::BeginWait(const Step& step) {
+  const auto* const subquery = std::get_if<SubqueryExpression>(&step.expression->node);
+  if (subquery != nullptr ? in_.subqueries == nullptr : in_.functions == nullptr)
+    return Fail(step, CannotWait());
+  waiting_arguments_.clear();
+  for (size_t i = 0; i < step.count; ++i) waiting_arguments_.push_back(Argument(step, i));
+  if (subquery == nullptr) {
+    if (!step.function->strict || std::ranges::none_of(waiting_arguments_, &Datum::is_null))
+      return false;
+    Point(step.target, &kNullResult);
+    return true;
+  }
+  const Datum* const known = in_.subqueries->Find(*subquery, waiting_arguments_);
+  if (known == nullptr) return false;
+  // A run with other arguments may replace a result that has arguments.
+  if (step.count == 0) {
+    Point(step.target, known);
+    return true;
+  }
+  registers_[step.target].own = *known;
+  return Keep(step);
+}
+
+bool Evaluator::MakeArray(const Step& step) {
+  Array array;
+  array.elements.reserve(step.count);
+  ValueBudget budget;
+  for (size_t i = 0; i < step.count; ++i) {
+    const Datum& element = Argument(step, i);
+    if (!budget.Add(element)) return Fail(step, ValueBudget::Exceeded());
+    const Program::Operand& from = program_->arguments[step.first + i];
+    if (from.source == Program::Operand::Source::kRegister && from.index >= step.target &&
+        &element == &registers_[from.index].own) {
+      array.elements.push_back(std::move(registers_[from.index].own));
+    } else {
+      array.elements.push_back(element);
+    }
+  }
+  registers_[step.target].own = Datum(std::move(array));
+  return Keep(step);
+}
+
+bool Evaluator::Search(const Step& step) {
+  const Datum& operand = Get(step.a);
+  const Datum& array = Get(step.b);
+  const SortedElements* sorted = step.sorted;
+  if (step.cache_key != 0 && in_.arrays != nullptr)
+    sorted = in_.arrays->Search(step.cache_key, step.function->arguments[0], array);
+  const Datum* const decisive = ResultOf(!step.all);
+  const Datum* result = ResultOf(step.all);
+  if (array.is_null() || (operand.is_null() && !array.array().elements.empty())) {
+    result = &kNullResult;
+  } else if (sorted != nullptr) {
+    result = sorted->Contains(operand) ? decisive : sorted->has_null() ? &kNullResult : result;
+  } else {
+    constexpr uint32_t kElementsPerCheck = 1024;
+    for (const Datum& element : array.array().elements) {
+      if (++calls_ % kElementsPerCheck == 0 && runtime::Interrupted())
+        return Fail(step, runtime::InterruptReason());
+      const Datum* const compared = Compare(*step.function, operand, element);
+      if (compared == nullptr) return false;
+      if (compared == decisive || compared == &kNullResult) result = compared;
+      if (compared == decisive) break;
+    }
+  }
+  Point(step.target, result);
+  return true;
+}
+
+bool Evaluator::NextElement(const Step& step) {
+  Loop& loop = loops_.back();
+  const Array& array = registers_[step.target].value->array();
+  if (loop.next < array.elements.size()) {
+    Point(step.target + 1, &array.elements[loop.next++]);
+    return true;
+  }
+  registers_[step.target].own = Datum(Array{loop.results.Finish().elements, array.shape});
+  loops_.pop_back();
+  next_ = step.jump;
+  return Keep(step);
+}
+
+bool Evaluator::AddElement(const Step& step) {
+  absl::Status added = loops_.back().results.Add(Get(step.a));
+  return added.ok() || Fail(step, std::move(added));
+}
+
+// --- Lists of expressions ---
+
+bool RowEvaluator::Run() {
+  values_.reserve(expressions_.size());
+  while (values_.size() < expressions_.size() && error_.ok()) {
+    if (!current_ && !current_.emplace(*expressions_[values_.size()], in_).Run()) return false;
+    absl::StatusOr<Datum> value = current_->TakeValue();
+    current_.reset();
+    if (!value.ok()) {
+      error_ = std::move(value).status();
+    } else if (!budget_.Add(values_.emplace_back(*std::move(value)))) {
+      error_ = ValueBudget::Exceeded();
+    }
+  }
+  return true;
+}
+
+Task<> RowEvaluator::Finish() {
+  do {
+    co_await current_->Finish();
+  } while (!Run());
+}
+
+absl::StatusOr<Row> RowEvaluator::TakeRow() {
+  if (!error_.ok()) return std::move(error_);
+  return std::move(values_);
+}
+
+// --- Expressions that never wait ---
+
+absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in) {
+  if (const Datum* const value = ValueWithoutSteps(expression, in)) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    return *value;
+  }
+  Evaluator evaluator(expression, in);
+  if (!evaluator.Run()) return CannotWait();
+  return evaluator.TakeValue();
+}
+
+absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
+  Evaluator evaluator(condition, in, Evaluator::Use::kFilter);
+  if (!evaluator.Run()) return CannotWait();
+  return evaluator.TakeIsTrue();
+}
+
+}  // namespace sql

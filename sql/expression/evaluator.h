@@ -1,0 +1,151 @@
+// Evaluator: runs the program (program.h) of an expression on one row. It can stop at a step that
+// waits, such as nextval() or a subquery, and go on when the step's result is there.
+//
+//   Evaluator evaluator(expression, in);
+//   if (!evaluator.Run()) co_await evaluator.Finish();
+//   CO_ASSIGN_OR_RETURN(Datum value, evaluator.TakeValue());
+//
+// Guarantees:  parts are computed from left to right, and only if AND, OR, CASE and COALESCE reach
+//              them. An evaluation that reaches no step that waits needs no coroutine, and one that
+//              is not deeply nested allocates nothing but its values. It obeys cancellation.
+// Ownership:   the expression, and all that `in` points to, must outlive the evaluator.
+//
+// Code that never gets an expression that waits uses Evaluate() and Holds() from evaluate.h.
+#ifndef SQL_EXPRESSION_EVALUATOR_H_
+#define SQL_EXPRESSION_EVALUATOR_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/container/fixed_array.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/expression/evaluate.h"
+#include "sql/expression/program.h"
+#include "sql/expression/value_budget.h"
+#include "sql/types/value_limit.h"
+
+namespace sql {
+
+// Runs the subqueries in the expressions of one statement. The executor implements it.
+class Subqueries {
+ public:
+  virtual ~Subqueries() = default;
+  // Returns the result of an earlier run if that holds for these arguments too, and else null.
+  virtual const Datum* Find(const SubqueryExpression& subquery, const Row& arguments) = 0;
+  // `subquery` outlives the call.
+  virtual runtime::Task<absl::StatusOr<Datum>> Run(const SubqueryExpression* subquery,
+                                                   Row arguments) = 0;
+};
+
+// Runs the functions that wait.
+class WaitingBodies {
+ public:
+  virtual ~WaitingBodies() = default;
+  virtual runtime::Task<absl::StatusOr<Datum>> Invoke(const Function* function, Row arguments,
+                                                      const SessionFacts* session) = 0;
+};
+
+class Evaluator {
+ public:
+  enum class Use : uint8_t {
+    kValue,
+    kFilter,  // Null counts as false, so the outermost AND stops at a null term too.
+  };
+
+  Evaluator(const Expression& expression, const Evaluation& in, Use use = Use::kValue);
+  Evaluator(const Evaluator&) = delete;
+  Evaluator& operator=(const Evaluator&) = delete;
+
+  // Returns true at the end, with a value or an error. Returns false at a step that waits.
+  [[nodiscard]] bool Run();
+  // Waits for that step, and runs the rest.
+  runtime::Task<> Finish();
+
+  // Call one of these once, at the end.
+  absl::StatusOr<Datum> TakeValue();
+  absl::StatusOr<bool> TakeIsTrue();
+
+ private:
+  using Step = Program::Step;
+
+  struct Register {
+    const Datum* value = nullptr;  // Points to `own`, or to a value that lives elsewhere.
+    Datum own;
+  };
+  struct Loop {
+    size_t next = 0;
+    ArrayBuilder results;
+  };
+
+  void RunSteps();
+  // Functions that return a bool return false if the evaluation has failed or must wait.
+  bool RunStep(const Step& step);
+  bool Call(const Step& step);
+  bool Invoke(const Step& step, const Datum** arguments);
+  bool CastComparedDate(const Step& step);
+  bool BeginWait(const Step& step);
+  bool MakeArray(const Step& step);
+  bool Search(const Step& step);
+  bool NextElement(const Step& step);
+  bool AddElement(const Step& step);
+  bool Move(const Step& step);
+  // Returns null if the function fails.
+  const Datum* Compare(const Function& function, const Datum& left, const Datum& right);
+  bool Fail(const Step& step, absl::Status error);
+
+  const Datum& Get(const Program::Operand& operand) const;
+  const Datum& Argument(const Step& step, size_t index) const {
+    return Get(program_->arguments[step.first + index]);
+  }
+  // Sets a register to a value that outlives its use.
+  void Point(uint32_t target, const Datum* value);
+  // Sets a register to its own value, which the step has just written.
+  bool Keep(const Step& step);
+  bool CountLarge(const Step& step);
+  // Frees the large values in the registers from `first` on.
+  void Release(uint32_t first);
+
+  const Evaluation in_;
+  const std::array<const Row*, 3> rows_;  // Indexed by Operand::Source.
+  const Use use_;
+  const Datum* result_;           // Null before the end.
+  const Program* const program_;  // Null for a column, a constant and the like.
+  absl::FixedArray<Register, 8> registers_;
+  size_t next_ = 0;  // The position of the next step.
+  uint32_t calls_ = 0;
+  absl::Status error_;
+  Row waiting_arguments_;
+  std::vector<Loop> loops_;
+  // The registers that hold large values, in ascending order. Each comes with the budget that
+  // counts it and all before it.
+  std::vector<std::pair<uint32_t, ValueBudget>> large_;
+};
+
+// Computes one value for each of a list of expressions, in order. It is used like an Evaluator.
+class RowEvaluator {
+ public:
+  RowEvaluator(const std::vector<ExpressionPtr>* expressions, const Evaluation& in)
+      : expressions_(*expressions), in_(in) {}
+
+  [[nodiscard]] bool Run();
+  runtime::Task<> Finish();
+  absl::StatusOr<Row> TakeRow();
+
+ private:
+  const std::vector<ExpressionPtr>& expressions_;
+  const Evaluation in_;
+  std::optional<Evaluator> current_;  // Set while it waits.
+  ValueBudget budget_;
+  Row values_;
+  absl::Status error_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_EVALUATOR_H_
