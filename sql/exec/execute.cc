@@ -87,8 +87,9 @@ class StatementCursor final : public Cursor {
     // The check option of a view yields rows even without RETURNING.
     if (statement_.kind != PlannedStatement::Kind::kSelect && statement_.plan->output.empty())
       results_->Clear();
-    for (const CommonTablePlan& change : statement_.changes)
-      CO_RETURN_IF_ERROR(co_await kept_.Of(change, &context_).RunToEnd());
+    // The WITH queries that nothing has read run from last to first, as in PostgreSQL.
+    for (size_t i = statement_.changes.size(); i-- > 0;)
+      CO_RETURN_IF_ERROR(co_await kept_.Of(statement_.changes[i], &context_).RunToEnd());
     if (held_) CO_RETURN_IF_ERROR(held_->Flush());
     co_return co_await constraints_.Finish();
   }

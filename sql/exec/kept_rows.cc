@@ -95,7 +95,7 @@ class HashedScanCursor final : public Cursor {
   const ScanPlan& plan_;
   ExecutionContext& context_;
   HashedRows& rows_;
-  // Takes the place of a single scan for a system view, which has no index.
+  // Takes the place of a single scan if there is no index.
   const FilterPlan view_filter_{plan_.hashed->all, plan_.hashed->condition};
   CursorPtr scan_;  // After Begin(), either this or `candidates_` is set.
   absl::StatusOr<HashedRows::Bucket> candidates_;

@@ -44,7 +44,7 @@ absl::StatusOr<KeyTable::Added> KeyTable::Add(Row* key) {
   if (const std::optional<size_t> found = Find(hash, *key)) return Added{.number = *found};
   // The memory that each key uses in the hash map and the collision list.
   constexpr size_t kOverhead = 2 * (sizeof(size_t) + sizeof(uint32_t));
-  RETURN_IF_ERROR(memory_.Take(BytesOf(*key) + kOverhead));
+  RETURN_IF_ERROR(memory_.Take(memory_.budget()->OwnBytesOf(*key) + kOverhead));
   if (keys_.size() >= kNone) return InternalError("a hash table has too many keys");
   const auto number = static_cast<uint32_t>(keys_.size());
   const auto [first, is_new] = first_.try_emplace(hash, number);

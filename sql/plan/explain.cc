@@ -109,7 +109,7 @@ class Explainer {
   }
   void operator()(const ScanPlan& plan) {
     if (plan.index != nullptr) return AddScan(plan);
-    Title("Hashed System View");
+    Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
     Detail("Filter", ToText(*plan.hashed->condition));
     Add(plan.hashed->all);
   }

@@ -95,6 +95,8 @@ struct HashedScan {
   ExpressionPtr condition = {};            // All correlated conditions, including those on `keys`.
 };
 
+// A scan without an index reads only through `hashed`: a system view, or a materialized WITH query,
+// which has no table either.
 struct ScanPlan {
   const Table* table = nullptr;
   const Index* index = nullptr;
@@ -323,6 +325,11 @@ struct LateralJoinPlan {
 
 // --- Writes ---
 
+struct ViewCondition {
+  const Table* view = nullptr;
+  ExpressionPtr condition;  // Its WHERE clause.
+};
+
 // Each input row has a correctly typed value for every table column, including defaults. This step
 // computes the generated columns and enforces the table's rules.
 struct InsertPlan {
@@ -337,6 +344,8 @@ struct InsertPlan {
     // existing row followed by the proposed row.
     std::vector<ExpressionPtr> update = {};
     ExpressionPtr condition = {};
+    // The views that the INSERT goes through, innermost first. Each must show the existing row.
+    std::vector<ViewCondition> views = {};
     // If set, reads that pair of rows from `working_table` and appends the results of subqueries.
     PlanPtr subqueries = {};
     size_t working_table = 0;

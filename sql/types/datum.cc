@@ -243,11 +243,18 @@ size_t Datum::bytes() const {
   return sizeof(Datum) + heap;
 }
 
-bool Datum::Shares(const Datum& other) const {
-  if (value_.index() != other.value_.index()) return false;
-  if (kind() == Kind::kArray) return &array() == &other.array();
-  if (kind() == Kind::kRecord) return &record() == &other.record();
-  return std::holds_alternative<SharedPtr<std::string>>(value_) && &text() == &other.text();
+const void* Datum::shared() const {
+  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return array->get();
+  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return record->get();
+  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
+  return text != nullptr ? text->get() : nullptr;
+}
+
+size_t Datum::copies() const {
+  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return array->use_count();
+  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return record->use_count();
+  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
+  return text != nullptr ? text->use_count() : 1;
 }
 
 int Compare(const Type& type, const Datum& a, const Datum& b) {

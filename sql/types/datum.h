@@ -122,7 +122,13 @@ class Datum {
   // Returns the value's size in memory, for memory budgets. It takes constant time.
   size_t bytes() const;
   // Whether both are copies of one array, record or long string.
-  bool Shares(const Datum& other) const;
+  bool Shares(const Datum& other) const {
+    return shared() != nullptr && shared() == other.shared();
+  }
+  // The array, record or long string that copies share, or null for other values.
+  const void* shared() const;
+  // The number of values that share it at present.
+  size_t copies() const;
 
  private:
   // Sharing costs one more allocation, which a short string does not repay.

@@ -1,5 +1,8 @@
 #include "sql/exec/spill/memory_budget.h"
 
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "sql/exec/spill/block_file.h"
 #include "sql/exec/spill/workspace.h"
@@ -7,7 +10,17 @@
 
 namespace sql {
 
+struct PinnedValues {
+  std::vector<Datum> values;
+  absl::flat_hash_map<const void*, size_t> numbers;  // By Datum::shared().
+};
+
 namespace {
+
+constexpr size_t kPinnedBytesMin = 1 << 10;
+constexpr size_t kPinnedCopiesMin = 16;
+// Pinned values may fill this many times work_mem, and one more value.
+constexpr size_t kPinnedWorkMems = 16;
 
 // A statement reserves the node's memory in steps of this size. Its first step is not counted, so
 // small statements never touch the shared counter and still run when memory is exhausted.
@@ -47,6 +60,36 @@ void MemoryBudget::Give(size_t bytes) {
   if (reserved_ <= taken_ + kReservationBytes) return;
   limits_.workspace->Release(reserved_ - taken_);
   reserved_ = taken_;
+}
+
+std::optional<size_t> MemoryBudget::Pin(const Datum& value) {
+  if (value.kind() < Datum::Kind::kText || value.bytes() < kPinnedBytesMin) return std::nullopt;
+  if (pinned_ != nullptr) {
+    const auto found = pinned_->numbers.find(value.shared());
+    if (found != pinned_->numbers.end()) return found->second;
+  }
+  const bool full =
+      limits_.workspace == nullptr
+          ? pinned_bytes_ > limits_.bytes_max / 2
+          : pinned_bytes_ / kPinnedWorkMems > limits_.work_mem || limits_.workspace->half_full();
+  if (full || value.copies() < kPinnedCopiesMin || !Take(value.bytes()).ok()) return std::nullopt;
+  pinned_bytes_ += value.bytes();
+  if (pinned_ == nullptr) pinned_ = std::make_unique<PinnedValues>();
+  pinned_->values.push_back(value);
+  return pinned_->numbers[value.shared()] = pinned_->values.size() - 1;
+}
+
+const Datum* MemoryBudget::Pinned(size_t number) const {
+  return pinned_ != nullptr && number < pinned_->values.size() ? &pinned_->values[number] : nullptr;
+}
+
+size_t MemoryBudget::OwnBytesOf(const Row& row) {
+  size_t total = sizeof(Row);
+  for (const Datum& value : row) {
+    const size_t bytes = value.bytes();
+    total += bytes >= kPinnedBytesMin && Pin(value) ? sizeof(Datum) : bytes;
+  }
+  return total;
 }
 
 bool MemoryBudget::ShouldSpill(size_t bytes) const {

@@ -3,6 +3,9 @@
 // A step spills when it holds more than work_mem, or earlier if the node is short of memory. Data
 // that cannot spill, such as the array of array_agg(), is limited only by the node's total.
 //
+// A large value that many rows share, such as a document beside each of its elements, is pinned:
+// the budget keeps it until the statement ends and counts it once, and spilled rows only name it.
+//
 // Place:       one per running statement. It outlives the statement's steps.
 #ifndef SQL_EXEC_SPILL_MEMORY_BUDGET_H_
 #define SQL_EXEC_SPILL_MEMORY_BUDGET_H_
@@ -10,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "sql/types/datum.h"
@@ -18,6 +22,7 @@ namespace sql {
 
 class BlockFile;
 class Workspace;
+struct PinnedValues;
 
 struct MemoryLimits {
   // The limit of a statement without a workspace, which cannot spill.
@@ -37,8 +42,16 @@ class MemoryBudget {
   // Reserves `bytes`. Fails with 53200 and reserves nothing if that would exceed the limit.
   absl::Status Take(size_t bytes);
   void Give(size_t bytes);
-  size_t taken() const { return taken_; }
+  // The memory that steps hold.
+  size_t taken() const { return taken_ - pinned_bytes_; }
   const MemoryLimits& limits() const { return limits_; }
+
+  // Returns the number of a pinned value. Pins it first if it is worth it and there is room.
+  std::optional<size_t> Pin(const Datum& value);
+  // Returns null if no value has this number.
+  const Datum* Pinned(size_t number) const;
+  // Returns the memory that a buffered row uses besides pinned values. It never grows for a row.
+  size_t OwnBytesOf(const Row& row);
 
   // Whether a step that holds `bytes` must move on to the temporary file.
   bool ShouldSpill(size_t bytes) const;
@@ -51,6 +64,8 @@ class MemoryBudget {
   size_t taken_ = 0;
   size_t reserved_ = 0;  // The statement's share of the workspace.
   std::unique_ptr<BlockFile> file_;
+  std::unique_ptr<PinnedValues> pinned_;
+  size_t pinned_bytes_ = 0;
 };
 
 // One step's share of a budget, released on destruction.
@@ -82,7 +97,7 @@ class MemoryShare {
   size_t held_ = 0;
 };
 
-// Returns the memory that a buffered row uses.
+// Returns the memory of a row that shares nothing.
 inline size_t BytesOf(const Row& row) {
   size_t bytes = sizeof(Row);
   for (const Datum& value : row) bytes += value.bytes();

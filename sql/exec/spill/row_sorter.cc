@@ -69,7 +69,7 @@ RowSorter::~RowSorter() = default;
 absl::Status RowSorter::Add(Row row) {
   if (sorted_ == limit_ && CompareRows(columns_, row, rows_[sorted_ - 1]) >= 0)
     return absl::OkStatus();
-  RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
+  RETURN_IF_ERROR(memory_.Take(memory_.budget()->OwnBytesOf(row)));
   rows_.push_back(std::move(row));
   if (rows_.size() / 2 > limit_) return SortAndTrim();
   return memory_.ShouldSpill() ? WriteRun() : absl::OkStatus();
@@ -78,7 +78,8 @@ absl::Status RowSorter::Add(Row row) {
 absl::Status RowSorter::SortAndTrim() {
   RETURN_IF_ERROR(SortRows(columns_, &rows_));
   sorted_ = std::min(limit_, rows_.size());
-  for (; rows_.size() > sorted_; rows_.pop_back()) memory_.Give(BytesOf(rows_.back()));
+  for (; rows_.size() > sorted_; rows_.pop_back())
+    memory_.Give(memory_.budget()->OwnBytesOf(rows_.back()));
   return absl::OkStatus();
 }
 
@@ -95,7 +96,7 @@ absl::Status RowSorter::AddToRun(Row row) {
   if (open_run_ == nullptr) {
     open_run_ = std::make_unique<RowStore>(memory_.budget(), RowStore::Start::kOnDisk);
   }
-  widest_row_ = std::max(widest_row_, BytesOf(row));
+  widest_row_ = std::max(widest_row_, memory_.budget()->OwnBytesOf(row));
   return open_run_->Add(std::move(row));
 }
 
@@ -139,7 +140,7 @@ absl::StatusOr<Row> RowSorter::Take() {
   --remaining_;
   if (merge_ != nullptr) return merge_->Take();
   Row& row = rows_[rows_.size() - remaining_ - 1];
-  memory_.Give(BytesOf(row));
+  memory_.Give(memory_.budget()->OwnBytesOf(row));
   return std::move(row);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "runtime/interrupt.h"
@@ -17,20 +18,34 @@ absl::Status RowStore::Add(Row row) {
   spilled_ = spilled_ || memory_.ShouldSpill();
   if (spilled_) {
     constexpr size_t kLengthBytes = 3;  // The length prefix of a row that fits in a block.
-    encoded_row_.clear();
-    storage::AppendVarint(row.size(), &encoded_row_);
-    for (const Datum& value : row) AppendDatum(value, &encoded_row_);
+    Encode(row);
     if (open_page_.size() + kLengthBytes + encoded_row_.size() > BlockFile::kBlockBytes) {
       RETURN_IF_ERROR(WritePage());
     }
     storage::AppendBytes(encoded_row_, &open_page_);
     ++open_rows_;
   } else {
-    RETURN_IF_ERROR(memory_.Take(BytesOf(row)));
+    RETURN_IF_ERROR(memory_.Take(memory_.budget()->OwnBytesOf(row)));
     rows_.push_back(std::move(row));
   }
   ++size_;
   return open_page_.size() > BlockFile::kBlockBytes ? Flush() : absl::OkStatus();
+}
+
+// A row is its number of values, the values, and then the column and number of each pinned value.
+void RowStore::Encode(const Row& row) {
+  encoded_row_.clear();
+  storage::AppendVarint(row.size(), &encoded_row_);
+  std::string pinned;
+  const Datum null;
+  for (size_t column = 0; column < row.size(); ++column) {
+    const std::optional<size_t> number = memory_.budget()->Pin(row[column]);
+    AppendDatum(number ? null : row[column], &encoded_row_);
+    if (!number) continue;
+    storage::AppendVarint(column, &pinned);
+    storage::AppendVarint(*number, &pinned);
+  }
+  encoded_row_ += pinned;
 }
 
 absl::Status RowStore::WritePage() {
@@ -84,6 +99,13 @@ absl::StatusOr<const Row*> RowStore::Reader::Decode(size_t index) {
   row_.resize(std::min<size_t>(in.TakeVarint(), page_.size()));
   for (Datum& value : row_) {
     ASSIGN_OR_RETURN(value, TakeDatum(&in));
+  }
+  while (!in.at_end()) {
+    const size_t column = in.TakeVarint();
+    const Datum* const value = store_.memory_.budget()->Pinned(in.TakeVarint());
+    if (in.failed() || value == nullptr || column >= row_.size())
+      return InternalError("a row in a temporary file names a missing value");
+    row_[column] = *value;
   }
   return &row_;
 }

@@ -85,6 +85,8 @@ class RowStore {
     size_t bytes = 0;
   };
 
+  // Fills `encoded_row_`.
+  void Encode(const Row& row);
   absl::Status WritePage();
 
   MemoryShare memory_;

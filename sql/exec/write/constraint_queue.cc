@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "sql/exec/write/pending_checks.h"
 #include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
 
@@ -28,6 +30,23 @@ bool Keeps(const Table& table, const std::vector<size_t>& columns, const Row* be
          });
 }
 
+// Like Keeps(), but tells apart equal values that are written differently, such as 1.5 and 1.50.
+bool KeepsExactly(const std::vector<size_t>& columns, const Row& before, const Row* after) {
+  return after != nullptr && std::ranges::all_of(columns, [&](size_t i) {
+           std::string old_value;
+           std::string new_value;
+           AppendDatum(before[i], &old_value);
+           AppendDatum((*after)[i], &new_value);
+           return old_value == new_value;
+         });
+}
+
+std::string EncodedPrimaryKey(const Table& table, const Row& row) {
+  std::string key;
+  for (const IndexColumn& part : table.primary().columns) AppendDatum(row[part.column], &key);
+  return key;
+}
+
 absl::StatusOr<PlanPtr> PlanActionOnLoop(const Catalog& catalog, const BoundReference& reference,
                                          bool on_update) {
   const runtime::OnLoop on_loop;
@@ -37,11 +56,29 @@ absl::StatusOr<PlanPtr> PlanActionOnLoop(const Catalog& catalog, const BoundRefe
 }  // namespace
 
 absl::Status ConstraintQueue::Add(const Subject& subject, Row key) {
-  std::vector<Work>& list = subject.kind <= Kind::kUpdateAction ? actions_ : checks_;
-  auto work = std::ranges::find(list, subject, &Work::subject);
-  if (work == list.end())
-    work = list.insert(work, Work{subject, std::make_unique<RowStore>(context_.memory)});
-  return work->keys->Add(std::move(key));
+  const bool is_action = subject.kind <= Kind::kUpdateAction;
+  std::vector<Work>& list = is_action ? actions_ : checks_;
+  const size_t source = is_action ? source_ : 0;
+  for (size_t i = list.size(); i-- > 0 && list[i].source == source;) {
+    if (list[i].subject == subject) return list[i].keys->Add(std::move(key));
+  }
+  if (is_action && !acted_) {
+    const auto children = std::ranges::find_if(checks_, [&](const Work& check) {
+      return check.subject.kind == Kind::kNewChild &&
+             check.subject.reference->definition == subject.reference->definition;
+    });
+    if (children != checks_.end()) {
+      early_checks_.push_back(std::move(*children));
+      checks_.erase(children);
+    }
+  }
+  // Deletes go first, because an update may have taken the key of a deleted row.
+  const auto place = std::ranges::find_if(list, [&](const Work& other) {
+    return other.source == source && subject.kind == Kind::kDeleteAction &&
+           other.subject.kind == Kind::kUpdateAction;
+  });
+  return list.insert(place, {subject, std::make_unique<RowStore>(context_.memory), source})
+      ->keys->Add(std::move(key));
 }
 
 absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, const Row* after) {
@@ -49,10 +86,11 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
   const bool ignores_keys = context_.session->ignores_foreign_keys();
   for (const BoundReference& reference : rules.children) {
     if (!ignores_keys && before != nullptr &&
-        !Keeps(table, reference.parent_columns, before, after))
+        !KeepsExactly(reference.parent_columns, *before, after))
       RETURN_IF_ERROR(NoteParent(reference, *before, after));
   }
   if (after == nullptr) return absl::OkStatus();
+  if (acted_) RETURN_IF_ERROR(NoteMove(*before, *after));
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
@@ -95,20 +133,63 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
   return Add({Kind::kUpdateAction, &reference}, std::move(key));
 }
 
+absl::Status ConstraintQueue::NoteMove(const Row& before, const Row& after) {
+  const BoundReference& running = *round_[running_].subject.reference;
+  const Table& child = *running.child;
+  for (size_t i = running_ + 1; i < round_.size(); ++i) {
+    Work& later = round_[i];
+    const BoundReference& reference = *later.subject.reference;
+    if (reference.child->id != child.id) continue;
+    if (!later.moved.empty() && later.moved.contains(EncodedPrimaryKey(child, before))) {
+      later.moved_from.push_back(EncodedPrimaryKey(child, before));
+    } else if (reference.definition == running.definition ||
+               Keeps(child, reference.child_columns, &before, &after)) {
+      continue;
+    }
+    const std::string& key = later.moved_to.emplace_back(EncodedPrimaryKey(child, after));
+    RETURN_IF_ERROR(memory_.Take(2 * sizeof(std::string) + key.size()));
+  }
+  return absl::OkStatus();
+}
+
+bool ConstraintQueue::Skips(const Row& child) const {
+  const Work& work = round_[running_];
+  return !work.moved.empty() &&
+         work.moved.contains(EncodedPrimaryKey(*work.subject.reference->child, child));
+}
+
 Task<absl::Status> ConstraintQueue::Finish() {
+  for (Work& work : early_checks_) CO_RETURN_IF_ERROR(co_await Check(&work));
   while (!actions_.empty()) {
-    std::vector<Work> round = std::exchange(actions_, {});
-    for (Work& work : round) CO_RETURN_IF_ERROR(co_await Act(std::move(work)));
+    round_ = std::exchange(actions_, {});
+    for (running_ = 0; running_ < round_.size(); ++running_) {
+      CO_RETURN_IF_ERROR(co_await Act(&round_[running_]));
+      FinishAction();
+    }
+    memory_.GiveAll();
   }
   for (Work& work : checks_) CO_RETURN_IF_ERROR(co_await Check(&work));
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ConstraintQueue::Act(Work work) {
+void ConstraintQueue::FinishAction() {
+  round_[running_] = {};
+  for (size_t i = running_ + 1; i < round_.size(); ++i) {
+    Work& later = round_[i];
+    for (const std::string& key : std::exchange(later.moved_from, {})) later.moved.erase(key);
+    for (std::string& key : std::exchange(later.moved_to, {})) later.moved.insert(std::move(key));
+  }
+  if (std::ranges::any_of(actions_, [&](const Work& work) {
+        return work.source == source_ && work.subject.kind == Kind::kUpdateAction;
+      }))
+    ++source_;
+}
+
+Task<absl::Status> ConstraintQueue::Act(const Work* work) {
   acted_ = true;
   CO_ASSIGN_OR_RETURN(const PlanPtr plan,
-                      PlanActionOnLoop(*context_.catalog, *work.subject.reference,
-                                       work.subject.kind == Kind::kUpdateAction));
+                      PlanActionOnLoop(*context_.catalog, *work->subject.reference,
+                                       work->subject.kind == Kind::kUpdateAction));
   ExecutionContext run{.rows = context_.rows,
                        .views = context_.views,
                        .session = context_.session,
@@ -117,7 +198,7 @@ Task<absl::Status> ConstraintQueue::Act(Work work) {
                        .writes = context_.rows,
                        .constraints = this,
                        .is_referential_action = true};
-  run.working_tables.push_back(work.keys.get());
+  run.working_tables.push_back(work->keys.get());
   const CursorPtr action = OpenPlan(*plan, &run);
   co_return (co_await action->Next()).status();
 }

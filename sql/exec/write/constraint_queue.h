@@ -1,19 +1,27 @@
 // ConstraintQueue: the referential actions and the checks that follow a statement's own writes.
 //
-// Writers note each changed key. At the end of the statement the actions run, and may add more
-// keys. Then foreign keys and deferrable unique constraints are checked in batches. The order of
-// rows within a statement therefore does not matter.
+// Writers note each changed key. At the end of the statement the actions run in rounds, and each
+// round may add keys for the next. An action changes the children of all its keys as one set, so
+// keys may shift or swap. Then foreign keys and deferrable unique constraints are checked in
+// batches.
+//
+// PostgreSQL runs actions and checks row by row, in one queue. Two rules give the same results:
+// - If an action changes the columns of another foreign key, that key's actions in the same round
+//   skip the row. They would take it for a child of the parent that had its new key before.
+// - A child that the statement wrote before it changed a parent is checked before any action.
 //
 // Owner:  the statement's top cursor.
-// Bounds: the keys spill to the statement's temporary file.
+// Bounds: the keys spill to the statement's temporary file. The rows to skip stay in memory.
 #ifndef SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 #define SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/exec/spill/row_store.h"
@@ -27,12 +35,15 @@ inline constexpr size_t kForeseenLocksMax = 256;
 
 class ConstraintQueue {
  public:
-  explicit ConstraintQueue(ExecutionContext* context) : context_(*context) {}
+  explicit ConstraintQueue(ExecutionContext* context)
+      : context_(*context), memory_(context->memory) {}
 
   // `before` is null for an insert, and `after` for a delete.
   absl::Status Note(const TableRules& rules, const Row* before, const Row* after);
   // Returns the existence locks for the parents of the last few rows that were noted, once.
   std::vector<txn::Lock> TakeParentLocks();
+  // Whether the running action must leave this row of its table alone.
+  bool Skips(const Row& child) const;
   // Fails with 23503 or 23505. Violations of deferred constraints go to the PendingChecks instead.
   runtime::Task<absl::Status> Finish();
 
@@ -56,20 +67,33 @@ class ConstraintQueue {
   struct Work {
     Subject subject;
     RowStorePtr keys;
+    size_t source = 0;  // Actions of different sources run separately. See `source_`.
+    // The children that an action skips, by primary key, and the running action's changes to them.
+    absl::flat_hash_set<std::string> moved = {};
+    std::vector<std::string> moved_from = {};
+    std::vector<std::string> moved_to = {};
   };
 
   absl::Status Add(const Subject& subject, Row key);
   absl::Status NoteParent(const BoundReference& reference, const Row& before, const Row* after);
-  runtime::Task<absl::Status> Act(Work work);
+  absl::Status NoteMove(const Row& before, const Row& after);
+  runtime::Task<absl::Status> Act(const Work* work);
+  void FinishAction();
   runtime::Task<absl::Status> Check(Work* work);
   // Defers the violation for `keys`, or returns its error.
   absl::Status Violated(const Subject& subject, Batch keys);
 
   ExecutionContext& context_;
-  std::vector<Work> actions_;
+  std::vector<Work> early_checks_;
+  std::vector<Work> round_;
+  size_t running_ = 0;         // A position in `round_`.
+  std::vector<Work> actions_;  // The next round.
   std::vector<Work> checks_;
+  // Grows after an action that has changed keys, because the next one may change them again.
+  size_t source_ = 0;
   std::vector<std::pair<const BoundReference*, Row>> parents_;  // For TakeParentLocks().
   bool acted_ = false;
+  MemoryShare memory_;  // Holds the keys of the moved children.
 };
 
 }  // namespace sql

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
+#include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/deferred_writes.h"
 #include "sql/exec/write/table_writer.h"
@@ -21,6 +22,8 @@ namespace {
 
 // Drops the rows that another part of the statement has changed, so each row changes only once.
 absl::Status SkipWritten(const TableWriter& writer, const ExecutionContext& context, Batch* rows) {
+  if (context.is_referential_action)
+    std::erase_if(*rows, [&](const Row& row) { return context.constraints->Skips(row); });
   if (context.held_writes == nullptr) return absl::OkStatus();
   for (Row& row : std::exchange(*rows, {})) {
     ASSIGN_OR_RETURN(const bool written, context.held_writes->Holds(writer.KeyOf(row)));

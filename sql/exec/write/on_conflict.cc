@@ -4,9 +4,11 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
+#include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -108,10 +110,13 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
       continue;
     }
     const size_t i = updates++;
+    CO_RETURN_IF_ERROR(CheckUnwritten(decision.refused_by[i]));
     CO_ASSIGN_OR_RETURN(std::optional<Row> updated,
                         co_await Updated(existing[i], std::move(decision.refused[i])));
     if (!updated) continue;
+    // A later row of this batch finds the row under its old key, and later batches under the new.
     CO_RETURN_IF_ERROR(NoteWritten(decision.refused_by[i]));
+    if (writer_.moves_unique_keys()) CO_RETURN_IF_ERROR(NoteWritten(writer_.KeyOf(*updated)));
     rows->push_back(*std::move(updated));
     replaced.push_back(&existing[i]);
   }
@@ -159,6 +164,15 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row r
     CO_ASSIGN_OR_RETURN(Batch extended, co_await subqueries->Next());
     both = std::move(extended.front());
   }
+  for (const auto& [view, condition] : conflict_.views) {
+    Evaluator shown(*condition, On(&context_, &both), Evaluator::Use::kFilter);
+    if (!shown.Run()) co_await shown.Finish();
+    CO_ASSIGN_OR_RETURN(const bool is_shown, shown.TakeIsTrue());
+    if (is_shown) continue;
+    co_return SqlError(
+        sqlstate::kNotInPrerequisiteState,
+        absl::StrCat("conflicting row is not visible through view \"", view->name, "\""));
+  }
   if (conflict_.condition != nullptr) {
     Evaluator condition(*conflict_.condition, On(&context_, &both), Evaluator::Use::kFilter);
     if (!condition.Run()) co_await condition.Finish();
@@ -176,8 +190,15 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row r
 }
 
 absl::Status OnConflict::NoteWritten(const txn::Key& key) {
-  RETURN_IF_ERROR(memory_.Take(sizeof(txn::Key) + key.size()));
-  return written_.insert(key).second ? absl::OkStatus() : WrittenTwice();
+  return written_.insert(key).second ? memory_.Take(sizeof(txn::Key) + key.size())
+                                     : absl::OkStatus();
+}
+
+absl::Status OnConflict::CheckUnwritten(const txn::Key& key) const {
+  if (written_.contains(key)) return WrittenTwice();
+  if (context_.held_writes == nullptr) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool written, context_.held_writes->Holds(key));
+  return written ? WrittenTwice() : absl::OkStatus();
 }
 
 }  // namespace sql

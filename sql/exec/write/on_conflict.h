@@ -46,6 +46,8 @@ class OnConflict {
   runtime::Task<absl::Status> WriteTogether(std::vector<Row>* rows);
   absl::StatusOr<Decision> Decide(std::vector<Row> rows);
   absl::Status NoteWritten(const txn::Key& key);
+  // Fails with 21000 if this command, or another part of its statement, has written the row.
+  absl::Status CheckUnwritten(const txn::Key& key) const;
 
   const Table& table_;
   const TableRules& rules_;

@@ -38,13 +38,16 @@ class ChangeTarget {
 
   // Makes named() visible in `scope`, for a row of table() whose attributes start at `first`.
   // `found` receives the subqueries in the views' columns. The result has the scope of each view's
-  // query, for the two functions below.
+  // query, for the functions below.
   using ViewScopes = std::vector<Scope>;
   absl::StatusOr<ViewScopes> AddTo(Scope* scope, const syntax::TableName& name, Attribute first,
                                    Found* found) const;
   // Keeps the rows that the views show.
   absl::StatusOr<logical::RelationPtr> Restrict(const ViewScopes& scopes,
                                                 logical::RelationPtr rows) const;
+  // Returns the conditions under which the views show a row.
+  absl::StatusOr<std::vector<ViewCondition>> BindConditions(const ViewScopes& scopes,
+                                                            Found* found) const;
   // Returns conditions on a new row that hold or else fail with 44000 (WITH CHECK OPTION).
   absl::StatusOr<std::vector<ExpressionPtr>> BindCheckOptions(const ViewScopes& scopes,
                                                               Attribute first, Found* found) const;

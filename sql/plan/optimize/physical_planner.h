@@ -76,6 +76,8 @@ class PhysicalPlanner {
   std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;
   // Plans a scan for the rows that satisfy all conditions.
   Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted);
+  // Plans the same for rows that the executor keeps.
+  Step Scan(const logical::WorkingTable& table, std::vector<ExpressionPtr> conditions);
   // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
   ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
                     const Layout& outer);

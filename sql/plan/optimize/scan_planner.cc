@@ -179,6 +179,30 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
   step->long_scan = false;
 }
 
+Step PhysicalPlanner::Scan(const logical::WorkingTable& table, Conditions conditions) {
+  Step all = BuildNode(table, {});
+  if (table.query == nullptr || frame_ == nullptr || !frame_->repeated ||
+      VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile)
+    return Filter(std::move(all), conditions);
+  // A materialized query has no index, so a correlated subquery searches a hash table of its rows.
+  AttributeSet own;
+  for (const Attribute column : table.columns) own.Add(column);
+  HashedScan hashed{.number = all.plan->step, .after_runs = 1};
+  for (const ExpressionPtr& condition : conditions) {
+    if (!own.HasAll(AttributesOf(*condition))) AddHashKey(condition, own, &hashed);
+  }
+  if (hashed.keys.empty()) return Filter(std::move(all), conditions);
+  hashed.all = all.plan;
+  hashed.keys = Lower(hashed.keys, all.layout);
+  hashed.probes = Lower(hashed.probes, {});
+  hashed.condition = MakeAnd(Lower(conditions, all.layout));
+  ScanPlan scan{.columns = std::vector<size_t>(all.layout.size()),
+                .spans = {},
+                .hashed = std::make_shared<HashedScan>(std::move(hashed))};
+  return MakeStep(std::move(scan), std::move(all.layout),
+                  std::max(1.0, table.rows * kEqualSelectivity));
+}
+
 PhysicalPlanner::Frame PhysicalPlanner::FrameFor(const AttributeSet& outer) const {
   return {.around = frame_, .repeated = !outer.empty() || (frame_ != nullptr && frame_->repeated)};
 }

@@ -226,13 +226,15 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   const Attribute excluded = binding_.AddTable(table());
   Found found;
   Scope scope(nullptr, &with_);
-  RETURN_IF_ERROR(target_->AddTo(&scope, insert.table, existing, &found).status());
+  ASSIGN_OR_RETURN(const ChangeTarget::ViewScopes views,
+                   target_->AddTo(&scope, insert.table, existing, &found));
   InsertPlan::Conflict plan;
   ExpressionBinder keys(&binding_, &scope, {.name = "index expression", .subqueries = false},
                         &found);
   ASSIGN_OR_RETURN(plan.index, FindArbiter(conflict, *target_, existing, &keys));
   if (!conflict.update) return plan;
 
+  ASSIGN_OR_RETURN(plan.views, target_->BindConditions(views, &found));
   Scope proposed;
   const syntax::TableName excluded_name{.name = {"excluded"}, .alias = "excluded"};
   RETURN_IF_ERROR(target_->AddTo(&proposed, excluded_name, excluded, &found).status());
@@ -262,6 +264,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   }
   plan.update = planner_.Lower(plan.update, layout);
   plan.condition = planner_.Lower(plan.condition, layout);
+  for (ViewCondition& view : plan.views) view.condition = planner_.Lower(view.condition, layout);
   return plan;
 }
 
