@@ -3,7 +3,8 @@ add_floor(
   SOURCES aggregate_calls.cc execute.cc function_scan.cc groups.cc joined_rows.cc kept_rows.cc
           key_table.cc lock_rows.cc projection.cc recursion.cc row_access.cc row_order.cc
           row_steps.cc sort.cc subquery.cc
-          group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/window.cc
+          group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
+          group/frame_finder.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/nested_loop.cc join/partitioned_join.cc
           scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc scan/long_scan.cc

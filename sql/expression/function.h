@@ -102,6 +102,10 @@ class Accumulator {
   virtual size_t saved_values() const { return 0; }
   virtual void Save(std::vector<Datum>* /*values*/) const {}
   virtual absl::Status Merge(absl::Span<const Datum> /*values*/) { return absl::OkStatus(); }
+  // Whether the nodes of every release can save the state, so that the shards may compute it.
+  virtual bool saved_by_shards() const { return saved_values() > 0; }
+  // Whether the state is a sum of floats, whose rounding depends on the order of the additions.
+  virtual bool rounds() const { return false; }
 };
 
 // The rows of one call of a set-returning function.

@@ -2,6 +2,7 @@
 #ifndef SQL_EXPRESSION_WINDOW_PLACE_H_
 #define SQL_EXPRESSION_WINDOW_PLACE_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -9,6 +10,17 @@
 #include "sql/types/datum.h"
 
 namespace sql {
+
+struct RowRange {
+  size_t begin = 0;
+  size_t end = 0;  // Not below `begin`.
+
+  size_t size() const { return end - begin; }
+  friend bool operator==(const RowRange&, const RowRange&) = default;
+};
+// The rows of a frame, in order. EXCLUDE leaves the rows before the gap, the current row if it
+// stays, and the rows after the gap. Any other frame has only the first part.
+using FrameRows = std::array<RowRange, 3>;
 
 // The current row and the bounds around it, as positions in the sorted input.
 class WindowPlace {
@@ -29,8 +41,7 @@ class WindowPlace {
   size_t peers_begin = 0;
   size_t peers_end = 0;
   int64_t peer_groups = 0;  // The number of peer groups so far, including the current one.
-  size_t frame_begin = 0;
-  size_t frame_end = 0;  // Not below `frame_begin`.
+  FrameRows frame = {};
 };
 
 }  // namespace sql

@@ -16,7 +16,9 @@ constexpr int32_t kFrameBetween = 0x10;
 constexpr int32_t kFrameStartCurrentRow = 0x200;
 constexpr int32_t kFrameStartPreceding = 0x800;
 constexpr int32_t kFrameStartFollowing = 0x2000;
-constexpr int32_t kFrameExclusion = 0x38000;
+constexpr int32_t kFrameExcludeCurrentRow = 0x8000;
+constexpr int32_t kFrameExcludeGroup = 0x10000;
+constexpr int32_t kFrameExcludeTies = 0x20000;
 
 WindowFrame ToFrame(int32_t options) {
   const auto bound = [](int32_t bits) {
@@ -28,6 +30,10 @@ WindowFrame ToFrame(int32_t options) {
   WindowFrame frame{.start = bound(options), .end = bound(options >> 1)};
   if ((options & kFrameRows) != 0) frame.unit = WindowFrame::Unit::kRows;
   if ((options & kFrameGroups) != 0) frame.unit = WindowFrame::Unit::kGroups;
+  if ((options & kFrameExcludeCurrentRow) != 0)
+    frame.exclusion = WindowFrame::Exclusion::kCurrentRow;
+  if ((options & kFrameExcludeGroup) != 0) frame.exclusion = WindowFrame::Exclusion::kGroup;
+  if ((options & kFrameExcludeTies) != 0) frame.exclusion = WindowFrame::Exclusion::kTies;
   return frame;
 }
 
@@ -77,8 +83,6 @@ absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__Window
     ASSIGN_OR_RETURN(window, FindWindow(written->name, nullptr, position, *conversion));
   }
   ASSIGN_OR_RETURN(const PgQuery__WindowDef whole, Inherit(window, position, *conversion));
-  if ((whole.frame_options & kFrameExclusion) != 0)
-    return NotSupported("EXCLUDE in a window frame", position);
   auto result = std::make_unique<WindowDefinition>();
   result->frame = ToFrame(whole.frame_options);
   result->spelling = {.name = window->name,

@@ -180,6 +180,8 @@ class RealSum : public OfValues {
  public:
   explicit RealSum(const Function&) {}
 
+  bool rounds() const final { return true; }
+
  protected:
   absl::Status AddValue(const Datum& value) override {
     const bool is_infinite = std::isinf(sum_) || std::isinf(value.real());

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/aggregates.h"
@@ -56,6 +57,18 @@ class DecimalSpread : public Accumulator {
   }
   size_t bytes() const override {
     return sizeof(*this) + sum_.heap_bytes() + squares_.heap_bytes();
+  }
+
+  size_t saved_values() const override { return 3; }
+  bool saved_by_shards() const override { return false; }
+  void Save(std::vector<Datum>* values) const override {
+    values->insert(values->end(), {Datum(count_), Datum(sum_), Datum(squares_)});
+  }
+  absl::Status Merge(Values values) override {
+    count_ += values[0].integer();
+    ASSIGN_OR_RETURN(sum_, Decimal::Add(sum_, values[1].decimal()));
+    ASSIGN_OR_RETURN(squares_, Decimal::Add(squares_, values[2].decimal()));
+    return absl::OkStatus();
   }
 
  private:
@@ -185,6 +198,14 @@ class CountPairs : public Accumulator {
   }
   absl::StatusOr<Datum> Finish() override { return Datum(count_); }
   size_t bytes() const override { return sizeof(*this); }
+
+  size_t saved_values() const override { return 1; }
+  bool saved_by_shards() const override { return false; }
+  void Save(std::vector<Datum>* values) const override { values->emplace_back(count_); }
+  absl::Status Merge(Values values) override {
+    count_ += values[0].integer();
+    return absl::OkStatus();
+  }
 
  private:
   int64_t count_ = 0;

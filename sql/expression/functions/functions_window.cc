@@ -24,13 +24,19 @@ absl::StatusOr<Datum> CumulativeDistribution(const WindowPlace& at) {
 
 // Returns the first argument on the row at `place` in the frame, or null if there is no such row.
 absl::StatusOr<Datum> ValueInFrame(const WindowPlace& at, size_t place) {
-  return place < at.frame_end - at.frame_begin ? at.Argument(0, at.frame_begin + place) : Datum();
+  for (const RowRange& part : at.frame) {
+    if (place < part.size()) return at.Argument(0, part.begin + place);
+    place -= part.size();
+  }
+  return Datum();
 }
 
 absl::StatusOr<Datum> FirstInFrame(const WindowPlace& at) { return ValueInFrame(at, 0); }
 
 absl::StatusOr<Datum> LastInFrame(const WindowPlace& at) {
-  return ValueInFrame(at, at.frame_end - at.frame_begin - 1);
+  size_t rows = 0;
+  for (const RowRange& part : at.frame) rows += part.size();
+  return rows == 0 ? Datum() : ValueInFrame(at, rows - 1);
 }
 
 // Implements lag() and lead(). Returns the default if the offset leaves the partition.

@@ -48,6 +48,19 @@ absl::Status NestedAggregate(int position) {
   return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
 }
 
+// A frame over times of day does not wrap at midnight, and ignores the days of its offset.
+absl::Status CountInSeconds(Resolver* resolver, ExpressionPtr* time, ExpressionPtr* offset,
+                            int position) {
+  const auto call = [&](const char* function, const char* unit, const ExpressionPtr& value) {
+    return resolver->MakeCall(function, {MakeConstant(kTextType, Datum(unit)), value}, position);
+  };
+  ASSIGN_OR_RETURN(const ExpressionPtr days, call("date_trunc", "day", *offset));
+  ASSIGN_OR_RETURN(*offset, resolver->MakeOperator("-", {*offset, days}, position));
+  ASSIGN_OR_RETURN(*offset, call("extract", "epoch", *offset));
+  ASSIGN_OR_RETURN(*time, call("extract", "epoch", *time));
+  return absl::OkStatus();
+}
+
 // Adds the three WindowCallPlan::bounds of RANGE `offset` PRECEDING or FOLLOWING.
 absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preceding, int position,
                            WindowCallPlan* plan) {
@@ -56,9 +69,10 @@ absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preced
                     "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
                     position);
   }
-  const auto& [key, order] = plan->order_by[0];
+  auto [key, order] = plan->order_by[0];
   const TypeId id = key->type.id;
-  const bool temporal = id == TypeId::kDate || id == TypeId::kTimestamp ||
+  const bool time_of_day = id == TypeId::kTime || id == TypeId::kTimetz;
+  const bool temporal = time_of_day || id == TypeId::kDate || id == TypeId::kTimestamp ||
                         id == TypeId::kTimestamptz || id == TypeId::kInterval;
   const Type type = temporal                 ? Type{TypeId::kInterval}
                     : IsInteger(id)          ? kBigintType
@@ -74,6 +88,7 @@ absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preced
     ASSIGN_OR_RETURN(offset,
                      resolver->Cast(offset, kNumericType, CastContext::kImplicit, position));
   }
+  if (time_of_day) RETURN_IF_ERROR(CountInSeconds(resolver, &key, &offset, position));
   ASSIGN_OR_RETURN(
       const ExpressionPtr moved,
       resolver->MakeOperator(preceding == order.descending ? "+" : "-", {key, offset}, position));

@@ -1,0 +1,73 @@
+// FrameAggregate: computes an aggregate over the frame of each row of a window.
+//
+// A frame that only grows keeps one accumulator. A frame that also loses rows is a queue, made of
+// two stacks of partial states, so a row is added at most twice, whatever the size of the frame.
+//
+// Two kinds of aggregate start again for each such frame, as they do in PostgreSQL: those whose
+// states cannot be merged, and sums of floats that would round differently in another order.
+//
+// Bounds: the partial states spill to the statement's temporary file.
+#ifndef SQL_EXEC_GROUP_FRAME_AGGREGATE_H_
+#define SQL_EXEC_GROUP_FRAME_AGGREGATE_H_
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/exec/execute.h"
+#include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/row_store.h"
+#include "sql/expression/function.h"
+#include "sql/expression/window_place.h"
+#include "sql/plan/plan.h"
+
+namespace sql {
+
+class FrameAggregate {
+ public:
+  // All arguments outlive this object.
+  FrameAggregate(const WindowCallPlan* call, const RowStore* rows, const ExecutionContext* context);
+
+  // Appends the call's arguments and the result of its FILTER. Each row of the store needs this.
+  absl::Status AddArguments(Row* row) const;
+  // Call it for each row, in order.
+  absl::StatusOr<Datum> ValueAt(const WindowPlace& at);
+
+ private:
+  // The aggregate of a range whose ends move forward.
+  struct Queue {
+    Queue(const RowStore* input, MemoryBudget* budget) : rows(input), front(budget) {}
+
+    RowStore::Reader rows;
+    size_t middle = 0;
+    size_t end = 0;
+    RowStore front;  // Entry i is the saved state of the last i + 1 rows before `middle`.
+    RowStore::Reader states{&front};
+    std::unique_ptr<Accumulator> back;  // Has the rows from `middle` to `end`.
+  };
+
+  absl::Status Add(RowStore::Reader* rows, size_t position, Accumulator* accumulator) const;
+  // Whether no sum of the floats in these rows is rounded, in any order.
+  absl::StatusOr<bool> SumsAreExact(RowRange rows);
+  absl::StatusOr<Datum> Accumulated(const FrameRows& frame);
+  absl::StatusOr<Datum> Merged(const FrameRows& frame);
+  absl::Status Advance(RowRange range, Queue* queue) const;
+
+  const WindowCallPlan& call_;
+  const ExecutionContext& context_;
+  RowStore::Reader rows_;
+  std::unique_ptr<Accumulator> accumulator_;
+  std::optional<FrameRows> added_;  // The rows that `accumulator_` has.
+  MemoryHold memory_;
+  std::deque<Queue> queues_;  // One for each part of the frame, unless nothing can be merged.
+  bool merges_ = false;       // Whether the current partition uses `queues_`.
+  FrameRows frame_ = {};      // With `value_`, the previous row's result.
+  Datum value_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_GROUP_FRAME_AGGREGATE_H_
