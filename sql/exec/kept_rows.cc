@@ -38,19 +38,20 @@ class CommonTableCursor final : public Cursor {
 class WithCursor final : public Cursor {
  public:
   WithCursor(const WithPlan* plan, ExecutionContext* context)
-      : kept_(*context->kept), input_(OpenPlan(*plan->input, context)) {
+      : kept_(*context->kept), run_(kept_.BeginWith()), input_(OpenPlan(*plan->input, context)) {
     for (const CommonTablePlan& query : plan->queries)
       queries_.try_emplace(query.table, *query.query, context);
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    for (auto& [table, query] : queries_) kept_.Lend(table, &query);
+    for (auto& [table, query] : queries_) kept_.Lend(table, &query, run_);
     return input_->Next();
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
 
  private:
   KeptRows& kept_;
+  const uint64_t run_;
   std::map<size_t, MaterializedQuery> queries_;
   const CursorPtr input_;
 };
@@ -188,6 +189,25 @@ absl::StatusOr<HashedRows::Bucket> HashedRows::Candidates() const {
   ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.probes, nullptr));
   const auto bucket = hash ? buckets_.find(*hash) : buckets_.end();
   return bucket == buckets_.end() ? Bucket() : bucket->second;
+}
+
+MaterializedQuery& KeptRows::Borrow(size_t table) {
+  const Lent& lent = lent_[table];
+  oldest_read_ = std::min(oldest_read_, lent.run);
+  return *lent.query;
+}
+
+KeptRows::Dependence KeptRows::EndResult(const Dependence& outer) {
+  // Runs that began within the computation are part of it.
+  const uint64_t read = oldest_read_ <= outer.runs ? oldest_read_ : UINT64_MAX;
+  oldest_read_ = std::min(outer.oldest_run, read);
+  return {read, with_runs_};
+}
+
+bool KeptRows::Reuse(const Dependence& result) {
+  if (result.oldest_run != UINT64_MAX && result.runs != with_runs_) return false;
+  oldest_read_ = std::min(oldest_read_, result.oldest_run);
+  return true;
 }
 
 CursorPtr OpenHashedScan(const ScanPlan& node, ExecutionContext* context) {

@@ -6,8 +6,10 @@
 #define SQL_EXEC_KEPT_ROWS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -71,19 +73,41 @@ class HashedRows {
 class KeptRows {
  public:
   MaterializedQuery& Of(const CommonTablePlan& plan, ExecutionContext* context) {
-    if (plan.query == nullptr) return *lent_[plan.table];
+    if (plan.query == nullptr) return Borrow(plan.table);
     return queries_.try_emplace(plan.table, *plan.query, context).first->second;
   }
-  // A WithPlan owns the runs of its queries, and names them before each read of its input.
-  void Lend(size_t table, MaterializedQuery* query) { lent_[table] = query; }
   HashedRows& Of(const HashedScan& plan, ExecutionContext* context) {
     return scans_.try_emplace(plan.number, &plan, context).first->second;
   }
 
+  // A run of a WithPlan owns the runs of its queries, and lends them before each read of its input.
+  uint64_t BeginWith() { return ++with_runs_; }
+  void Lend(size_t table, MaterializedQuery* query, uint64_t run) { lent_[table] = {query, run}; }
+
+  // A result that was computed from lent rows holds only until a WithPlan runs again.
+  struct Dependence {
+    uint64_t oldest_run = UINT64_MAX;  // The first run whose rows were read.
+    uint64_t runs = 0;                 // The number of runs at the time.
+  };
+  // Call these around the computation, and pass the result of the first to the second.
+  Dependence BeginResult() { return {std::exchange(oldest_read_, UINT64_MAX), with_runs_}; }
+  Dependence EndResult(const Dependence& outer);
+  // Returns whether the result still holds. If so, a result that encloses it depends on the same.
+  bool Reuse(const Dependence& result);
+
  private:
+  struct Lent {
+    MaterializedQuery* query = nullptr;
+    uint64_t run = 0;
+  };
+
+  MaterializedQuery& Borrow(size_t table);
+
   std::map<size_t, HashedRows> scans_;
   std::map<size_t, MaterializedQuery> queries_;
-  std::map<size_t, MaterializedQuery*> lent_;
+  std::map<size_t, Lent> lent_;
+  uint64_t with_runs_ = 0;
+  uint64_t oldest_read_ = UINT64_MAX;
 };
 
 // Opens a scan that has a HashedScan.

@@ -62,13 +62,6 @@ Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan
   co_return Datum(!batch.empty());
 }
 
-// Unlike comparison, the bytes tell 1.0 from 1.00.
-std::string BytesOfArguments(const Row& arguments) {
-  std::string bytes;
-  for (const Datum& argument : arguments) AppendDatum(argument, &bytes);
-  return bytes;
-}
-
 class SubqueryCursor final : public Cursor {
  public:
   SubqueryCursor(const SubqueryPlan* plan, ExecutionContext* context)
@@ -178,22 +171,26 @@ const Datum* SubqueryRunner::Find(const SubqueryExpression& subquery, const Row&
   // As in PostgreSQL, even a volatile subquery runs once if it has no outer references.
   if (subquery.is_volatile && !arguments.empty()) return nullptr;
   const auto last = last_runs_.find(subquery.number);
-  if (last == last_runs_.end() || last->second.arguments != BytesOfArguments(arguments))
+  if (last == last_runs_.end() ||
+      !std::ranges::equal(last->second.arguments, arguments, AreIdentical) ||
+      !context_.kept->Reuse(last->second.dependence))
     return nullptr;
   return &last->second.result;
 }
 
 Task<absl::StatusOr<Datum>> SubqueryRunner::Run(const SubqueryExpression* subquery, Row arguments) {
   const Subplan& plan = *subquery->plan;
-  LastRun run{.arguments = BytesOfArguments(arguments)};
+  LastRun run{.arguments = arguments};
   for (size_t i = 0; i < arguments.size(); ++i)
     context_.variables[plan.variables[i]] = std::move(arguments[i]);
+  const KeptRows::Dependence outer = context_.kept->BeginResult();
   CO_ASSIGN_OR_RETURN(run.result,
                       co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_));
+  run.dependence = context_.kept->EndResult(outer);
   LastRun& last = last_runs_[subquery->number];
   memory_.Give(last.bytes);
   last = {};
-  run.bytes = run.arguments.size() + run.result.bytes();
+  run.bytes = BytesOf(run.arguments) + run.result.bytes();
   CO_RETURN_IF_ERROR(memory_.Take(run.bytes));
   last = std::move(run);
   co_return last.result;

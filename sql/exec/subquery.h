@@ -7,11 +7,11 @@
 
 #include <cstddef>
 #include <map>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/expression/evaluator.h"
 
@@ -30,7 +30,8 @@ class SubqueryRunner final : public Subqueries {
 
  private:
   struct LastRun {
-    std::string arguments = {};
+    Row arguments = {};
+    KeptRows::Dependence dependence = {};
     Datum result = {};
     size_t bytes = 0;  // Its part of `memory_`.
   };

@@ -217,4 +217,16 @@ absl::StatusOr<Datum> TakeDatum(Decoder* in) {
   return MalformedValue();
 }
 
+bool AreIdentical(const Datum& a, const Datum& b) {
+  if (a.kind() != b.kind()) return false;
+  if (a.Shares(b)) return true;
+  if (a.kind() == Datum::Kind::kInteger) return a.integer() == b.integer();
+  if (a.kind() == Datum::Kind::kText) return a.text() == b.text();
+  std::string a_bytes;
+  std::string b_bytes;
+  AppendDatum(a, &a_bytes);
+  AppendDatum(b, &b_bytes);
+  return a_bytes == b_bytes;
+}
+
 }  // namespace sql

@@ -21,6 +21,8 @@ Type TakeType(storage::Decoder* in);
 void AppendDatum(const Datum& value, std::string* out);
 // Fails with DATA_LOSS on malformed input.
 absl::StatusOr<Datum> TakeDatum(storage::Decoder* in);
+// Whether two values have the same encoding. Unlike Compare(), it tells 1.5 from 1.50.
+bool AreIdentical(const Datum& a, const Datum& b);
 
 }  // namespace sql
 

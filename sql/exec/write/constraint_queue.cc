@@ -33,11 +33,7 @@ bool Keeps(const Table& table, const std::vector<size_t>& columns, const Row* be
 // Like Keeps(), but tells apart equal values that are written differently, such as 1.5 and 1.50.
 bool KeepsExactly(const std::vector<size_t>& columns, const Row& before, const Row* after) {
   return after != nullptr && std::ranges::all_of(columns, [&](size_t i) {
-           std::string old_value;
-           std::string new_value;
-           AppendDatum(before[i], &old_value);
-           AppendDatum((*after)[i], &new_value);
-           return old_value == new_value;
+           return AreIdentical(before[i], (*after)[i]);
          });
 }
 
