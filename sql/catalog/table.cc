@@ -8,6 +8,27 @@
 
 namespace sql {
 
+std::vector<IndexColumn> Index::WrittenColumns() const {
+  std::vector<IndexColumn> written = columns;
+  for (const RepeatedColumn& again : repeated) {
+    if (again.included) continue;
+    written.insert(written.begin() + static_cast<ptrdiff_t>(std::min(again.place, written.size())),
+                   {columns[again.source].column, again.order, again.operator_class});
+  }
+  return written;
+}
+
+std::vector<size_t> Index::WrittenInclude() const {
+  std::vector<size_t> written = include;
+  for (const RepeatedColumn& again : repeated) {
+    if (!again.included) continue;
+    written.insert(written.begin() + static_cast<ptrdiff_t>(std::min(again.place, written.size())),
+                   again.source < columns.size() ? columns[again.source].column
+                                                 : include[again.source - columns.size()]);
+  }
+  return written;
+}
+
 std::optional<size_t> Table::FindColumn(std::string_view column) const {
   for (size_t i = 0; i < columns.size(); ++i) {
     if (columns[i].name == column) return i;

@@ -56,6 +56,16 @@ struct IndexColumn {
   std::string operator_class = {};  // As written. It does not affect the order.
 };
 
+// A column that the definition of an index lists again. That changes no order, so entries hold the
+// column once.
+struct RepeatedColumn {
+  size_t source = 0;  // The position of its first mention in `columns` followed by `include`.
+  bool included = false;
+  size_t place = 0;  // Its position among the keys, or in INCLUDE, as they were written.
+  SortOrder order = {};
+  std::string operator_class = {};
+};
+
 struct Index {
   IndexId id;
   std::string name;
@@ -74,7 +84,11 @@ struct Index {
   uint32_t oid = 0;  // Read it through oids.h.
   // A GIN index has one entry for each term of a value (sql/rows/inverted_codec.h).
   bool inverted = false;
+  std::vector<RepeatedColumn> repeated = {};
 
+  // These return `columns` and `include` with the repeated columns, as clients see them.
+  std::vector<IndexColumn> WrittenColumns() const;
+  std::vector<size_t> WrittenInclude() const;
   bool partial() const { return !predicate_text.empty(); }
   bool deferrable() const { return deferral != Deferral::kNotDeferrable; }
 };

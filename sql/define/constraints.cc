@@ -124,6 +124,14 @@ bool MayReference(const Type& child, const Type& parent) {
          Resolver::CanCast(child, parent, CastContext::kImplicit);
 }
 
+// Whether the types can be compared although the child's has values that the parent's lacks.
+bool MayReferenceNarrower(const Type& child, const Type& parent) {
+  if (child.array || parent.array) return false;
+  if (child.id == TypeId::kDouble) return parent.id == TypeId::kReal;
+  return (child.id == TypeId::kTimestamptz || child.id == TypeId::kTimestamp) &&
+         (parent.id == TypeId::kTimestamp || parent.id == TypeId::kDate);
+}
+
 absl::Status RequireConstraint(const Table& table, const std::string& name) {
   if (HasConstraint(table, name)) return absl::OkStatus();
   return Error(sqlstate::kUndefinedObject, OfRelation("constraint", name, table),
@@ -145,7 +153,7 @@ absl::Status CheckForeignKeyTypes(const Editor& editor, const Table& table, cons
   for (size_t i = 0; i < own.size(); ++i) {
     const Column& from = table.columns[own[i]];
     const Column& to = parent.columns[referenced[i]];
-    if (MayReference(from.type, to.type)) continue;
+    if (MayReference(from.type, to.type) || MayReferenceNarrower(from.type, to.type)) continue;
     return SqlError({.sqlstate = sqlstate::kDatatypeMismatch,
                      .message = absl::StrCat("foreign key constraint ", Quoted(key.name),
                                              " cannot be implemented"),
@@ -154,6 +162,19 @@ absl::Status CheckForeignKeyTypes(const Editor& editor, const Table& table, cons
                                             TypeName(from.type), " and ", TypeName(to.type), ".")});
   }
   return absl::OkStatus();
+}
+
+bool ReferencesNarrowerType(const Editor& editor, const Table& table) {
+  for (const ForeignKey& key : table.foreign_keys) {
+    const Table& parent = *editor.Find(key.referenced_table);
+    const std::vector<size_t> own = table.PositionsOf(key.columns);
+    const std::vector<size_t> referenced = parent.PositionsOf(key.referenced_columns);
+    for (size_t i = 0; i < own.size(); ++i) {
+      if (!MayReference(table.columns[own[i]].type, parent.columns[referenced[i]].type))
+        return true;
+    }
+  }
+  return false;
 }
 
 absl::Status AddConstraint(const Constraint& written, Table* table, Editor* editor) {

@@ -11,6 +11,8 @@ namespace sql::define {
 absl::Status AddConstraint(const syntax::Constraint& written, Table* table, Editor* editor);
 // Fails with 42804 unless the referencing columns can be compared with the referenced columns.
 absl::Status CheckForeignKeyTypes(const Editor& editor, const Table& table, const ForeignKey& key);
+// Whether a foreign key of the table has a column such as a timestamp that references a date.
+bool ReferencesNarrowerType(const Editor& editor, const Table& table);
 
 }  // namespace sql::define
 

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/define/commands.h"
+#include "sql/define/constraints.h"
 #include "sql/define/errors.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
@@ -58,6 +59,15 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
   return absl::OkStatus();
 }
 
+void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
+  std::vector<const Table*> tables = editor->UsersOf(changed.id);
+  tables.push_back(&changed);
+  for (const Table* const table : tables) {
+    if (define::ReferencesNarrowerType(*editor, *table))
+      editor->result().feature_of_level_2 = "a foreign key to a narrower type";
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
@@ -74,7 +84,10 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
   RETURN_IF_ERROR(define::CheckDependentTexts(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
-  for (Table* table : editor.Changed()) RETURN_IF_ERROR(AssignOids(context, table));
+  for (Table* table : editor.Changed()) {
+    RETURN_IF_ERROR(AssignOids(context, table));
+    NoteFeatureOfLevel2(*table, &editor);
+  }
   editor.result().changes = editor.Changes();
   for (const auto& [id, object] : editor.result().changes) {
     if (object == nullptr) continue;

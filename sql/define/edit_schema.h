@@ -72,6 +72,8 @@ struct SchemaEdit {
   // Roles that the statement names. It must fail with 42704 if one does not exist.
   std::vector<std::string> required_roles = {};
   std::vector<ErrorReport> notices = {};
+  // If not empty, names something in `changes` that nodes of level 1 would get wrong.
+  std::string feature_of_level_2 = {};
 };
 
 struct EditContext {

@@ -1,6 +1,7 @@
 #include "sql/define/indexes.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,8 +48,8 @@ std::string MakeIndexName(const Editor& editor, const Table& table, const Index&
     for (int i = 1; std::ranges::count(labels, label) > 0; ++i) label = absl::StrCat(plain, i);
     labels.push_back(std::move(label));
   };
-  for (const IndexColumn& key : index.columns) add(key.column);
-  for (const size_t column : index.include) add(column);
+  for (const IndexColumn& key : index.WrittenColumns()) add(key.column);
+  for (const size_t column : index.WrittenInclude()) add(column);
   return MakeName(editor, table, labels, index.constraint ? "key" : "idx");
 }
 
@@ -72,7 +73,7 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
     return Error(sqlstate::kInvalidTableDefinition, "multiple primary keys for table ",
                  Quoted(table->name), " are not allowed");
   }
-  if (index.columns.size() > kIndexColumnsMax) {
+  if (index.WrittenColumns().size() > kIndexColumnsMax) {
     return Error(sqlstate::kLimitExceeded, "cannot use more than ", kIndexColumnsMax,
                  " columns in an index");
   }
@@ -88,10 +89,21 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
   return absl::OkStatus();
 }
 
+// Returns the column's position in the keys followed by the included columns, if it is among them.
+std::optional<size_t> FindInIndex(const Index& index, size_t column) {
+  const auto key = std::ranges::find(index.columns, column, &IndexColumn::column);
+  if (key != index.columns.end()) return key - index.columns.begin();
+  const auto included = std::ranges::find(index.include, column);
+  if (included == index.include.end()) return std::nullopt;
+  return index.columns.size() + (included - index.include.begin());
+}
+
 absl::Status AddIncluded(const std::vector<std::string>& names, const Table& table, Index* index) {
   for (const std::string& name : names) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, name));
-    if (!HasKeyColumn(*index, column) && std::ranges::count(index->include, column) == 0) {
+    if (const std::optional<size_t> source = FindInIndex(*index, column)) {
+      index->repeated.push_back({*source, /*included=*/true, index->WrittenInclude().size()});
+    } else {
       index->include.push_back(column);
     }
   }
@@ -134,9 +146,13 @@ absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& wri
   } else if (!written.operator_class.empty()) {
     RETURN_IF_ERROR(CheckOperatorClass(written.operator_class, type));
   }
-  if (HasKeyColumn(*index, column)) return absl::OkStatus();  // A repetition changes no order.
   const SortOrder order{written.descending, written.nulls_first.value_or(written.descending)};
-  index->columns.push_back({column, order, written.operator_class});
+  if (const std::optional<size_t> source = FindInIndex(*index, column)) {
+    index->repeated.push_back({*source, /*included=*/false, index->WrittenColumns().size(), order,
+                               written.operator_class});
+  } else {
+    index->columns.push_back({column, order, written.operator_class});
+  }
   return absl::OkStatus();
 }
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/types/range.h"
 #include "sql/types/type_definition.h"
@@ -102,6 +103,10 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   function.strict = !function.Has(kTakesNulls) && !function.is_aggregate() && !function.is_window();
   if (function.Has(kStable)) function.volatility = Volatility::kStable;
   if (function.Has(kVolatile)) function.volatility = Volatility::kVolatile;
+  for (const Type& argument : function.arguments) {
+    if (function.Has(kWritesText))
+      function.volatility = std::max(function.volatility, TextVolatility(argument));
+  }
   function.is_operator = IsOperatorName(function.name);
   return function;
 }

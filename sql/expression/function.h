@@ -146,6 +146,7 @@ enum FunctionTrait : unsigned {
   kNamesType = 1 << 6,    // The result is the OID of the argument's type.
   kMakesFields = 1 << 7,  // It makes the fields of a record, so their domains must be checked.
   kPreferred = 1 << 8,    // This overload wins if the call would be ambiguous.
+  kWritesText = 1 << 30,  // It is as volatile as the cast of each argument to text.
 
   // What the planner may assume of an aggregate.
   kIgnoresOrder = 1 << 9,  // Any order of the rows gives the same result.

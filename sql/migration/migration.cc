@@ -108,6 +108,11 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     wants_own_shards.reset();
     edit = Guarded(run);
   }
+  if (edit.ok() && !edit->feature_of_level_2.empty()) {
+    const absl::Status allowed = co_await service_.catalogs().world().level().Require(
+        runtime::Level::k2, edit->feature_of_level_2);
+    if (!allowed.ok()) edit = allowed;
+  }
   if (!edit.ok()) {
     for (; !ids.empty(); ids.pop_back()) service_.table_ids().GiveBack(ids.back());
     co_return edit.status();

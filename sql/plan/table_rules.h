@@ -32,7 +32,8 @@ struct BoundReference {
   const Index* parent_index = nullptr;
   std::vector<size_t> child_columns = {};
   std::vector<size_t> parent_columns = {};
-  std::vector<ExpressionPtr> child_key = {};  // Computes the key from a row of the child.
+  // Computes the key from a row of the child. A value that the parent's type lacks becomes null.
+  std::vector<ExpressionPtr> child_key = {};
 };
 
 struct TableRules {

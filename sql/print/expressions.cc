@@ -220,8 +220,10 @@ Piece NodePrinter::operator()(const syntax::ArrayComparison& node) const {
 Piece NodePrinter::InArray(Piece operand, bool negated, std::vector<Piece> values) const {
   const Type compared = values[0].converted.value_or(values[0].type);
   const Type own = PlainTypeOf(operand.type);
-  const bool borrows = (own.id == TypeId::kVarchar && compared == kTextType) ||
-                       (own.id == TypeId::kCidr && compared.id == TypeId::kInet);
+  const bool borrows =
+      (own.id == TypeId::kVarchar && compared == kTextType) ||
+      (own.id == TypeId::kCidr && compared.id == TypeId::kInet) ||
+      (IsRegistered(own.id) && own.id != compared.id && compared.id == TypeId::kOid);
   if (borrows) {
     for (Piece& value : values) {
       if (value.shape == Shape::kConstant && own.id == TypeId::kVarchar) {

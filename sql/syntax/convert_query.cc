@@ -252,22 +252,32 @@ absl::StatusOr<std::unique_ptr<Statement>> ToWithChange(const PgQuery__Node& nod
   return change;
 }
 
+bool IsOnlySetOperation(const PgQuery__SelectStmt& written) {
+  return written.op > PG_QUERY__SET_OPERATION__SETOP_NONE && written.with_clause == nullptr &&
+         written.n_sort_clause == 0 && written.limit_count == nullptr &&
+         written.limit_offset == nullptr && written.n_locking_clause == 0;
+}
+
+// A chain of set operations nests to the left. A loop converts it, because it may be long.
 absl::Status ReadSetOperation(const PgQuery__SelectStmt& written, Select* select,
                               Conversion* conversion) {
-  switch (written.op) {
-    case PG_QUERY__SET_OPERATION__SETOP_UNION:
-      select->operation = Select::SetOperation::kUnion;
-      break;
-    case PG_QUERY__SET_OPERATION__SETOP_INTERSECT:
-      select->operation = Select::SetOperation::kIntersect;
-      break;
-    default:
-      select->operation = Select::SetOperation::kExcept;
+  std::vector<std::pair<const PgQuery__SelectStmt*, Select*>> chain = {{&written, select}};
+  while (IsOnlySetOperation(*chain.back().first->larg)) {
+    const auto [link, converted] = chain.back();
+    converted->left = std::make_unique<Select>();
+    chain.emplace_back(link->larg, converted->left.get());
   }
-  select->all = written.all != 0;
-  ASSIGN_OR_RETURN(select->left, ToSelect(*written.larg, conversion));
-  ASSIGN_OR_RETURN(select->right, ToSelect(*written.rarg, conversion));
-  select->position = select->left->position;
+  ASSIGN_OR_RETURN(chain.back().second->left, ToSelect(*chain.back().first->larg, conversion));
+  for (size_t i = chain.size(); i-- > 0;) {
+    const auto [link, converted] = chain[i];
+    converted->operation =
+        link->op == PG_QUERY__SET_OPERATION__SETOP_UNION       ? Select::SetOperation::kUnion
+        : link->op == PG_QUERY__SET_OPERATION__SETOP_INTERSECT ? Select::SetOperation::kIntersect
+                                                               : Select::SetOperation::kExcept;
+    converted->all = link->all != 0;
+    ASSIGN_OR_RETURN(converted->right, ToSelect(*link->rarg, conversion));
+    converted->position = converted->left->position;
+  }
   return absl::OkStatus();
 }
 

@@ -13,6 +13,8 @@ namespace {
 
 // The limit on the depth of the tree. Each level may take 2 KB of stack.
 constexpr size_t kLevelsMax = 1000;
+// A link in a chain of set operations takes less stack, so this many count as one level.
+constexpr size_t kSetOperationsPerLevel = 6;
 
 // A cheap test of whether the text has enough tokens to exceed the limit. Most statements do not.
 bool MayBeDeep(const std::string& text) {
@@ -46,10 +48,12 @@ class Levels {
       case PG_QUERY__TOKEN__END_P:
         return Close(true);
       case PG_QUERY__TOKEN__JOIN:
+        ++open_.back().chained;
+        return Beside();
       case PG_QUERY__TOKEN__UNION:
       case PG_QUERY__TOKEN__INTERSECT:
       case PG_QUERY__TOKEN__EXCEPT:
-        ++open_.back().chained;
+        if (open_.back().set_operations++ % kSetOperationsPerLevel == 0) ++open_.back().chained;
         return Beside();
       case PG_QUERY__TOKEN__ASCII_44:  // A comma.
       case PG_QUERY__TOKEN__AND:
@@ -83,7 +87,8 @@ class Levels {
   struct Part {
     bool is_case = false;
     size_t operators = 0;  // Counted since the last comma or other separator.
-    size_t chained = 0;
+    size_t chained = 0;    // The levels of joins and set operations.
+    size_t set_operations = 0;
     size_t deepest = 0;
   };
 
@@ -131,10 +136,12 @@ absl::Status CheckNesting(const std::string& text) {
   for (size_t i = 0; i < tokens->n_tokens; ++i) {
     levels.See(*tokens->tokens[i]);
     if (levels.depth() > kLevelsMax) {
-      return SqlError({.sqlstate = sqlstate::kStatementTooComplex,
-                       .message = "the statement is nested too deeply",
-                       .detail = "Expressions may be nested in 1000 levels.",
-                       .position = tokens->tokens[i]->start});
+      return SqlError(
+          {.sqlstate = sqlstate::kStatementTooComplex,
+           .message = "the statement is nested too deeply",
+           .detail =
+               "Expressions and joins may be nested in 1000 levels, and set operations in 6000.",
+           .position = tokens->tokens[i]->start});
     }
   }
   return absl::OkStatus();

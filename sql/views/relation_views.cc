@@ -82,7 +82,8 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relfilenode", Number(OidOf(table, index))},
          {"relpersistence", Datum(table.temporary() ? "t" : "p")},
          {"relkind", Datum("i")},
-         {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size()))},
+         {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size() +
+                                                  index.repeated.size()))},
          {"relispopulated", Datum(true)},
          {"relreplident", Datum("n")}});
   });
@@ -150,12 +151,12 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
   });
   ForEachIndex(session, [&](const Table& table, const Index& index) {
     int64_t number = 0;
-    for (const IndexColumn& part : index.columns) {
+    for (const IndexColumn& part : index.WrittenColumns()) {
       Column key = table.columns[part.column];
       if (index.inverted) key.type = TermTypeOf(BaseTypeOf(key.type), part.operator_class);
       AddAttribute(OidOf(table, index), ++number, key, false, rows);
     }
-    for (const size_t column : index.include) {
+    for (const size_t column : index.WrittenInclude()) {
       AddAttribute(OidOf(table, index), ++number, table.columns[column], false, rows);
     }
   });
@@ -176,7 +177,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
     std::vector<size_t> keys;
     std::vector<int64_t> collations, classes, options;
     std::vector<std::string> expressions;
-    for (const IndexColumn& part : index.columns) {
+    for (const IndexColumn& part : index.WrittenColumns()) {
       const Column& column = table.columns[part.column];
       keys.push_back(part.column);
       if (column.is_index_expression()) {
@@ -188,11 +189,11 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
       options.push_back((part.order.descending ? kDescending : 0) +
                         (part.order.nulls_first ? kNullsFirst : 0));
     }
-    keys.insert(keys.end(), index.include.begin(), index.include.end());
+    for (const size_t column : index.WrittenInclude()) keys.push_back(column);
     rows->Add({{"indexrelid", Number(OidOf(table, index))},
                {"indrelid", Number(OidOf(table))},
                {"indnatts", Number(static_cast<int64_t>(keys.size()))},
-               {"indnkeyatts", Number(static_cast<int64_t>(index.columns.size()))},
+               {"indnkeyatts", Number(std::ssize(options))},
                {"indisunique", Datum(index.unique || index.constraint)},
                {"indisprimary", Datum(IsPrimary(table, index))},
                {"indimmediate", Datum(!index.deferrable())},

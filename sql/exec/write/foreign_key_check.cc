@@ -49,23 +49,31 @@ absl::StatusOr<PlanPtr> PlanSearchOnLoop(const Catalog& catalog, const BoundRefe
   return PlanChildSearch(catalog, reference);
 }
 
-}  // namespace
-
-absl::Status ReferenceViolation(const BoundReference& reference, ChangedSide side, const Row& key,
-                                const FormatOptions& format) {
+// `key` has the types of the child's columns if `as_in_child` is set, and otherwise the parent's.
+absl::Status KeyViolation(const BoundReference& reference, ChangedSide side, const Row& key,
+                          bool as_in_child, const FormatOptions& format) {
   const bool child = side == ChangedSide::kChild;
   std::vector<std::string> names;
   std::vector<std::string> values;
   for (size_t i = 0; i < key.size(); ++i) {
     names.push_back(child ? reference.child->columns[reference.child_columns[i]].name
                           : reference.parent->columns[reference.parent_columns[i]].name);
-    values.push_back(ToText(reference.child_key[i]->type, key[i], format));
+    values.push_back(ToText(as_in_child ? reference.child->columns[reference.child_columns[i]].type
+                                        : reference.child_key[i]->type,
+                            key[i], format));
   }
   return ReferenceError(
       reference, side,
       absl::StrCat("Key (", absl::StrJoin(names, ", "), ")=(", absl::StrJoin(values, ", "),
                    child ? ") is not present in" : ") is still referenced from", " table \"",
                    (child ? reference.parent : reference.child)->name, "\"."));
+}
+
+}  // namespace
+
+absl::Status ReferenceViolation(const BoundReference& reference, ChangedSide side, const Row& key,
+                                const FormatOptions& format) {
+  return KeyViolation(reference, side, key, /*as_in_child=*/false, format);
 }
 
 absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, const Row& row,
@@ -75,8 +83,13 @@ absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, c
   for (const ExpressionPtr& part : reference.child_key) {
     ASSIGN_OR_RETURN(key.emplace_back(), Evaluate(*part, in));
   }
-  const auto nulls = std::ranges::count_if(key, &Datum::is_null);
-  if (nulls == 0) return key;
+  if (std::ranges::none_of(key, &Datum::is_null)) return key;
+  const Row own = ValuesAt(row, reference.child_columns);
+  const auto nulls = std::ranges::count_if(own, &Datum::is_null);
+  if (nulls == 0) {  // No row of the parent can ever have this key.
+    return KeyViolation(reference, ChangedSide::kChild, own, /*as_in_child=*/true,
+                        session != nullptr ? session->format() : FormatOptions());
+  }
   if (nulls == std::ssize(key) || !reference.definition->match_full) return std::nullopt;
   return ReferenceError(reference, ChangedSide::kChild,
                         "MATCH FULL does not allow mixing of null and nonnull key values.");

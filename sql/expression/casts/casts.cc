@@ -96,34 +96,6 @@ absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int6
                        cut);
 }
 
-// The text of some types depends on the session's time zone, catalog or settings.
-Volatility TextVolatility(const Type& type) {
-  switch (type.id) {
-    case TypeId::kDate:
-    case TypeId::kTime:
-    case TypeId::kTimetz:
-    case TypeId::kInterval:
-    case TypeId::kDateRange:
-    case TypeId::kTsRange:
-    case TypeId::kTstzRange:
-    case TypeId::kEnum:
-    case TypeId::kRecord:
-    case TypeId::kTimestamp:
-    case TypeId::kTimestamptz:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-    case TypeId::kReal:
-    case TypeId::kDouble:
-    case TypeId::kBytea:
-      return Volatility::kStable;
-    default:
-      return Volatility::kImmutable;
-  }
-}
-
 // Settings change how bytea and floating-point numbers are written, but not how they are read.
 Volatility InputVolatility(const Type& type) {
   const bool fixed =
@@ -248,6 +220,33 @@ const CastTable& Casts() {
 }
 
 }  // namespace
+
+Volatility TextVolatility(const Type& type) {
+  switch (type.id) {
+    case TypeId::kDate:
+    case TypeId::kTime:
+    case TypeId::kTimetz:
+    case TypeId::kInterval:
+    case TypeId::kDateRange:
+    case TypeId::kTsRange:
+    case TypeId::kTstzRange:
+    case TypeId::kEnum:
+    case TypeId::kRecord:
+    case TypeId::kTimestamp:
+    case TypeId::kTimestamptz:
+    case TypeId::kRegclass:
+    case TypeId::kRegtype:
+    case TypeId::kRegproc:
+    case TypeId::kRegprocedure:
+    case TypeId::kRegnamespace:
+    case TypeId::kReal:
+    case TypeId::kDouble:
+    case TypeId::kBytea:
+      return Volatility::kStable;
+    default:
+      return Volatility::kImmutable;
+  }
+}
 
 const CastPath& FindCast(const Type& from, const Type& to) { return Casts().Find(from, to); }
 

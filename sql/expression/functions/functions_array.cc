@@ -200,6 +200,18 @@ absl::StatusOr<Datum> Position(const Function& self, const Datum& array, const D
 }
 
 // A null element never matches.
+// Implements width_bucket() for the sorted lower bounds of the buckets.
+absl::StatusOr<int64_t> BucketAmong(const Function& self, const Datum& value, const Array& bounds) {
+  if (ShapeOf(bounds).size() > 1)
+    return SqlError(sqlstate::kArraySubscriptError, "thresholds must be one-dimensional array");
+  if (std::ranges::any_of(bounds.elements, &Datum::is_null))
+    return SqlError("22004", "thresholds array must not contain NULLs");
+  const auto is_reached = [&](const Datum& bound) {
+    return Compare(self.arguments[0], bound, value) <= 0;
+  };
+  return std::ranges::partition_point(bounds.elements, is_reached) - bounds.elements.begin();
+}
+
 bool Has(const Type& type, const Array& array, const Datum& element) {
   return !element.is_null() &&
          std::any_of(array.elements.begin(), array.elements.end(), [&](const Datum& other) {
@@ -306,6 +318,7 @@ constexpr FunctionEntry kArrayFunctions[] = {
 
     {"array_position(T[], T) int4", Wrap<Position>, kTakesNulls},
     {"array_position(T[], T, int4) int4", Wrap<PositionFrom>, kTakesNulls},
+    {"width_bucket(T, T[]) int4", Wrap<BucketAmong>, kSinceLevel2},
     {"array_positions(T[], T) int4[]", Wrap<Positions>, kTakesNulls},
     {"generate_subscripts(T[], int4, bool?) setof int4", Wrap<SubscriptsOf>},
     {"@>(T[], T[]) bool", Wrap<Contains<true>>},

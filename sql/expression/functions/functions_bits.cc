@@ -1,5 +1,6 @@
 // The functions, operators and casts of bit strings, and access to the bytes of a bytea.
 #include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <cstdlib>
 #include <functional>
@@ -22,6 +23,12 @@ namespace sql {
 namespace {
 
 int64_t BitLength(const std::string& bits) { return std::ssize(bits); }
+int64_t BytesOfBits(const std::string& bits) { return (std::ssize(bits) + 7) / 8; }
+int64_t CountOnesInBytes(const std::string& bytes) {
+  int64_t ones = 0;
+  for (const char byte : bytes) ones += std::popcount(static_cast<uint8_t>(byte));
+  return ones;
+}
 int64_t CountOnes(const std::string& bits) { return absl::c_count(bits, '1'); }
 
 absl::StatusOr<std::string> ConcatenateBits(const std::string& a, const std::string& b) {
@@ -69,6 +76,20 @@ absl::StatusOr<std::string> SetBit(const std::string& bits, int64_t index, int64
     return SqlError(sqlstate::kInvalidParameter, "new bit must be 0 or 1");
   return SetByte(bits, index, '0' + value);
 }
+// The bits of each byte are numbered from the least significant one.
+absl::StatusOr<int64_t> GetBitOfBytes(const std::string& bytes, int64_t index) {
+  const int64_t bits = 8 * std::ssize(bytes);
+  if (index >= 0 && index < bits) return static_cast<uint8_t>(bytes[index / 8]) >> index % 8 & 1;
+  return SqlError(sqlstate::kArraySubscriptError,
+                  absl::StrCat("index ", index, " out of valid range, 0..", bits - 1));
+}
+absl::StatusOr<std::string> SetBitOfBytes(const std::string& bytes, int64_t index, int64_t value) {
+  ASSIGN_OR_RETURN(const int64_t old, GetBitOfBytes(bytes, index));
+  if (value != 0 && value != 1)
+    return SqlError(sqlstate::kInvalidParameter, "new bit must be 0 or 1");
+  return SetByte(bytes, index / 8,
+                 static_cast<uint8_t>(bytes[index / 8]) ^ (old ^ value) << index % 8);
+}
 
 absl::StatusOr<int64_t> BitsToInteger(const Function& self, const std::string& bits) {
   const bool is_wide = self.result.id == TypeId::kBigint;
@@ -94,6 +115,10 @@ constexpr FunctionEntry kBitFunctions[] = {
     {"bit_count(bit) int8", Wrap<CountOnes>},
     {"get_bit(bit, int4) int4", Wrap<GetBit>},
     {"set_bit(bit, int4, int4) bit", Wrap<SetBit>},
+    {"octet_length(bit) int4", Wrap<BytesOfBits>, kSinceLevel2},
+    {"bit_count(bytea) int8", Wrap<CountOnesInBytes>, kSinceLevel2},
+    {"get_bit(bytea, int8) int4", Wrap<GetBitOfBytes>, kSinceLevel2},
+    {"set_bit(bytea, int8, int4) bytea", Wrap<SetBitOfBytes>, kSinceLevel2},
     {"get_byte(bytea, int4) int4", Wrap<GetByte>},
     {"set_byte(bytea, int4, int4) bytea", Wrap<SetByte>},
 

@@ -195,11 +195,11 @@ std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t o
   if (object.index == nullptr) return std::nullopt;
   const Index& index = *object.index;
   if (number == 0) return ShownIndex(in.session->catalog(), *object.table, index, pretty);
-  const size_t position = static_cast<size_t>(number) - 1;
-  const size_t keys = index.columns.size();
-  if (number < 0 || position >= keys + index.include.size()) return "";
-  const size_t column =
-      position < keys ? index.columns[position].column : index.include[position - keys];
+  std::vector<size_t> columns;
+  for (const IndexColumn& key : index.WrittenColumns()) columns.push_back(key.column);
+  for (const size_t column : index.WrittenInclude()) columns.push_back(column);
+  if (number < 0 || number > std::ssize(columns)) return "";
+  const size_t column = columns[static_cast<size_t>(number) - 1];
   return ShownIndexColumn(in.session->catalog(), *object.table, column);
 }
 std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {

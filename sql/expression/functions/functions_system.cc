@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/random.h"
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
@@ -94,14 +96,15 @@ Uuid RandomUuid(const Evaluation& in) {
 // Implements pg_typeof().
 int64_t PgTypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
 
+constexpr std::array<const char*, 6> kSizeUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
+
 // Implements pg_size_pretty(), using the largest unit in which the size is at least 10.
 absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
-  constexpr std::array<const char*, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
   constexpr int64_t kMax = 10 * 1024;
   Decimal size = bytes.sign() < 0 ? bytes.Negated() : bytes;
   size_t unit = 0;
   // The size counts halves of the unit until it is rounded at the end.
-  for (Decimal limit(kMax); Decimal::Compare(size, limit) >= 0 && unit + 1 < kUnits.size();
+  for (Decimal limit(kMax); Decimal::Compare(size, limit) >= 0 && unit + 1 < kSizeUnits.size();
        ++unit) {
     ASSIGN_OR_RETURN(size, Decimal::DivideTruncated(size, Decimal(unit == 0 ? 512 : 1024), 0));
     limit = Decimal(2 * kMax - 1);
@@ -110,9 +113,30 @@ absl::StatusOr<std::string> PrettyDecimalSize(const Decimal& bytes) {
     ASSIGN_OR_RETURN(size, Decimal::DivideTruncated(size, Decimal(2), 1));
     size = size.Rounded(0);
   }
-  return absl::StrCat(bytes.sign() < 0 ? "-" : "", size.ToText(), " ", kUnits[unit]);
+  return absl::StrCat(bytes.sign() < 0 ? "-" : "", size.ToText(), " ", kSizeUnits[unit]);
 }
 absl::StatusOr<std::string> PrettySize(int64_t bytes) { return PrettyDecimalSize(Decimal(bytes)); }
+
+// Implements pg_size_bytes(), the inverse of pg_size_pretty().
+absl::StatusOr<int64_t> BytesOfSize(const std::string& text) {
+  const absl::string_view size = absl::StripAsciiWhitespace(text);
+  const size_t digits = size.find_last_of("0123456789.") + 1;
+  const absl::string_view unit = absl::StripLeadingAsciiWhitespace(size.substr(digits));
+  ErrorReport invalid{.sqlstate = sqlstate::kInvalidParameter,
+                      .message = absl::StrCat("invalid size: \"", text, "\"")};
+  const absl::StatusOr<Decimal> number = Decimal::FromText(size.substr(0, digits));
+  if (HasState(number.status(), sqlstate::kNumberOutOfRange)) return number.status();
+  if (!number.ok()) return SqlError(invalid);
+  for (size_t i = 0; i < kSizeUnits.size(); ++i) {
+    if (!unit.empty() && !absl::EqualsIgnoreCase(unit, kSizeUnits[i])) continue;
+    ASSIGN_OR_RETURN(const Decimal bytes,
+                     Decimal::Multiply(*number, Decimal(int64_t{1} << (10 * i))));
+    return bytes.ToInteger(TypeId::kBigint);
+  }
+  invalid.detail = absl::StrCat("Invalid size unit: \"", unit, "\".");
+  invalid.hint = absl::StrCat("Valid units are ", absl::StrJoin(kSizeUnits, ", "), ".");
+  return SqlError(invalid);
+}
 
 // Implements pg_get_keywords().
 Array KeywordRows(const Function& self) {
@@ -155,6 +179,7 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
     {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
+    {"pg_size_bytes(text) int8", Wrap<BytesOfSize>, kSinceLevel2},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},
 };

@@ -104,10 +104,14 @@ int64_t PositionInText(const std::string& text, const std::string& part) {
 int64_t BytePosition(const std::string& text, const std::string& part) {
   return static_cast<int64_t>(FindPart(text, part) + 1);  // Yields 0 if not found (npos + 1).
 }
+int64_t BitPosition(const std::string& bits, const std::string& part) {
+  return bits.empty() ? 0 : BytePosition(bits, part);
+}
 bool StartsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;
 }
 
+template <bool kBytes>
 absl::StatusOr<std::string> Overlay(const std::string& text, const std::string& part, int64_t begin,
                                     int64_t length) {
   if (begin <= 0) return SqlError("22011", "negative substring length not allowed");
@@ -115,15 +119,19 @@ absl::StatusOr<std::string> Overlay(const std::string& text, const std::string& 
     return SqlError(sqlstate::kNumberOutOfRange, "integer out of range");
   }
   const absl::string_view source = text;
-  const size_t head = OffsetOf(text, static_cast<size_t>(begin - 1));
-  const size_t tail = OffsetOf(text, static_cast<size_t>(std::max<int64_t>(begin + length - 1, 0)));
+  const auto offset = [&](int64_t position) {
+    const auto before = static_cast<size_t>(std::max<int64_t>(position - 1, 0));
+    return kBytes ? std::min(before, text.size()) : OffsetOf(text, before);
+  };
+  const size_t head = offset(begin), tail = offset(begin + length);
   std::string result;
   RETURN_IF_ERROR(AppendLimited(&result, {source.substr(0, head), part, source.substr(tail)}));
   return result;
 }
+template <bool kBytes>
 absl::StatusOr<std::string> OverlayAll(const std::string& text, const std::string& part,
                                        int64_t begin) {
-  return Overlay(text, part, begin, Length(part));
+  return Overlay<kBytes>(text, part, begin, kBytes ? std::ssize(part) : Length(part));
 }
 
 absl::StatusOr<std::string> SplitPart(const std::string& text, const std::string& separator,
@@ -321,8 +329,16 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"position(bytea, bytea) int4", Wrap<BytePosition>},
     {"strpos(text, text) int4", Wrap<PositionInText>},
     {"starts_with(text, text) bool", Wrap<StartsWith>},
-    {"overlay(text, text, int4) text", Wrap<OverlayAll>},
-    {"overlay(text, text, int4, int4) text", Wrap<Overlay>},
+    {"overlay(text, text, int4) text", Wrap<OverlayAll<false>>},
+    {"overlay(text, text, int4, int4) text", Wrap<Overlay<false>>},
+    {"overlay(bytea, bytea, int4) bytea", Wrap<OverlayAll<true>>, kSinceLevel2},
+    {"overlay(bytea, bytea, int4, int4) bytea", Wrap<Overlay<true>>, kSinceLevel2},
+    // A bit string is held as one byte for each bit.
+    {"overlay(bit, bit, int4) bit", Wrap<OverlayAll<true>>, kSinceLevel2},
+    {"overlay(bit, bit, int4, int4) bit", Wrap<Overlay<true>>, kSinceLevel2},
+    {"substring(bit, int4) bit", Wrap<SubstringFrom<true>>, kSinceLevel2},
+    {"substring(bit, int4, int4) bit", Wrap<Substring<true>>, kSinceLevel2},
+    {"position(bit, bit) int4", Wrap<BitPosition>, kSinceLevel2},
     {"split_part(text, text, int4) text", Wrap<SplitPart>},
 
     {"btrim(text) text", Wrap<TrimBlanks<kBegin | kEnd>>},

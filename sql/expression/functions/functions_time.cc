@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
@@ -101,6 +103,20 @@ absl::StatusOr<int64_t> TimestamptzOfParts(const Evaluation& in, int64_t year, i
   ASSIGN_OR_RETURN(const int64_t local, TimestampOfParts(year, month, day, hour, minute, second));
   return FromLocal(local, ZoneOf(in));
 }
+// An offset such as "+02" counts to the east here, unlike in a POSIX rule.
+absl::StatusOr<TimeZone> ZoneOfNameOrOffset(const std::string& zone) {
+  if (zone.empty() || !absl::StrContains("+-0123456789", zone[0])) return TimeZone::Find(zone);
+  const absl::StatusOr<Datum> midnight = FromText({TypeId::kTimetz}, "00:00 " + zone, {});
+  if (midnight.ok()) return TimeZone::OfOffset(ZonedTime::Unpack(midnight->integer()).offset);
+  return SqlError(sqlstate::kInvalidParameter,
+                  absl::StrCat("invalid numeric time zone \"", zone, "\""));
+}
+absl::StatusOr<int64_t> TimestamptzInZone(int64_t year, int64_t month, int64_t day, int64_t hour,
+                                          int64_t minute, double second, const std::string& name) {
+  ASSIGN_OR_RETURN(const int64_t local, TimestampOfParts(year, month, day, hour, minute, second));
+  ASSIGN_OR_RETURN(const TimeZone zone, ZoneOfNameOrOffset(name));
+  return FromLocal(local, zone);
+}
 
 // Takes years, months, weeks, days, hours, minutes and seconds. Omitted arguments are zero.
 absl::StatusOr<Interval> IntervalOfParts(Arguments parts) {
@@ -171,28 +187,43 @@ absl::StatusOr<int64_t> MomentAtOffset(const Interval& offset, int64_t timestamp
 bool IsFinite(int64_t moment) { return !IsInfinite(moment); }
 bool IsFiniteInterval(const Interval&) { return true; }
 
-// Implements OVERLAPS for two periods, each given by its endpoints. A null endpoint may make the
-// result null.
-Datum Overlaps(Arguments ends) {
-  struct Stretch {
+// Returns the end of a period that lasts for `length`.
+absl::StatusOr<Datum> EndOfPeriod(const Evaluation& in, TypeId type, const Datum& begin,
+                                  const Datum& length) {
+  if (begin.is_null() || length.is_null()) return Datum();
+  if (type == TypeId::kTime)
+    return Datum(TimeOfDayOf(begin.integer() + length.interval().microseconds % kPerDay));
+  ASSIGN_OR_RETURN(const int64_t end,
+                   type == TypeId::kTimestamp
+                       ? AddToTimestamp(begin.integer(), length.interval())
+                       : AddToTimestamptz(begin.integer(), length.interval(), ZoneOf(in)));
+  return Datum(end);
+}
+
+// Implements OVERLAPS for two periods, each given by its endpoints or by one and an interval. A
+// null endpoint may make the result null.
+absl::StatusOr<Datum> Overlaps(const Function& self, const Evaluation& in, Arguments ends) {
+  const Type& type = self.arguments[0];
+  const auto before = [&](const Datum& a, const Datum& b) { return Compare(type, a, b) < 0; };
+  struct Period {
     Datum begin;
     Datum end;
   };
-  const auto stretch = [&](size_t at) {
-    Stretch result{ends[at], ends[at + 1]};
-    const bool swapped = result.begin.is_null() ||
-                         (!result.end.is_null() && result.end.integer() < result.begin.integer());
-    if (swapped) std::swap(result.begin, result.end);
-    return result;
-  };
-  Stretch first = stretch(0), second = stretch(2);
+  Period first{ends[0], ends[1]}, second{ends[2], ends[3]};
+  for (Period* const period : {&first, &second}) {
+    auto& [begin, end] = *period;
+    if (self.arguments[period == &first ? 1 : 3].id == TypeId::kInterval) {
+      ASSIGN_OR_RETURN(end, EndOfPeriod(in, type.id, begin, end));
+    }
+    if (begin.is_null() || (!end.is_null() && before(end, begin))) std::swap(begin, end);
+  }
   if (first.begin.is_null() || second.begin.is_null()) return Datum();
-  if (second.begin.integer() < first.begin.integer()) std::swap(first, second);
-  if (first.begin.integer() == second.begin.integer()) {
+  if (before(second.begin, first.begin)) std::swap(first, second);
+  if (!before(first.begin, second.begin)) {
     return first.end.is_null() || second.end.is_null() ? Datum() : Datum(true);
   }
   if (first.end.is_null()) return Datum();
-  if (second.begin.integer() < first.end.integer()) return Datum(true);
+  if (before(second.begin, first.end)) return Datum(true);
   return second.end.is_null() ? Datum() : Datum(false);
 }
 
@@ -242,6 +273,9 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"make_timestamptz(year int4, month int4, mday int4, hour int4, min int4, sec float8) "
      "timestamptz",
      Wrap<TimestamptzOfParts>, kStable},
+    {"make_timestamptz(year int4, month int4, mday int4, hour int4, min int4, sec float8, "
+     "timezone text) timestamptz",
+     Wrap<TimestamptzInZone>, kStable | kSinceLevel2},
     {"make_interval(years int4 = 0, months int4 = 0, weeks int4 = 0, days int4 = 0, "
      "hours int4 = 0, mins int4 = 0, secs float8 = 0) interval",
      Wrap<IntervalOfParts>},
@@ -264,6 +298,22 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"overlaps(timestamptz, timestamptz, timestamptz, timestamptz) bool", Wrap<Overlaps>,
      kTakesNulls},
     {"overlaps(time, time, time, time) bool", Wrap<Overlaps>, kTakesNulls},
+    {"overlaps(timestamp, interval, timestamp, interval) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2},
+    {"overlaps(timestamp, interval, timestamp, timestamp) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2},
+    {"overlaps(timestamp, timestamp, timestamp, interval) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2},
+    {"overlaps(timestamptz, interval, timestamptz, interval) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2 | kStable},
+    {"overlaps(timestamptz, interval, timestamptz, timestamptz) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2 | kStable},
+    {"overlaps(timestamptz, timestamptz, timestamptz, interval) bool", Wrap<Overlaps>,
+     kTakesNulls | kSinceLevel2 | kStable},
+    {"overlaps(time, interval, time, interval) bool", Wrap<Overlaps>, kTakesNulls | kSinceLevel2},
+    {"overlaps(time, interval, time, time) bool", Wrap<Overlaps>, kTakesNulls | kSinceLevel2},
+    {"overlaps(time, time, time, interval) bool", Wrap<Overlaps>, kTakesNulls | kSinceLevel2},
+    {"overlaps(timetz, timetz, timetz, timetz) bool", Wrap<Overlaps>, kTakesNulls | kSinceLevel2},
 };
 
 }  // namespace

@@ -84,7 +84,8 @@ std::string ColumnListText(const Table& table, const std::vector<size_t>& positi
 }
 
 std::string IncludeClause(const Table& table, const Index& index) {
-  return index.include.empty() ? "" : " INCLUDE " + ColumnListText(table, index.include);
+  const std::vector<size_t> columns = index.WrittenInclude();
+  return columns.empty() ? "" : " INCLUDE " + ColumnListText(table, columns);
 }
 
 std::string OrderClause(const SortOrder& order) {
@@ -206,7 +207,7 @@ std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& 
                        bool pretty) {
   std::vector<std::string> parts;
   parts.reserve(index.columns.size());
-  for (const IndexColumn& part : index.columns) {
+  for (const IndexColumn& part : index.WrittenColumns()) {
     parts.push_back(absl::StrCat(ShownIndexColumn(catalog, table, part.column),
                                  part.operator_class.empty() ? "" : " ", part.operator_class,
                                  OrderClause(part.order)));

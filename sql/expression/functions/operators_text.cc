@@ -50,8 +50,8 @@ bool BeginsWith(const std::string& text, const std::string& prefix) {
 constexpr FunctionEntry kTextOperators[] = {
     {"||(text, text) text", Wrap<ConcatenateTexts>},
     {"||(bytea, bytea) bytea", Wrap<ConcatenateTexts>},
-    {"||(text, V) text", Wrap<ConcatenateValue>, kStable},
-    {"||(V, text) text", Wrap<ConcatenateToValue>, kStable},
+    {"||(text, V) text", Wrap<ConcatenateValue>, kWritesText},
+    {"||(V, text) text", Wrap<ConcatenateToValue>, kWritesText},
 
     {"~~(text, text) bool", Wrap<Like<true>>},
     {"!~~(text, text) bool", Wrap<Like<false>>},

@@ -29,7 +29,7 @@ constexpr char kMissingFunctions[] =
     "current_query inet_client_addr inet_client_port inet_server_addr inet_server_port "
     "pg_column_size pg_conf_load_time pg_describe_object pg_listening_channels "
     "pg_ls_dir pg_notification_queue_usage pg_postmaster_start_time pg_read_file "
-    "pg_relation_filepath pg_reload_conf";
+    "pg_relation_filepath pg_reload_conf to_regcollation to_regoper to_regoperator";
 
 }  // namespace
 

@@ -395,6 +395,9 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   const Signature signature{function->arguments, function->variadic};
   const DefinitionPtr generic = GenericDefinition(signature, arguments);
   Type result = Instantiated(function->result, generic);
+  // The record that it makes belongs to the domain of the one that it is given.
+  if (function->Has(kMakesFields) && IsDomain(arguments[0]->type) && generic)
+    result = arguments[0]->type;
   Type element;
   if (function->polymorphic) {
     ASSIGN_OR_RETURN(element, ElementTypeFor(*function, arguments, position));

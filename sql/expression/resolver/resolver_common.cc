@@ -101,6 +101,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
                      MakeOperator("=", {std::move(operand), sample}, position));
     const auto* const call = As<Call>(comparison);
     for (ExpressionPtr& value : values) {
+      // The reg* types compare as oid, but a literal among them is a name.
+      if (IsRegistered(type->id) && IsUnknown(value->type)) {
+        ASSIGN_OR_RETURN(value, Cast(std::move(value), *type, CastContext::kImplicit, position));
+      }
       ASSIGN_OR_RETURN(value, Cast(std::move(value), call->arguments[1]->type,
                                    CastContext::kImplicit, position));
     }

@@ -30,7 +30,7 @@ absl::StatusOr<RowFunction> BindTableCall(Binding* binding, ExpressionBinder* bi
 }
 
 // Gives a function that returns `record` the fields of its column definition list.
-absl::Status DefineRecord(const Catalog& catalog, const syntax::FunctionTable& node,
+absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
                           RowFunction* function) {
   Type& type = function->columns[0].type;
   const bool record = type.id == TypeId::kRecord && !type.array;
@@ -46,7 +46,7 @@ absl::Status DefineRecord(const Catalog& catalog, const syntax::FunctionTable& n
     return mismatch("only allowed");
   std::vector<RecordField> fields;
   for (size_t i = 0; i < node.column_types.size(); ++i) {
-    ASSIGN_OR_RETURN(Type field, BindType(catalog, node.column_types[i]));
+    ASSIGN_OR_RETURN(Type field, BindType(binding->catalog(), node.column_types[i]));
     fields.push_back({.name = node.column_aliases[i], .type = std::move(field)});
   }
   if (type.definition && !std::ranges::equal(FieldsOf(type), fields, SameKind, &RecordField::type,
@@ -56,7 +56,8 @@ absl::Status DefineRecord(const Catalog& catalog, const syntax::FunctionTable& n
   }
   type = AnonymousRecordType(std::move(fields));
   ExpressionPtr& call = function->arguments[0];
-  call = Relabelled(call, call->type.array ? ArrayTypeOf(type) : type);
+  ASSIGN_OR_RETURN(call, binding->resolver().WithDomainChecks(
+                             Relabelled(call, call->type.array ? ArrayTypeOf(type) : type)));
   return absl::OkStatus();
 }
 
@@ -81,7 +82,7 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
   Found found;
   ExpressionBinder binder(binding, &scope, {.name = "functions in FROM"}, &found);
   ASSIGN_OR_RETURN(RowFunction function, BindTableCall(binding, &binder, *node.call));
-  RETURN_IF_ERROR(DefineRecord(binding->catalog(), node, &function));
+  RETURN_IF_ERROR(DefineRecord(binding, node, &function));
   if (range->name.empty())
     range->name = std::get<syntax::FunctionCall>(node.call->node).name.back();
   if (function.columns.size() == 1 && !function.named_columns)

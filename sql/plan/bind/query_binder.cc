@@ -1,5 +1,6 @@
 #include "sql/plan/bind/query_binder.h"
 
+#include <algorithm>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -30,19 +31,19 @@ const char* NameOf(SetOperation operation) {
   return "UNION";
 }
 
-// Flattens nested UNIONs into one list, from left to right. INTERSECT and EXCEPT keep two inputs.
-void CollectInputs(const syntax::Select& select, const syntax::Select& root,
-                   std::vector<const syntax::Select*>* inputs) {
-  const bool same = select.operation == root.operation && select.all == root.all &&
-                    (&select == &root || (select.operation == SetOperation::kUnion &&
-                                          select.with.empty() && select.order_by.empty() &&
-                                          select.limit == nullptr && select.offset == nullptr));
-  if (!same) {
-    inputs->push_back(&select);
-    return;
-  }
-  CollectInputs(*select.left, root, inputs);
-  inputs->push_back(select.right.get());
+// Returns the inputs of a chain of equal operations, from left to right.
+std::vector<const syntax::Select*> InputsOf(const syntax::Select& root) {
+  const auto continues = [&](const syntax::Select& left) {
+    return left.operation == root.operation && left.all == root.all && left.with.empty() &&
+           left.order_by.empty() && left.limit == nullptr && left.offset == nullptr &&
+           left.locking == syntax::Select::Locking::kNone;
+  };
+  std::vector<const syntax::Select*> inputs = {root.right.get()};
+  const syntax::Select* left = root.left.get();
+  for (; continues(*left); left = left->left.get()) inputs.push_back(left->right.get());
+  inputs.push_back(left);
+  std::ranges::reverse(inputs);
+  return inputs;
 }
 
 // Casts column `place` of all inputs to the type that they have in common.
@@ -59,37 +60,14 @@ absl::StatusOr<Type> UnifyColumn(Binding* binding, std::vector<Query>* inputs, s
   return type;
 }
 
-absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& select,
-                                       const Scope* outer, const CommonTables* with) {
-  const char* const name = NameOf(select.operation);
-  std::vector<const syntax::Select*> written;
-  CollectInputs(select, select, &written);
-  std::vector<Query> inputs;
-  for (const syntax::Select* input : written) {
-    const bool may_recurse =
-        select.operation == SetOperation::kUnion ||
-        (!select.all && (select.operation == SetOperation::kIntersect || inputs.empty()));
-    const CommonTables within{.outer = with, .no_recursion_within = name};
-    ASSIGN_OR_RETURN(Query query, BindQuery(binding, *input, outer, may_recurse ? with : &within));
-    if (!inputs.empty() && query.columns.size() != inputs.front().columns.size()) {
-      return SqlError(sqlstate::kSyntaxError,
-                      absl::StrCat("each ", name, " query must have the same number of columns"),
-                      input->position);
-    }
-    inputs.push_back(std::move(query));
-  }
-  logical::SetOperation operation{.kind = select.operation == SetOperation::kUnion
-                                              ? logical::SetOperation::Kind::kUnionAll
-                                          : select.operation == SetOperation::kIntersect
-                                              ? logical::SetOperation::Kind::kIntersect
-                                              : logical::SetOperation::Kind::kExcept,
-                                  .all = select.all,
-                                  .inputs = {},
-                                  .columns = {}};
+// Combines the inputs in one step. Only kUnionAll may have more than two.
+absl::StatusOr<Query> CombineInputs(Binding* binding, logical::SetOperation::Kind kind,
+                                    const syntax::Select& select, std::vector<Query> inputs) {
+  logical::SetOperation operation{.kind = kind, .all = select.all, .inputs = {}, .columns = {}};
   Query query;
   for (size_t i = 0; i < inputs.front().columns.size(); ++i) {
-    ASSIGN_OR_RETURN(const Type type,
-                     UnifyColumn(binding, &inputs, i, name, written.back()->position));
+    ASSIGN_OR_RETURN(const Type type, UnifyColumn(binding, &inputs, i, NameOf(select.operation),
+                                                  select.right->position));
     const std::string_view column = inputs.front().columns[i].name;
     operation.columns.push_back(binding->Add(column, type));
     query.columns.push_back({.name = column, .value = binding->Ref(operation.columns.back())});
@@ -102,11 +80,70 @@ absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& s
     operation.inputs.push_back(std::move(one));
   }
   query.relation = logical::Make(std::move(operation));
-  if (select.operation == SetOperation::kUnion && !select.all) {
-    logical::Distinct distinct{.input = std::move(query.relation), .keys = {}};
-    for (const Query::Column& column : query.columns) distinct.keys.push_back(column.value);
-    query.relation = logical::Make(std::move(distinct));
+  return query;
+}
+
+std::vector<Query> TakeInputs(std::vector<Query>* inputs, size_t first, size_t end) {
+  const auto moved = std::make_move_iterator(inputs->begin());
+  return {moved + static_cast<ptrdiff_t>(first), moved + static_cast<ptrdiff_t>(end)};
+}
+
+// Combines a chain of INTERSECT or of EXCEPT. If no conversion depends on the grouping, it groups
+// the inputs so that the plan stays shallow: intersections in halves, and a EXCEPT (b UNION ALL c).
+absl::StatusOr<Query> CombineInPairs(Binding* binding, const syntax::Select& select,
+                                     std::vector<Query> inputs) {
+  using Kind = logical::SetOperation::Kind;
+  const Kind kind = select.operation == SetOperation::kExcept ? Kind::kExcept : Kind::kIntersect;
+  const auto type_of = [](const Query::Column& column) -> const Type& {
+    return column.value->type;
+  };
+  const auto is_like_first = [&](const Query& input) {
+    return std::ranges::equal(input.columns, inputs[0].columns, {}, type_of, type_of);
+  };
+  const size_t count = inputs.size();
+  if (count > 3 && std::ranges::all_of(inputs, is_like_first)) {
+    const size_t middle = kind == Kind::kExcept ? 1 : count / 2;
+    std::vector<Query> left = TakeInputs(&inputs, 0, middle);
+    std::vector<Query> right = TakeInputs(&inputs, middle, count);
+    inputs.resize(2);
+    ASSIGN_OR_RETURN(inputs[0], CombineInPairs(binding, select, std::move(left)));
+    ASSIGN_OR_RETURN(inputs[1],
+                     kind == Kind::kExcept
+                         ? CombineInputs(binding, Kind::kUnionAll, select, std::move(right))
+                         : CombineInPairs(binding, select, std::move(right)));
   }
+  for (size_t i = 1; i < inputs.size(); ++i) {
+    ASSIGN_OR_RETURN(inputs[i],
+                     CombineInputs(binding, kind, select, TakeInputs(&inputs, i - 1, i + 1)));
+  }
+  return std::move(inputs.back());
+}
+
+absl::StatusOr<Query> BindSetOperation(Binding* binding, const syntax::Select& select,
+                                       const Scope* outer, const CommonTables* with) {
+  const char* const name = NameOf(select.operation);
+  std::vector<Query> inputs;
+  for (const syntax::Select* input : InputsOf(select)) {
+    const bool may_recurse =
+        select.operation == SetOperation::kUnion ||
+        (!select.all && (select.operation == SetOperation::kIntersect || inputs.empty()));
+    const CommonTables within{.outer = with, .no_recursion_within = name};
+    ASSIGN_OR_RETURN(Query query, BindQuery(binding, *input, outer, may_recurse ? with : &within));
+    if (!inputs.empty() && query.columns.size() != inputs.front().columns.size()) {
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat("each ", name, " query must have the same number of columns"),
+                      input->position);
+    }
+    inputs.push_back(std::move(query));
+  }
+  if (select.operation != SetOperation::kUnion)
+    return CombineInPairs(binding, select, std::move(inputs));
+  ASSIGN_OR_RETURN(Query query, CombineInputs(binding, logical::SetOperation::Kind::kUnionAll,
+                                              select, std::move(inputs)));
+  if (select.all) return query;
+  logical::Distinct distinct{.input = std::move(query.relation), .keys = {}};
+  for (const Query::Column& column : query.columns) distinct.keys.push_back(column.value);
+  query.relation = logical::Make(std::move(distinct));
   return query;
 }
 

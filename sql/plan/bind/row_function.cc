@@ -15,14 +15,20 @@ absl::StatusOr<Datum> OnlyElement(const Array& rows, const std::string& function
   return rows.elements.empty() ? Datum() : rows.elements[0];
 }
 
+// The call may stand within the checks of its rows' domains.
+const Call& SetCallOf(const ExpressionPtr& call) {
+  const auto* const checked = As<LetExpression>(call);
+  return *As<Call>(checked != nullptr ? checked->operand : call);
+}
+
 Type RowTypeOf(const ExpressionPtr& call) {
-  return As<Call>(call)->function->result.array ? call->type : ElementTypeOf(call->type);
+  return SetCallOf(call).function->result.array ? call->type : ElementTypeOf(call->type);
 }
 
 }  // namespace
 
 RowFunction RowFunctionOf(Binding* binding, const ExpressionPtr& call) {
-  const auto& [function, arguments] = *As<Call>(call);
+  const auto& [function, arguments] = SetCallOf(call);
   const bool named = !function->column.empty();
   RowFunction rows{.function = function,
                    .arguments = arguments,

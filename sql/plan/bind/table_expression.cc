@@ -106,6 +106,18 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
   return rules;
 }
 
+// Converts a value to `type`, or to null if no value of that type is equal to it. For example, no
+// date is equal to a timestamp at noon.
+absl::StatusOr<ExpressionPtr> EqualValueOfType(Binding* binding, const ExpressionPtr& value,
+                                               const Type& type) {
+  Resolver& resolver = binding->resolver();
+  ASSIGN_OR_RETURN(ExpressionPtr converted,
+                   resolver.Cast(value, type, CastContext::kAssignment, -1));
+  if (Resolver::CanCast(value->type, type, CastContext::kImplicit)) return converted;
+  ASSIGN_OR_RETURN(ExpressionPtr equal, resolver.MakeOperator("=", {value, converted}, -1));
+  return resolver.MakeCase({{std::move(equal), std::move(converted)}}, nullptr, -1);
+}
+
 }  // namespace
 
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column) {
@@ -163,9 +175,10 @@ absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table
     Type type = PlainTypeOf(parent->columns[reference.parent_columns[i]].type);
     // All integers have the same key encoding. A value that is too wide simply has no parent.
     if (IsInteger(type.id)) type.id = TypeId::kBigint;
+    const TypeId own = child.columns[reference.child_columns[i]].type.id;
+    if (type.id == TypeId::kReal && own == TypeId::kDouble) type.id = own;  // Likewise.
     ASSIGN_OR_RETURN(reference.child_key.emplace_back(),
-                     binding.resolver().Cast(binding.Ref(reference.child_columns[i]), type,
-                                             CastContext::kAssignment, -1));
+                     EqualValueOfType(&binding, binding.Ref(reference.child_columns[i]), type));
   }
   return reference;
 }

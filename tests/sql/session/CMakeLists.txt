@@ -12,6 +12,7 @@ add_isochron_test(
     isolation_test.cc
     logic_story.cc
     logic_test.cc
+    long_statements_test.cc
     portal_test.cc
     replay_test.cc
     retry_test.cc
