@@ -4,6 +4,7 @@ add_floor(
     catalog.cc
     catalog_records.cc
     catalog_rows.cc
+    catalog_uses.cc
     key_space.cc
     object.cc
     object_set.cc

@@ -37,7 +37,25 @@ Catalog::Catalog(uint64_t version, ObjectSet objects, NameScope scope)
 }
 
 Catalog::Catalog(const Catalog& other, NameScope scope)
-    : Catalog(other.version_, other.objects_, std::move(scope)) {}
+    : version_(other.version_),
+      objects_(other.objects_),
+      scope_(std::move(scope)),
+      uses_(other.uses_) {
+  if (scope_ == other.scope_) {
+    search_path_ = other.search_path_;
+    lookup_path_ = other.lookup_path_;
+  } else {
+    ResolvePath();
+  }
+}
+
+std::shared_ptr<const Catalog> Catalog::Recording(std::shared_ptr<const Catalog> original,
+                                                  std::shared_ptr<CatalogUses> uses) {
+  auto recording = std::make_shared<Catalog>(*original, original->scope_);
+  recording->uses_ = std::move(uses);
+  recording->original_ = std::move(original);
+  return recording;
+}
 
 void Catalog::ResolvePath() {
   const auto append_unless_listed = [this](std::string_view name, std::vector<std::string>* path) {
@@ -54,8 +72,13 @@ void Catalog::ResolvePath() {
 
 // --- The whole cluster ---
 
+const ObjectSet& Catalog::objects() const {
+  if (uses_ != nullptr) uses_->NoteList();
+  return objects_;
+}
+
 std::vector<const Table*> Catalog::tables() const {
-  return objects_.Listed<Table>(ObjectSet::List::OfKind(Object::Kind::kStored));
+  return objects().Listed<Table>(ObjectSet::List::OfKind(Object::Kind::kStored));
 }
 
 const std::vector<std::shared_ptr<const Table>>& Catalog::system_views() const {
@@ -65,14 +88,25 @@ const std::vector<std::shared_ptr<const Table>>& Catalog::system_views() const {
 std::vector<const DatabaseDefinition*> Catalog::databases() const {
   std::vector found = {FindDatabase(kPostgresDatabase), FindDatabase(kInitialDatabase)};
   for (const DatabaseDefinition* database :
-       objects_.Listed<DatabaseDefinition>(ObjectSet::List::OfKind(Object::Kind::kDatabase))) {
+       objects().Listed<DatabaseDefinition>(ObjectSet::List::OfKind(Object::Kind::kDatabase))) {
     if (database->id > kInitialDatabase) found.push_back(database);
   }
   return found;
 }
 
+const std::shared_ptr<const Object>& Catalog::Share(ObjectId id) const {
+  if (uses_ != nullptr) uses_->NoteId(id);
+  return objects_.Find(id);
+}
+
+const Object* Catalog::Find(const ObjectName& name) const {
+  const Object* const found = objects_.Find(name);
+  if (uses_ != nullptr) found != nullptr ? uses_->NoteId(found->id) : uses_->NoteMissing(name);
+  return found;
+}
+
 const Object* Catalog::Find(ObjectId id) const {
-  const Object* const stored = objects_.Find(id).get();
+  const Object* const stored = Share(id).get();
   return stored != nullptr ? stored : BuiltIns().Find(id).get();
 }
 
@@ -82,23 +116,26 @@ const DatabaseDefinition* Catalog::FindDatabase(ObjectId id) const {
 
 const DatabaseDefinition* Catalog::FindDatabase(std::string_view name) const {
   const ObjectName wanted{NameSpace::kDatabase, ObjectId(), "", name};
-  const Object* found = objects_.Find(wanted);
+  const Object* found = Find(wanted);
   if (found == nullptr && name != "template1") found = BuiltIns().Find(wanted);
   return ObjectAs<DatabaseDefinition>(found);
 }
 
 std::vector<Catalog::Reference> Catalog::ReferencesTo(TableId table) const {
+  if (uses_ != nullptr) uses_->NoteId(table);
   std::vector<Reference> references;
   for (const Table* user : objects_.Listed<Table>(ObjectSet::List::UsersOf(table))) {
     for (const ForeignKey& key : user->foreign_keys) {
-      if (key.referenced_table == table) references.push_back({user, &key});
+      if (key.referenced_table != table) continue;
+      if (uses_ != nullptr) uses_->NoteId(user->id);
+      references.push_back({user, &key});
     }
   }
   return references;
 }
 
 const Table* Catalog::FindOwnedSequence(TableId table, ColumnId column) const {
-  return ObjectAs<Table>(objects_.FindIn(ObjectSet::List::UsersOf(table), [&](const Object& user) {
+  return ObjectAs<Table>(objects().FindIn(ObjectSet::List::UsersOf(table), [&](const Object& user) {
     const std::optional<SequenceDefinition>& sequence = user.As<Table>()->sequence;
     return sequence && sequence->owner_table == table && sequence->owner_column == column;
   }));
@@ -113,12 +150,12 @@ const std::shared_ptr<const Catalog>& Catalog::WithScope(const NameScope& scope)
 }
 
 std::vector<const Table*> Catalog::database_objects() const {
-  return objects_.Listed<Table>(ObjectSet::List::TablesOf(scope_.database));
+  return objects().Listed<Table>(ObjectSet::List::TablesOf(scope_.database));
 }
 
 std::vector<const Object*> Catalog::ObjectsIn(std::string_view schema) const {
   std::vector<const Object*> found =
-      objects_.Listed(ObjectSet::List::Near(scope_.database, schema));
+      objects().Listed(ObjectSet::List::Near(scope_.database, schema));
   std::erase_if(found, [&](const Object* object) {
     return object->database != scope_.database || object->schema != schema;
   });
@@ -127,14 +164,14 @@ std::vector<const Object*> Catalog::ObjectsIn(std::string_view schema) const {
 
 std::vector<const ExtensionDefinition*> Catalog::extensions() const {
   std::vector<const ExtensionDefinition*> found =
-      objects_.Listed<ExtensionDefinition>(ObjectSet::List::OfKind(Object::Kind::kExtension));
+      objects().Listed<ExtensionDefinition>(ObjectSet::List::OfKind(Object::Kind::kExtension));
   std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
   return found;
 }
 
 std::vector<const SchemaDefinition*> Catalog::schemas() const {
   std::vector<const SchemaDefinition*> found;
-  for (const ObjectSet* set : {&BuiltIns(), &objects_}) {
+  for (const ObjectSet* set : {&BuiltIns(), &objects()}) {
     for (const SchemaDefinition* schema :
          set->Listed<SchemaDefinition>(ObjectSet::List::OfKind(Object::Kind::kSchema))) {
       if (FindSchema(schema->name) == schema) found.push_back(schema);
@@ -144,7 +181,7 @@ std::vector<const SchemaDefinition*> Catalog::schemas() const {
 }
 
 const Object* Catalog::Find(NameSpace space, std::string_view schema, std::string_view name) const {
-  if (const Object* const found = objects_.Find({space, scope_.database, schema, name})) {
+  if (const Object* const found = Find({space, scope_.database, schema, name})) {
     return found;
   }
   return space == NameSpace::kRelation ? FindSystemView(schema, name) : nullptr;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "sql/catalog/catalog_uses.h"
 #include "sql/catalog/object_set.h"
 #include "sql/catalog/table.h"
 #include "sql/types/format.h"
@@ -40,7 +41,14 @@ class Catalog {
   // Shares the objects of `other`.
   Catalog(const Catalog& other, NameScope scope);
 
+  // Returns a catalog like `original` that records its lookups in `uses`.
+  static std::shared_ptr<const Catalog> Recording(std::shared_ptr<const Catalog> original,
+                                                  std::shared_ptr<CatalogUses> uses);
+
+  // The versions from here on are drafts: they have a transaction's uncommitted changes.
+  static constexpr uint64_t kFirstDraft = uint64_t{1} << 63;
   uint64_t version() const { return version_; }
+  bool is_draft() const { return version_ >= kFirstDraft; }
 
   // --- The whole cluster ---
 
@@ -48,12 +56,14 @@ class Catalog {
   // sorted by id, and cost as much as they are long.
 
   // The stored definitions.
-  const ObjectSet& objects() const { return objects_; }
+  const ObjectSet& objects() const;
   // The tables of kind kStored, which have rows.
   std::vector<const Table*> tables() const;
   const std::vector<std::shared_ptr<const Table>>& system_views() const;
   std::vector<const DatabaseDefinition*> databases() const;
   const Object* Find(ObjectId id) const;
+  // Like Find(), but only for an object with a record.
+  const std::shared_ptr<const Object>& Share(ObjectId id) const;
   const Table* FindTable(TableId id) const { return ObjectAs<Table>(Find(id)); }
   const DatabaseDefinition* FindDatabase(ObjectId id) const;
   const DatabaseDefinition* FindDatabase(std::string_view name) const;
@@ -101,10 +111,11 @@ class Catalog {
    public:
     virtual ~Kept() = default;
   };
-  std::unique_ptr<Kept>& kept() const { return kept_; }
+  std::unique_ptr<Kept>& kept() const { return original_ ? original_->kept() : kept_; }
 
  private:
   void ResolvePath();
+  const Object* Find(const ObjectName& name) const;
   const Object* Find(NameSpace space, std::string_view schema, std::string_view name) const;
   const Table* Search(NameSpace space, std::string_view schema, std::string_view name) const;
 
@@ -113,6 +124,8 @@ class Catalog {
   const NameScope scope_;
   std::vector<std::string> search_path_;
   std::vector<std::string> lookup_path_;
+  std::shared_ptr<CatalogUses> uses_;        // Null unless it records.
+  std::shared_ptr<const Catalog> original_;  // Set by Recording().
   mutable std::unique_ptr<Kept> kept_;
   mutable std::map<NameScope, std::shared_ptr<const Catalog>> by_scope_;
 };

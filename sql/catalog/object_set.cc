@@ -45,6 +45,8 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
   if (!object.schema.empty()) lists.push_back(List::Near(object.database, object.schema));
   if (const Table* const table = object.As<Table>()) {
     lists.push_back(List::TablesOf(object.database));
+    if (table->on_commit != Table::OnCommit::kPreserveRows)
+      lists.push_back(List::WithCommitAction());
     for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
   }
   return lists;
@@ -79,6 +81,7 @@ ObjectSet::List ObjectSet::List::Near(ObjectId database, std::string_view schema
   return {kBySchema, HashOfName({NameSpace::kSchema, database, "", schema})};
 }
 ObjectSet::List ObjectSet::List::UsersOf(ObjectId object) { return {kByUsed, object.value()}; }
+ObjectSet::List ObjectSet::List::WithCommitAction() { return {kByKind, UINT64_MAX}; }
 
 struct ObjectSet::Trees : std::array<ObjectTree, kSetTrees> {};
 
@@ -114,6 +117,11 @@ const Object* ObjectSet::Find(const ObjectName& name) const {
   return FindIn({kByName, HashOfName(name)}, [&name](const Object& object) {
     return AnyName(object, [&name](const ObjectName& own) { return own == name; });
   });
+}
+
+size_t ObjectSet::CountBefore(List list, ObjectId id) const {
+  const ObjectTree& tree = (*trees_)[list.tree];
+  return tree.CountBefore({list.group, id}) - tree.CountBefore({list.group, ObjectId()});
 }
 
 const Object* ObjectSet::FindIn(List list, absl::FunctionRef<bool(const Object&)> wanted) const {

@@ -7,6 +7,7 @@
 #ifndef SQL_CATALOG_OBJECT_SET_H_
 #define SQL_CATALOG_OBJECT_SET_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <memory>
@@ -45,6 +46,8 @@ class ObjectSet {
     static List Near(ObjectId database, std::string_view schema);
     // The objects whose definitions refer to this one by its id.
     static List UsersOf(ObjectId object);
+    // The temporary tables of all sessions that a commit empties or drops.
+    static List WithCommitAction();
 
     uint8_t tree;
     uint64_t group;
@@ -65,6 +68,8 @@ class ObjectSet {
   const Object* Find(const ObjectName& name) const;
   const Object* FindIn(List list, absl::FunctionRef<bool(const Object&)> wanted) const;
 
+  // Returns how many objects of a list have an id below `id`.
+  size_t CountBefore(List list, ObjectId id) const;
   // Returns the objects of a list that are a T.
   template <typename T = Object>
   std::vector<const T*> Listed(List list = List::All()) const {

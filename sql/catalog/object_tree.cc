@@ -11,6 +11,9 @@ struct ObjectTree::Node {
   Link left;
   Link right;
   std::shared_ptr<const Object> object;
+  size_t size = SizeOf(left) + 1 + SizeOf(right);
+
+  static size_t SizeOf(const Link& tree) { return tree != nullptr ? tree->size : 0; }
 
   // The finalizer of SplitMix64.
   static uint64_t PriorityOf(const Key& key) {
@@ -110,6 +113,15 @@ const std::shared_ptr<const Object>& ObjectTree::Find(const Key& key) const {
 const Object* ObjectTree::FindIn(uint64_t group,
                                  absl::FunctionRef<bool(const Object&)> wanted) const {
   return Node::FindIn(root_.get(), group, wanted);
+}
+
+size_t ObjectTree::CountBefore(const Key& key) const {
+  size_t count = 0;
+  for (const Node* node = root_.get(); node != nullptr;) {
+    if (node->key < key) count += Node::SizeOf(node->left) + 1;
+    node = (node->key < key ? node->right : node->left).get();
+  }
+  return count;
 }
 
 CatalogChanges ObjectTree::ChangesSince(const ObjectTree& earlier) const {

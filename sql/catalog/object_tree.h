@@ -8,6 +8,7 @@
 #define SQL_CATALOG_OBJECT_TREE_H_
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -36,6 +37,9 @@ class ObjectTree {
   const std::shared_ptr<const Object>& Find(const Key& key) const;
   // Calls `wanted` with the group's objects by ascending id, and returns the first that it accepts.
   const Object* FindIn(uint64_t group, absl::FunctionRef<bool(const Object&)> wanted) const;
+
+  // Returns the number of entries before `key`, in O(log n).
+  size_t CountBefore(const Key& key) const;
 
   // Returns the entries that differ from those of `earlier`. It compares pointers, and skips the
   // shared subtrees. All entries must be of one group.

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
@@ -49,10 +50,13 @@ Task<absl::Status> ReserveBlock(txn::Transaction* transaction, uint32_t part, ui
 
 uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) {
   std::array<storage::GroupId, kOwnShardsPart> groups;
-  for (uint32_t part = 0; part < kOwnShardsPart; ++part) groups[part] = GroupOf(part, map);
   std::map<storage::GroupId, size_t> tables;
-  for (const auto* table : catalog.tables()) {
-    if (PartOf(table->id) < kOwnShardsPart) ++tables[groups[PartOf(table->id)]];
+  size_t counted = 0;
+  for (uint32_t part = 0; part < kOwnShardsPart; ++part) {
+    groups[part] = GroupOf(part, map);
+    const size_t before_next = catalog.objects().CountBefore(
+        ObjectSet::List::OfKind(Object::Kind::kStored), TableId(uint64_t{part + 1} * kIdsPerPart));
+    tables[groups[part]] += before_next - std::exchange(counted, before_next);
   }
   const auto count = [&tables](storage::GroupId group) { return tables[group]; };
   return static_cast<uint32_t>(std::ranges::min_element(groups, {}, count) - groups.begin());

@@ -102,7 +102,7 @@ class VersionedCatalog::Core {
   const bool node_has_lease_;
   const std::shared_ptr<LoopLease> lease_;
   ChangeAnnouncer announcer_;
-  uint64_t draft_version_ = uint64_t{1} << 63;
+  uint64_t draft_version_ = Catalog::kFirstDraft;
 
   InForce newest_;
   Timestamp changed_ = Timestamp::Min();  // About when `newest_` was committed.

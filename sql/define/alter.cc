@@ -93,9 +93,12 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
       RETURN_IF_ERROR(CheckInvertedClass(key.operator_class, table->columns[key.column].type));
     }
   }
-  for (const Table* other : editor.DatabaseObjects()) {
+  for (const ForeignKey& key : table->foreign_keys) {
+    RETURN_IF_ERROR(CheckForeignKeyTypes(editor, *table, key));
+  }
+  for (const Table* other : editor.UsersOf(table->id)) {
     for (const ForeignKey& key : other->foreign_keys) {
-      if (other != table && key.referenced_table != table->id) continue;
+      if (key.referenced_table != table->id) continue;
       RETURN_IF_ERROR(CheckForeignKeyTypes(editor, *other, key));
     }
   }

@@ -229,7 +229,7 @@ absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* 
   const auto references_table = [table](const ForeignKey& key) {
     return key.referenced_table == table->id;
   };
-  for (const Table* other : editor->DatabaseObjects()) {
+  for (const Table* other : editor->UsersOf(table->id)) {
     if (std::ranges::none_of(other->foreign_keys, references_table)) continue;
     Table* const child = editor->Edit(other->id);
     for (ForeignKey& key : child->foreign_keys) {

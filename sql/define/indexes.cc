@@ -347,7 +347,7 @@ RowWork& RewriteRows(Table* table, Editor* editor) {
 }
 
 std::vector<const Table*> InterleavedIn(const Editor& editor, TableId table) {
-  std::vector<const Table*> objects = editor.DatabaseObjects();
+  std::vector<const Table*> objects = editor.UsersOf(table);
   std::erase_if(objects, [table](const Table* object) { return object->interleave_in != table; });
   return objects;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -130,7 +131,14 @@ absl::StatusOr<std::vector<RowWork>> DeriveRowWork(Editor* editor) {
   }
   std::vector<RowWork> all;
   if (editor->work().empty()) return all;
-  for (const Table* table : editor->DatabaseObjects()) DeriveForeignKeyWork(*table, editor);
+  std::set<TableId> with_keys;  // A key is checked again if either of its tables gets new values.
+  for (const auto& [table, work] : editor->work()) {
+    with_keys.insert(table);
+    for (const Table* user : editor->UsersOf(table)) with_keys.insert(user->id);
+  }
+  for (const TableId id : with_keys) {
+    if (const Table* const table = editor->Find(id)) DeriveForeignKeyWork(*table, editor);
+  }
   for (auto& [table, work] : editor->work()) {
     if (IsEmpty(work)) continue;
     editor->Edit(table);  // Work on a table's rows counts as a change of the table.

@@ -201,7 +201,7 @@ void PlaceCounter(TableId sequence, Editor* editor) {
 }
 
 std::vector<const Table*> SequencesOwnedBy(const Editor& editor, TableId table) {
-  std::vector<const Table*> objects = editor.DatabaseObjects();
+  std::vector<const Table*> objects = editor.UsersOf(table);
   std::erase_if(objects, [table](const Table* object) {
     return !object->sequence || object->sequence->owner_table != table;
   });

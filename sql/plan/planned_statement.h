@@ -29,7 +29,6 @@ struct PlannedStatement {
   Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
-  bool stable = true;  // If false, the plan must not be cached.
   // The statement, or a query of its WITH clause, is an INSERT, UPDATE or DELETE.
   bool changes_rows = false;
   // The statement reads tables after it has written, and those reads must not see the writes.

@@ -206,13 +206,6 @@ absl::Status IndexCodec::DecodeValue(absl::string_view value, absl::Span<const s
   return reader.status();
 }
 
-std::vector<size_t> IndexCodec::OwnerColumns() const {
-  const Index& owner = rows_ != nullptr ? rows_->index_ : table_.primary();
-  std::vector<size_t> columns;
-  for (const IndexColumn& column : owner.columns) columns.push_back(column.column);
-  return columns;
-}
-
 absl::StatusOr<Key> IndexCodec::RowKey(absl::string_view key, absl::string_view value) const {
   CHECK(rows_ != nullptr) << "the primary index leads nowhere else";
   std::vector<size_t> wanted;

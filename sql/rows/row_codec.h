@@ -62,9 +62,6 @@ class IndexCodec {
   // Returns the key of the table row that a secondary index entry points to.
   absl::StatusOr<storage::Key> RowKey(absl::string_view key, absl::string_view value) const;
 
-  // Returns the columns that identify the row of an entry. Every entry contains them.
-  std::vector<size_t> OwnerColumns() const;
-
   // The range of all entries.
   storage::KeyRange All() const;
   // Returns the range of entries whose leading columns equal `prefix`. Null matches null. If at

@@ -24,7 +24,7 @@ absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program
 std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* table) {
   CatalogChanges tables;
   while (table != nullptr) {
-    const std::shared_ptr<const Object>& found = catalog.objects().Find(table->id);
+    const std::shared_ptr<const Object>& found = catalog.Share(table->id);
     if (found == nullptr) {
       BrokenInvariant("a plan reads a table of another catalog");
       break;

@@ -1,5 +1,7 @@
 #include "sql/frame/shared/statement_cache.h"
 
+#include <algorithm>
+
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/parse.h"
@@ -21,33 +23,64 @@ absl::StatusOr<std::vector<syntax::Statement>> ParseBesideLoop(const std::string
   return syntax::Parse(text);
 }
 
+// Records the row counts that a plan is based on.
+class RecordingSizes final : public TableSizes {
+ public:
+  explicit RecordingSizes(TableSizes* sizes) : sizes_(*sizes) {}
+
+  std::optional<double> RowsOf(TableId table) override {
+    return used_.try_emplace(table, sizes_.RowsOf(table)).first->second;
+  }
+  uint64_t version() override { return sizes_.version(); }
+  UsedSizes Take() { return std::move(used_); }
+
+ private:
+  TableSizes& sizes_;
+  UsedSizes used_;
+};
+
+bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
+  return a.scope().database == b.scope().database && a.scope().date_order == b.scope().date_order &&
+         a.lookup_path() == b.lookup_path();
+}
+
 }  // namespace
 
 absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                  const std::vector<Type>& parameters,
                                                  TableSizes* sizes, Isolation isolation) {
-  if (sizes_version_ != sizes->version()) plans_.clear();
-  sizes_version_ = sizes->version();
-  for (const Made& made : plans_) {
-    if (made.plan->catalog->version() != catalog->version()) break;
-    if (made.parameters == parameters &&
-        (!made.plan->writes || made.plan->isolation == isolation) &&
-        made.plan->catalog->scope().database == catalog->scope().database &&
-        made.plan->catalog->scope().date_order == catalog->scope().date_order &&
-        made.plan->catalog->lookup_path() == catalog->lookup_path()) {
-      return made.plan;
+  if (const uint64_t version = sizes->version(); version != sizes_version_) {
+    sizes_version_ = version;
+    const auto resized = [sizes](const auto& used) {
+      return sizes->RowsOf(used.first) != used.second;
+    };
+    std::erase_if(plans_,
+                  [&](const Made& made) { return std::ranges::any_of(made.sizes, resized); });
+  }
+  for (auto made = plans_.begin(); made != plans_.end(); ++made) {
+    const PlannedStatement& plan = *made->plan;
+    if (made->parameters != parameters || (plan.writes && plan.isolation != isolation) ||
+        !ReadNamesAlike(*plan.catalog, *catalog)) {
+      continue;
     }
+    if (made->checked_version == catalog->version() ||
+        made->uses->HoldIn(*catalog, *plan.catalog, plan.writes)) {
+      made->checked_version = catalog->version();
+      return made->plan;
+    }
+    plans_.erase(made);
+    break;
   }
+  RecordingSizes recording(sizes);
+  auto uses = std::make_shared<CatalogUses>();
   ASSIGN_OR_RETURN(PlannedStatement planned,
-                   PlanStatement(statement_, catalog, parameters, sizes, isolation));
-  auto plan = std::make_shared<const PlannedStatement>(std::move(planned));
-  if (!plan->stable) return plan;
-  if (plans_.size() >= kPlansMax ||
-      (!plans_.empty() && plans_.front().plan->catalog->version() != catalog->version())) {
-    plans_.clear();
-  }
-  plans_.push_back({parameters, plan});
-  return plan;
+                   PlanStatement(statement_, Catalog::Recording(catalog, uses), parameters,
+                                 &recording, isolation));
+  uses->Close();
+  if (plans_.size() >= kPlansMax) plans_.erase(plans_.begin());
+  plans_.push_back({parameters, std::make_shared<const PlannedStatement>(std::move(planned)),
+                    std::move(uses), catalog->version(), recording.Take()});
+  return plans_.back().plan;
 }
 
 std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements) {

@@ -1,7 +1,7 @@
-// StatementCache: parsed statements and their plans, keyed by text and shared by a node's sessions.
+// StatementCache: parsed statements and their plans, keyed by text and shared by a loop's sessions.
 //
-// Parsing and planning often take longer than execution. A plan is rebuilt when the catalog version
-// changes or tables grow or shrink substantially.
+// Parsing and planning often take longer than execution. A plan is rebuilt when an object that it
+// uses changes or is shadowed (catalog_uses.h), or when its tables grow or shrink substantially.
 //
 // Bounds:      the number and length of texts are limited, and the least recently used text is
 //              evicted. A running statement keeps its entry's contents alive.
@@ -11,7 +11,9 @@
 
 #include <cstddef>
 #include <list>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -26,6 +28,7 @@
 namespace sql {
 
 using PlannedPtr = std::shared_ptr<const PlannedStatement>;
+using UsedSizes = std::map<TableId, std::optional<double>>;
 
 // A parsed statement with its cached plans.
 class ParsedStatement {
@@ -45,11 +48,14 @@ class ParsedStatement {
   struct Made {
     std::vector<Type> parameters;  // The types as the client declared them.
     PlannedPtr plan;
+    std::shared_ptr<const CatalogUses> uses;
+    uint64_t checked_version = 0;  // The last catalog in which `uses` were found to hold.
+    UsedSizes sizes;
   };
 
   const syntax::Statement statement_;
-  std::vector<Made> plans_;  // All for the same catalog version and table sizes.
-  uint64_t sizes_version_ = 0;
+  std::vector<Made> plans_;
+  uint64_t sizes_version_ = 0;  // When the plans' sizes were last checked.
 };
 using ParsedStatementPtr = std::shared_ptr<ParsedStatement>;
 using ParsedText = std::vector<ParsedStatementPtr>;

@@ -1,0 +1,82 @@
+#include "sql/catalog/catalog_uses.h"
+
+#include <algorithm>
+#include <set>
+
+#include "sql/catalog/catalog.h"
+
+namespace sql {
+namespace {
+
+// Adds the objects whose definitions are part of the table's meaning. Rules and defaults are bound
+// once for each catalog, so a plan may use these objects without a lookup.
+void AddImpliedUses(const Catalog& catalog, const Table& table, std::set<ObjectId>* ids) {
+  for (const ObjectId id : table.UsedObjects()) {
+    const Table* const used = catalog.FindTable(id);
+    if (used == nullptr || (used->kind == Object::Kind::kStored && table.interleave_in != id)) {
+      continue;
+    }
+    if (ids->insert(id).second) AddImpliedUses(catalog, *used, ids);
+  }
+}
+
+// Returns the tables that a write of `table` may check or change.
+std::vector<const Table*> TablesJoinedByKeys(const Catalog& catalog, const Table& table) {
+  std::vector<const Table*> tables;
+  tables.reserve(table.foreign_keys.size());
+  for (const ForeignKey& key : table.foreign_keys) {
+    tables.push_back(catalog.FindTable(key.referenced_table));
+  }
+  for (const Catalog::Reference& reference : catalog.ReferencesTo(table.id)) {
+    tables.push_back(reference.table);
+  }
+  return tables;
+}
+
+}  // namespace
+
+void CatalogUses::NoteId(ObjectId id) {
+  if (!closed_ && std::ranges::count(ids_, id) == 0) ids_.push_back(id);
+}
+
+void CatalogUses::NoteMissing(const ObjectName& name) {
+  // Users cannot create anything in pg_catalog.
+  if (closed_ || name.schema == "pg_catalog") return;
+  const auto is_it = [&name](const MissingName& known) {
+    return name == ObjectName{known.space, known.database, known.schema, known.name};
+  };
+  if (std::ranges::any_of(missing_, is_it)) return;
+  missing_.push_back({name.space, name.database, std::string(name.schema), std::string(name.name)});
+}
+
+void CatalogUses::NoteList() {
+  if (!closed_) listed_ = true;
+}
+
+bool CatalogUses::HoldIn(const Catalog& now, const Catalog& then, bool writes) const {
+  if (listed_) return now.version() == then.version();
+  for (const MissingName& name : missing_) {
+    if (now.objects().Find({name.space, name.database, name.schema, name.name})) return false;
+  }
+  std::set<ObjectId> ids(ids_.begin(), ids_.end());
+  for (const ObjectId id : ids_) {
+    const Table* const table = then.FindTable(id);
+    if (table == nullptr) continue;
+    AddImpliedUses(then, *table, &ids);
+    if (!writes) continue;
+    // A new foreign key gives its target a new revision (SC-CONFLICT), so `then` has all others.
+    for (const Table* other : TablesJoinedByKeys(then, *table)) {
+      if (ids.insert(other->id).second) AddImpliedUses(then, *other, &ids);
+    }
+  }
+  // An edited object gets its new revision only at the commit.
+  const bool by_revision = !now.is_draft() && !then.is_draft();
+  return std::ranges::all_of(ids, [&](ObjectId id) {
+    const Object* const before = then.Find(id);
+    const Object* const after = now.Find(id);
+    return before == after || (by_revision && before != nullptr && after != nullptr &&
+                               before->revision == after->revision);
+  });
+}
+
+}  // namespace sql

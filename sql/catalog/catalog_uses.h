@@ -1,0 +1,46 @@
+// CatalogUses: what a computation, such as planning, has looked up in a catalog.
+//
+// It has the objects that were found, and the names that were not: a new table can shadow one that
+// lies later on the search path. The result holds in every catalog that gives the same answers.
+#ifndef SQL_CATALOG_CATALOG_USES_H_
+#define SQL_CATALOG_CATALOG_USES_H_
+
+#include <string>
+#include <vector>
+
+#include "sql/catalog/object_set.h"
+
+namespace sql {
+
+class Catalog;
+
+class CatalogUses {
+ public:
+  // A catalog calls these for its lookups (Catalog::Recording()). They do nothing after Close().
+  void NoteId(ObjectId id);
+  void NoteMissing(const ObjectName& name);
+  void NoteList();
+  void Close() { closed_ = true; }
+
+  // Whether `now` gives the same answers as `then`, in which the lookups were made. The types and
+  // the parents of the used tables count as used. If `writes` is set, so do the tables at the other
+  // ends of their foreign keys.
+  bool HoldIn(const Catalog& now, const Catalog& then, bool writes) const;
+
+ private:
+  struct MissingName {
+    NameSpace space;
+    ObjectId database;
+    std::string schema;
+    std::string name;
+  };
+
+  std::vector<ObjectId> ids_;
+  std::vector<MissingName> missing_;
+  bool listed_ = false;  // Any change may alter a list of objects.
+  bool closed_ = false;
+};
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_CATALOG_USES_H_
