@@ -78,6 +78,9 @@ inline Evaluation On(const ExecutionContext* context, const Row* row) {
 absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,
                           ExecutionContext* context);
 
+// Sets the variables of ScanPlan::keys. Both arguments must outlive the call.
+runtime::Task<absl::Status> ComputeKeys(const ScanPlan* scan, ExecutionContext* context);
+
 // Evaluates a LIMIT that does not wait. Returns nullopt for no limit, and 2201W for a negative one.
 absl::StatusOr<std::optional<uint64_t>> LimitOf(const ExpressionPtr& limit,
                                                 const ExecutionContext* context);

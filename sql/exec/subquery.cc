@@ -75,13 +75,6 @@ class SubqueryCursor final : public Cursor {
     size_t done = 0;
     for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done) {
       Row& row = batch[done];
-      if (plan_.guard != nullptr) {
-        CO_ASSIGN_OR_RETURN(const bool needed, Holds(*plan_.guard, On(&context_, &row)));
-        if (!needed) {
-          row.emplace_back();
-          continue;
-        }
-      }
       // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
@@ -94,6 +87,7 @@ class SubqueryCursor final : public Cursor {
     co_return batch;
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   const SubqueryPlan& plan_;
@@ -194,6 +188,15 @@ Task<absl::StatusOr<Datum>> SubqueryRunner::Run(const SubqueryExpression* subque
   CO_RETURN_IF_ERROR(memory_.Take(run.bytes));
   last = std::move(run);
   co_return last.result;
+}
+
+Task<absl::Status> ComputeKeys(const ScanPlan* scan, ExecutionContext* context) {
+  for (const SubqueryArgument& key : scan->keys) {
+    Evaluator value(*key.value, On(context, nullptr));
+    if (!value.Run()) co_await value.Finish();
+    CO_ASSIGN_OR_RETURN(context->variables[key.variable], value.TakeValue());
+  }
+  co_return absl::OkStatus();
 }
 
 absl::Status SetVariables(const std::vector<SubqueryArgument>& arguments, const Row& row,

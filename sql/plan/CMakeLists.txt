@@ -7,9 +7,10 @@ add_floor(
           bind/record_binder.cc bind/recursion_binder.cc bind/row_function.cc bind/same_subquery.cc
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc
-          optimize/access_path.cc optimize/implication.cc optimize/join_planner.cc
+          optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
+          optimize/join_planner.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
-  PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector)
+  PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector absl::function_ref)

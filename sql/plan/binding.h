@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@
 #include "sql/plan/bind/scope.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/key_tests.h"
+#include "sql/plan/logical.h"
 #include "sql/plan/plan.h"
 #include "sql/plan/table_sizes.h"
 #include "sql/syntax/statement.h"
@@ -104,6 +106,14 @@ class Binding {
   size_t AddVariable() { return variables_++; }
   size_t variables() const { return variables_; }
 
+  // A subquery that is part of an expression, by SubqueryExpression::number.
+  struct InlineSubquery {
+    logical::Subquery subquery;
+    std::vector<Attribute> outer = {};         // The attribute for which each argument stands.
+    std::shared_ptr<const Subplan> plan = {};  // All copies of the expression share it.
+  };
+  std::vector<InlineSubquery>& inline_subqueries() { return inline_subqueries_; }
+
   // The binders of the clauses around the subquery that is being bound, outermost first.
   std::vector<ExpressionBinder*>& enclosing() { return enclosing_; }
 
@@ -155,6 +165,7 @@ class Binding {
   size_t working_tables_ = 0;
   size_t steps_ = 0;
   size_t variables_ = 0;
+  std::vector<InlineSubquery> inline_subqueries_;
   std::vector<ExpressionBinder*> enclosing_;
 };
 

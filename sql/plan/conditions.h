@@ -41,6 +41,12 @@ inline Conditions TakeWithin(Conditions* conditions, const AttributeSet& own,
   });
 }
 
+// Removes and returns the conditions that wait, which a scan cannot test.
+inline Conditions TakeWaiting(Conditions* conditions) {
+  if (!AnyWaits(*conditions)) return {};
+  return TakeIf(conditions, [](const ExpressionPtr& condition) { return Waits(*condition); });
+}
+
 inline void MoveBehind(Conditions* target, Conditions source) {
   for (ExpressionPtr& condition : source) target->push_back(std::move(condition));
 }

@@ -13,49 +13,8 @@
 namespace sql {
 namespace {
 
-std::string Join(const std::vector<ExpressionPtr>& expressions) {
-  return absl::StrJoin(expressions, ", ", [](std::string* out, const ExpressionPtr& expression) {
-    absl::StrAppend(out, ToText(*expression));
-  });
-}
-
-std::string Join(const std::vector<SortKey>& keys) {
-  return absl::StrJoin(keys, ", ", [](std::string* out, const SortKey& key) {
-    absl::StrAppend(out, ToText(*key.expression), key.order.descending ? " DESC" : "");
-    if (key.order.nulls_first != key.order.descending)
-      absl::StrAppend(out, key.order.nulls_first ? " NULLS FIRST" : " NULLS LAST");
-  });
-}
-
 std::string NameOf(const Table& table) {
   return table.schema == "public" ? table.name : absl::StrCat(table.schema, ".", table.name);
-}
-
-// Formats a span, for example "a = 1 and b >= 2 and b < 5".
-std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
-  std::vector<std::string> terms;
-  const auto name = [&](size_t place) -> const std::string& {
-    const Column& column = scan.table->columns[scan.index->columns[place].column];
-    return column.is_index_expression() ? column.generated_text : column.name;
-  };
-  if (span.search) {
-    return absl::StrCat(name(span.search->column), " ", span.search->operator_name, " ",
-                        ToText(*span.prefix.front()));
-  }
-  for (size_t i = 0; i < span.prefix.size(); ++i) {
-    const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
-    const std::string value = ToText(*span.prefix[i]);
-    terms.push_back(
-        absl::StrCat(name(i), " = ", array ? absl::StrCat("ANY (", value, ")") : value));
-  }
-  const auto add = [&](const std::optional<KeySpan::Bound>& bound, const char* comparison) {
-    if (!bound.has_value()) return;
-    terms.push_back(absl::StrCat(name(span.prefix.size()), " ", comparison,
-                                 bound->inclusive ? "= " : " ", ToText(*bound->value)));
-  };
-  add(span.low, ">");
-  add(span.high, "<");
-  return absl::StrJoin(terms, " and ");
 }
 
 const char* NameOf(JoinKind kind) {
@@ -91,7 +50,11 @@ class Explainer {
     indent_ += depth_ == 0 ? 2 : 6;
     ++depth_;
     const size_t title = title_;
+    const size_t outer_subplans = subplans_.size();
     std::visit(*this, plan->node);
+    for (size_t i = outer_subplans; i < subplans_.size(); ++i)
+      Add(subplans_[i]->plan->query, absl::StrCat("SubPlan ", subplans_[i]->number + 1, ": "));
+    subplans_.resize(outer_subplans);
     absl::StrAppend(&lines_[title],
                     note_ == nullptr
                         ? absl::StrCat("  (rows=", static_cast<int64_t>(plan->rows), ")")
@@ -106,11 +69,12 @@ class Explainer {
 
   void operator()(const ValuesPlan& plan) {
     Title(plan.rows.size() == 1 && plan.rows[0].empty() ? "Result" : "Values Scan");
+    for (const std::vector<ExpressionPtr>& row : plan.rows) NoteSubplans(row);
   }
   void operator()(const ScanPlan& plan) {
     if (plan.index != nullptr) return AddScan(plan);
     Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
-    Detail("Filter", ToText(*plan.hashed->condition));
+    Detail("Filter", Text(plan.hashed->condition));
     Add(plan.hashed->all);
   }
   void operator()(const SystemViewPlan& plan) {
@@ -122,12 +86,12 @@ class Explainer {
   }
   void operator()(const FilterPlan& plan) {
     Title("Filter");
-    Detail("Filter", ToText(*plan.condition));
+    Detail("Filter", Text(plan.condition));
     Add(plan.input);
   }
   void operator()(const ProjectPlan& plan) {
     Title("Project");
-    Detail("Output", Join(plan.expressions));
+    Detail(plan.appends ? "Append" : "Output", Join(plan.expressions));
     Add(plan.input);
   }
   void operator()(const SortPlan& plan) {
@@ -137,8 +101,8 @@ class Explainer {
   }
   void operator()(const LimitPlan& plan) {
     Title("Limit");
-    if (plan.count != nullptr) Detail("Count", ToText(*plan.count));
-    if (plan.offset != nullptr) Detail("Offset", ToText(*plan.offset));
+    if (plan.count != nullptr) Detail("Count", Text(plan.count));
+    if (plan.offset != nullptr) Detail("Offset", Text(plan.offset));
     Add(plan.input);
   }
   void operator()(const LockRowsPlan& plan) {
@@ -247,7 +211,10 @@ class Explainer {
       Detail("Conflict Resolution", plan.conflict->update.empty() ? "NOTHING" : "UPDATE");
       if (plan.conflict->index != nullptr)
         Detail("Conflict Arbiter Index", plan.conflict->index->name);
+      NoteSubplans({plan.conflict->condition});
+      NoteSubplans(plan.conflict->update);
     }
+    NoteSubplans(plan.returning);
     Add(plan.input);
   }
   void operator()(const UpdatePlan& plan) {
@@ -255,13 +222,15 @@ class Explainer {
     std::vector<std::string> assignments;
     for (size_t i = 0; i < plan.columns.size(); ++i) {
       assignments.push_back(
-          absl::StrCat(plan.table->columns[plan.columns[i]].name, " = ", ToText(*plan.values[i])));
+          absl::StrCat(plan.table->columns[plan.columns[i]].name, " = ", Text(plan.values[i])));
     }
     Detail("Set", absl::StrJoin(assignments, ", "));
+    NoteSubplans(plan.returning);
     Add(plan.input);
   }
   void operator()(const DeletePlan& plan) {
     Title(absl::StrCat("Delete on ", NameOf(*plan.table)));
+    NoteSubplans(plan.returning);
     Add(plan.input);
   }
 
@@ -271,20 +240,79 @@ class Explainer {
     lines_.push_back(absl::StrCat(std::string(indent_, ' '), name, ": ", text));
   }
 
+  // Formats an expression, and notes its subqueries for the end of the step.
+  std::string Text(const ExpressionPtr& expression) {
+    AnyPart(*expression, [&](const Expression& part) {
+      const auto* const subquery = std::get_if<SubqueryExpression>(&part.node);
+      if (subquery != nullptr && subplans_shown_.insert(subquery->number).second)
+        subplans_.push_back(subquery);
+      return false;
+    });
+    return ToText(*expression);
+  }
+  void NoteSubplans(const std::vector<ExpressionPtr>& expressions) {
+    for (const ExpressionPtr& expression : expressions) {
+      if (expression != nullptr && HasSubquery(expression)) Text(expression);
+    }
+  }
+
+  std::string Join(const std::vector<ExpressionPtr>& expressions) {
+    return absl::StrJoin(expressions, ", ",
+                         [this](std::string* out, const ExpressionPtr& expression) {
+                           absl::StrAppend(out, Text(expression));
+                         });
+  }
+
+  std::string Join(const std::vector<SortKey>& keys) {
+    return absl::StrJoin(keys, ", ", [this](std::string* out, const SortKey& key) {
+      absl::StrAppend(out, Text(key.expression), key.order.descending ? " DESC" : "");
+      if (key.order.nulls_first != key.order.descending)
+        absl::StrAppend(out, key.order.nulls_first ? " NULLS FIRST" : " NULLS LAST");
+    });
+  }
+
+  // Formats a span, for example "a = 1 and b >= 2 and b < 5".
+  std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
+    std::vector<std::string> terms;
+    const auto name = [&](size_t place) -> const std::string& {
+      const Column& column = scan.table->columns[scan.index->columns[place].column];
+      return column.is_index_expression() ? column.generated_text : column.name;
+    };
+    if (span.search) {
+      return absl::StrCat(name(span.search->column), " ", span.search->operator_name, " ",
+                          Text(span.prefix.front()));
+    }
+    for (size_t i = 0; i < span.prefix.size(); ++i) {
+      const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
+      const std::string value = Text(span.prefix[i]);
+      terms.push_back(
+          absl::StrCat(name(i), " = ", array ? absl::StrCat("ANY (", value, ")") : value));
+    }
+    const auto add = [&](const std::optional<KeySpan::Bound>& bound, const char* comparison) {
+      if (!bound.has_value()) return;
+      terms.push_back(absl::StrCat(name(span.prefix.size()), " ", comparison,
+                                   bound->inclusive ? "= " : " ", Text(bound->value)));
+    };
+    add(span.low, ">");
+    add(span.high, "<");
+    return absl::StrJoin(terms, " and ");
+  }
+
   void AddScan(const ScanPlan& plan) {
     const bool all = plan.spans.empty() && plan.index == &plan.table->primary();
     Title(all ? absl::StrCat("Seq Scan on ", NameOf(*plan.table))
               : absl::StrCat("Index Scan using ", plan.index->name, " on ", NameOf(*plan.table)));
     if (plan.backward) Title(" Backward");
+    AddArguments(plan.keys);
     for (size_t i = 0; i < plan.spans.size() && i < kSpansShown; ++i)
       Detail(i == 0 ? "Index Cond" : "        or", SpanText(plan.spans[i], plan));
     if (plan.spans.size() > kSpansShown)
       Detail("        or", absl::StrCat(plan.spans.size() - kSpansShown, " more"));
     if (plan.filter != nullptr)
-      Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter", ToText(*plan.filter));
+      Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter", Text(plan.filter));
     if (plan.hashed != nullptr)
       Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
-    if (plan.limit != nullptr) Detail("Limit", ToText(*plan.limit));
+    if (plan.limit != nullptr) Detail("Limit", Text(plan.limit));
     if (plan.lock == RowLock::kExclusive || plan.lock == RowLock::kDelete)
       Detail("Lock", "exclusive");
   }
@@ -293,11 +321,11 @@ class Explainer {
                const char* name) {
     std::vector<std::string> terms;
     for (size_t i = 0; i < left.size(); ++i)
-      terms.push_back(absl::StrCat(ToText(*left[i]), " = ", ToText(*right[i])));
+      terms.push_back(absl::StrCat(Text(left[i]), " = ", Text(right[i])));
     Detail(name, absl::StrJoin(terms, " and "));
   }
   void AddCondition(const ExpressionPtr& condition) {
-    if (condition != nullptr) Detail("Join Filter", ToText(*condition));
+    if (condition != nullptr) Detail("Join Filter", Text(condition));
   }
   void AddArguments(const std::vector<SubqueryArgument>& arguments) {
     if (arguments.empty()) return;
@@ -305,17 +333,16 @@ class Explainer {
     for (const SubqueryArgument& argument : arguments) {
       terms.push_back(absl::StrCat(
           ToText(*MakeExpression(argument.value->type, VariableRef{argument.variable})), " = ",
-          ToText(*argument.value)));
+          Text(argument.value)));
     }
     Detail("Arguments", absl::StrJoin(terms, ", "));
   }
-  static std::string TextOf(const AggregateCallPlan& call) {
+  std::string TextOf(const AggregateCallPlan& call) {
     std::string text =
         absl::StrCat(call.aggregate->name, "(", call.distinct ? "DISTINCT " : "",
                      call.aggregate->arguments.empty() ? "*" : Join(call.arguments),
                      call.order.empty() ? "" : absl::StrCat(" ORDER BY ", Join(call.order)), ")");
-    if (call.filter != nullptr)
-      absl::StrAppend(&text, " FILTER (WHERE ", ToText(*call.filter), ")");
+    if (call.filter != nullptr) absl::StrAppend(&text, " FILTER (WHERE ", Text(call.filter), ")");
     return text;
   }
 
@@ -324,7 +351,9 @@ class Explainer {
   std::vector<std::string>& lines_;
   const StepNote& note_;
   std::set<size_t> shown_;  // The materialized queries that have been written.
-  size_t title_ = 0;        // The line of the step that is being written.
+  std::set<size_t> subplans_shown_;
+  std::vector<const SubqueryExpression*> subplans_;  // The open steps still have to write these.
+  size_t title_ = 0;                                 // The line of the step that is being written.
   size_t indent_ = 0;
   size_t depth_ = 0;
 };

@@ -93,7 +93,6 @@ struct References {
     AttributeSet inside;
     References{&inside}.Add(node.query);
     References{&inside}.Add(node.value);
-    References{&inside}.Add(node.guard);
     inside.Remove(node.query->attributes);
     found->AddAll(inside);
   }

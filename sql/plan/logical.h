@@ -54,8 +54,6 @@ struct Subquery {
   RelationPtr query;
   ExpressionPtr value;  // Evaluated on the query's rows. Null for kExists.
   Attribute result = 0;
-  // A condition on the outer row. Unless it holds, the query does not run and the result is null.
-  ExpressionPtr guard = {};
 };
 
 // --- Operators ---

@@ -5,6 +5,7 @@
 //
 // A step's rows have `output.size()` columns. A ColumnRef in a step refers to its input row. In a
 // join that is the left row followed by the right row, and in a scan the scanned columns.
+// sql/exec/README.md lists the places in which an expression may wait.
 #ifndef SQL_PLAN_PLAN_H_
 #define SQL_PLAN_PLAN_H_
 
@@ -113,6 +114,8 @@ struct ScanPlan {
   // filter's columns.
   bool filter_at_shards = false;
   std::shared_ptr<const HashedScan> hashed = {};
+  // The keys that may wait. The scan computes them first, and `spans` read them as variables.
+  std::vector<SubqueryArgument> keys = {};
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second
@@ -306,7 +309,6 @@ struct SubqueryPlan {
   PlanPtr input;
   PlanPtr subquery;
   std::vector<SubqueryArgument> arguments;
-  ExpressionPtr guard = {};  // Rows for which it does not hold get null instead.
 };
 // The plan of a SubqueryExpression, whose arguments go into `variables`.
 struct Subplan {
@@ -346,9 +348,6 @@ struct InsertPlan {
     ExpressionPtr condition = {};
     // The views that the INSERT goes through, innermost first. Each must show the existing row.
     std::vector<ViewCondition> views = {};
-    // If set, reads that pair of rows from `working_table` and appends the results of subqueries.
-    PlanPtr subqueries = {};
-    size_t working_table = 0;
   };
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.

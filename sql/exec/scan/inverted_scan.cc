@@ -110,6 +110,7 @@ class PostingMerge {
 ScanPlan OnWholeTable(ScanPlan plan) {
   plan.index = &plan.table->primary();
   plan.spans.clear();
+  plan.keys.clear();
   return plan;
 }
 
@@ -122,7 +123,10 @@ class InvertedCursor final : public Cursor {
         reader_(&table_plan_, context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!merge_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    if (!merge_ && table_scan_ == nullptr) {
+      if (!plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
+      CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    }
     if (!merge_) co_return co_await table_scan_->Next();
     while (left_ > 0 && (reader_.has_more() || !candidates_.empty() || !merge_->done())) {
       if (!reader_.has_more() && candidates_.empty()) {

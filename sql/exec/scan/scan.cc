@@ -25,6 +25,7 @@ class ScanCursor final : public Cursor {
       : plan_(*plan), context_(*context), reader_(plan, context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
+    if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
     if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
     while (left_ > 0 && (reader_.has_more() || next_ < points_.size() + ranges_.size())) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await Read());

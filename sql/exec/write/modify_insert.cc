@@ -1,4 +1,5 @@
 // The cursor for INSERT.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -19,13 +20,17 @@ namespace {
 // could see the statement's own inserts.
 bool ReadsNoTable(const Plan& plan) {
   if (const auto* const filter = std::get_if<FilterPlan>(&plan.node)) {
-    return ReadsNoTable(*filter->input);
+    return !HasSubquery(filter->condition) && ReadsNoTable(*filter->input);
   }
-  if (const auto* const project = std::get_if<ProjectPlan>(&plan.node)) {
-    return ReadsNoTable(*project->input);
-  }
-  return std::holds_alternative<ValuesPlan>(plan.node) ||
-         std::holds_alternative<FunctionScanPlan>(plan.node);
+  const auto read_nothing = [](const std::vector<ExpressionPtr>& values) {
+    return std::ranges::none_of(values, HasSubquery);
+  };
+  if (const auto* const project = std::get_if<ProjectPlan>(&plan.node))
+    return read_nothing(project->expressions) && ReadsNoTable(*project->input);
+  if (const auto* const values = std::get_if<ValuesPlan>(&plan.node))
+    return std::ranges::all_of(values->rows, read_nothing);
+  const auto* const function = std::get_if<FunctionScanPlan>(&plan.node);
+  return function != nullptr && read_nothing(function->arguments);
 }
 
 class InsertCursor final : public Cursor {

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
@@ -156,14 +155,6 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
 Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row refused) {
   Row both = existing;
   std::move(refused.begin(), refused.end(), std::back_inserter(both));
-  if (conflict_.subqueries != nullptr) {
-    RowStore input(context_.memory);
-    CO_RETURN_IF_ERROR(input.Add(std::move(both)));
-    context_.working_tables[conflict_.working_table] = &input;
-    const CursorPtr subqueries = OpenPlan(*conflict_.subqueries, &context_);
-    CO_ASSIGN_OR_RETURN(Batch extended, co_await subqueries->Next());
-    both = std::move(extended.front());
-  }
   for (const auto& [view, condition] : conflict_.views) {
     Evaluator shown(*condition, On(&context_, &both), Evaluator::Use::kFilter);
     if (!shown.Run()) co_await shown.Finish();

@@ -79,7 +79,6 @@ absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preced
                     : id == TypeId::kNumeric ? kNumericType
                                              : kDoubleType;
   if (key->type.array || (!temporal && !IsNumber(id)) ||
-      VolatilityOf(*key) == Volatility::kVolatile ||
       !Resolver::CanCast(offset->type, type, CastContext::kImplicit))
     return NotSupported("RANGE with this offset and ORDER BY column", position);
   ASSIGN_OR_RETURN(offset, resolver->Cast(offset, type, CastContext::kImplicit, position));
@@ -198,6 +197,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
                                                               const Overloads& overloads,
                                                               int position) {
   Found inside{.share_subqueries = node.distinct};
+  if (node.filter != nullptr) inside.reach = Found::Reach::kSometimes;
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
   RETURN_IF_ERROR(CheckStar(node, position));
@@ -285,7 +285,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
   Type type;
   ExpressionBinder binder(&binding_, &scope_,
                           {.name = "a window", .aggregates = clause_.aggregates}, &found_);
+  const Found::Reach reach = found_.reach;
+  if (node.filter != nullptr) found_.reach = Found::Reach::kSometimes;
   RETURN_IF_ERROR(binder.BindWindowFunction(node, overloads, position, &plan, &type));
+  found_.reach = reach;
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
   for (const ExpressionPtr& key : plan.partition_by)
@@ -314,10 +317,15 @@ absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
                                        std::pair(frame.end, window.end_offset.get())}) {
     if (written == nullptr) continue;
     const int position = written->position;
-    ASSIGN_OR_RETURN(const ExpressionPtr offset, binder.Bind(*written));
+    ASSIGN_OR_RETURN(ExpressionPtr offset, binder.Bind(*written));
     if (scope_.HasAnyOf(DependenciesOf(found_, AttributesOf(*offset)))) {
       return SqlError(sqlstate::kInvalidColumnReference,
                       "a frame offset must not contain variables", position);
+    }
+    if (VolatilityOf(*offset) == Volatility::kVolatile) {
+      // An offset is computed once, as a subquery without outer references is.
+      ASSIGN_OR_RETURN(offset, AddSubquery(SubqueryPlan::Kind::kScalar, logical::OneRow(), offset,
+                                           offset->type, "offset"));
     }
     if (frame.unit == Frame::Unit::kRange) {
       RETURN_IF_ERROR(AddRangeBound(&binding_.resolver(), offset, bound == Frame::Bound::kPreceding,
@@ -362,7 +370,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::Fu
                                                                 const Overloads& overloads,
                                                                 int position) {
   // A function that waits may also stand where only one value can.
-  if (overloads.functions[0]->waits() && (!clause_.row_functions || !guards_.empty())) {
+  if (overloads.functions[0]->waits() &&
+      (!clause_.row_functions || found_.reach == Found::Reach::kSometimes)) {
     ASSIGN_OR_RETURN(const ExpressionPtr call, BindCall(node, overloads, position));
     return OnlyRowOf(call);
   }

@@ -29,11 +29,11 @@ bool IsRow(const syntax::Expression& expression) {
 }
 ExpressionPtr Boolean(bool value) { return MakeConstant(kBooleanType, Datum(value)); }
 
-}  // namespace
-
 ExpressionPtr OrFalse(ExpressionPtr expression) {
   return MakeExpression(kBooleanType, CoalesceExpression{{std::move(expression), Boolean(false)}});
 }
+
+}  // namespace
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
@@ -91,11 +91,14 @@ absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindConditions(
     const syntax::Expressions& terms, const char* of_what) {
   std::vector<ExpressionPtr> bound;
   bound.reserve(terms.size());
+  const Found::Reach reach = found_.reach;
   for (const syntax::ExpressionPtr& term : terms) {
     ASSIGN_OR_RETURN(ExpressionPtr one, Bind(*term));
     ASSIGN_OR_RETURN(one, ToCondition(std::move(one), of_what, term->position));
     bound.push_back(std::move(one));
+    found_.reach = Found::Reach::kSometimes;
   }
+  found_.reach = reach;
   return bound;
 }
 
@@ -306,7 +309,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
     ASSIGN_OR_RETURN(operand, Bind(*node.operand));
     operand = shared.Share(operand);
   }
-  const size_t outer_guards = guards_.size();
+  const Found::Reach reach = found_.reach;
   std::vector<std::pair<ExpressionPtr, ExpressionPtr>> whens;
   for (const syntax::Case::When& when : node.whens) {
     ASSIGN_OR_RETURN(ExpressionPtr condition, Bind(*when.condition));
@@ -318,16 +321,15 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
       ASSIGN_OR_RETURN(condition,
                        ToCondition(std::move(condition), "CASE/WHEN", when.condition->position));
     }
-    guards_.push_back(condition);
+    found_.reach = Found::Reach::kSometimes;
     ASSIGN_OR_RETURN(ExpressionPtr result, Bind(*when.result));
-    guards_.back() = Not(OrFalse(condition));
     whens.emplace_back(std::move(condition), std::move(result));
   }
   ExpressionPtr otherwise;
   if (node.otherwise != nullptr) {
     ASSIGN_OR_RETURN(otherwise, Bind(*node.otherwise));
   }
-  guards_.resize(outer_guards);
+  found_.reach = reach;
   ASSIGN_OR_RETURN(const ExpressionPtr body,
                    binding_.resolver().MakeCase(std::move(whens), std::move(otherwise), position));
   return WithoutRowFunctions(shared.Around(body), "CASE", position);
@@ -336,11 +338,12 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCoalesce(const syntax::Expressions& terms,
                                                              int position) {
   std::vector<ExpressionPtr> values;
+  const Found::Reach reach = found_.reach;
   for (const syntax::ExpressionPtr& term : terms) {
     ASSIGN_OR_RETURN(values.emplace_back(), Bind(*term));
-    guards_.push_back(IsNull(values.back()));
+    found_.reach = Found::Reach::kSometimes;
   }
-  guards_.resize(guards_.size() - terms.size());
+  found_.reach = reach;
   return WithoutRowFunctions(binding_.resolver().MakeCoalesce(std::move(values), position),
                              "COALESCE", position);
 }

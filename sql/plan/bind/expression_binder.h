@@ -2,10 +2,11 @@
 //
 // Subqueries, aggregates, window calls and set-returning functions cannot be evaluated on a single
 // row. The binder collects them in a Found and replaces each with an attribute. The caller then
-// places them in the logical tree.
+// places them in the logical tree. A subquery that a row may not reach stays in its expression.
 #ifndef SQL_PLAN_BIND_EXPRESSION_BINDER_H_
 #define SQL_PLAN_BIND_EXPRESSION_BINDER_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +45,16 @@ struct Found {
   // Expressions will be compared with each other, so a subquery that is written twice gets one
   // attribute.
   bool share_subqueries = false;
+  // Whether each row reaches the expression that is being bound.
+  enum class Reach : uint8_t {
+    kAlways,
+    // Other terms of WHERE precede it. They run before any step that needs the clause's rows.
+    kAfterTerms,
+    kSometimes,
+  };
+  Reach reach = Reach::kAlways;
+  // The subqueries that have stayed in their expressions, if `share_subqueries` is set.
+  std::vector<ExpressionPtr> inline_subqueries = {};
 };
 
 struct NamedValue {
@@ -157,6 +168,8 @@ class ExpressionBinder {
 
   Bound AddSubquery(SubqueryPlan::Kind kind, logical::RelationPtr query, ExpressionPtr value,
                     const Type& type, const char* name);
+  // Returns the value of an earlier subquery that is the same, or null.
+  ExpressionPtr FindSame(const logical::Subquery& subquery) const;
   Bound CompareWithAny(const syntax::Subquery& node, Query query, int position);
   Bound CompareRowWithAny(const syntax::Subquery& node, Query query, int position);
 
@@ -164,12 +177,7 @@ class ExpressionBinder {
   const Scope& scope_;
   const Clause clause_;
   Found& found_;
-  // The conditions under which the enclosing CASE and COALESCE reach the current expression.
-  std::vector<ExpressionPtr> guards_;
 };
-
-// Returns COALESCE(expression, false).
-ExpressionPtr OrFalse(ExpressionPtr expression);
 
 // Fails with 42883 if the value's type has no "equality" or "ordering" operator, like json.
 absl::Status CheckComparable(const Expression& value, const char* operation);

@@ -79,8 +79,6 @@ class FromBinder {
   absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
                                  const std::vector<std::string>& aliases,
                                  const std::vector<std::string>& more_aliases, int position);
-  static absl::Status AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
-                                    int position, RelationPtr* left, RelationPtr* right);
   absl::StatusOr<std::vector<std::string>> SharedColumns(const syntax::Join& node, const From& left,
                                                          const From& right, int position);
   absl::Status MergeColumns(const std::vector<std::string>& names, JoinKind kind, const Scope& left,
@@ -287,12 +285,10 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   RETURN_IF_ERROR(
       MergeColumns(shared, kind, left.scope, right.scope, position, &both, &conditions, &merged));
   if (node.on != nullptr && kind != JoinKind::kInner) {
-    Found found;
+    Found found{.reach = Found::Reach::kSometimes};  // Only pairs of rows reach the condition.
     ExpressionBinder binder(&binding_, &both, kJoinConditions, &found);
     ASSIGN_OR_RETURN(ExpressionPtr on, binder.BindCondition(*node.on));
     conditions.push_back(std::move(on));
-    RETURN_IF_ERROR(AddSubqueries(std::move(found.subqueries), kind, node.on->position,
-                                  &left.relation, &right.relation));
   }
   From from;
   if (kind == JoinKind::kInner) {
@@ -321,26 +317,6 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
     all.columns.push_back({column.name, binding_.Ref(column.attribute)});
   }
   return NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position);
-}
-
-// Attaches each subquery of ON to the join input that it refers to. If it refers to both, it goes
-// to the nullable side, which then runs once per row of the other side.
-absl::Status FromBinder::AddSubqueries(std::vector<logical::Subquery> subqueries, JoinKind kind,
-                                       int position, RelationPtr* left, RelationPtr* right) {
-  for (logical::Subquery& subquery : subqueries) {
-    // A guard could make the subquery depend on both sides.
-    subquery.guard = nullptr;
-    const AttributeSet wanted = OuterAttributesOf(subquery);
-    const bool of_left = wanted.HasAnyOf((*left)->attributes);
-    const bool of_both = of_left && wanted.HasAnyOf((*right)->attributes);
-    if (of_both && kind == JoinKind::kFull)
-      return NotSupported("a subquery in ON of a FULL JOIN that refers to both sides", position);
-    RelationPtr* const side = (of_both ? kind == JoinKind::kRight : of_left) ? left : right;
-    std::vector<logical::Subquery> one;
-    one.push_back(std::move(subquery));
-    *side = JoinSubqueries(std::move(*side), std::move(one));
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<std::string>> FromBinder::SharedColumns(const syntax::Join& node,

@@ -13,10 +13,12 @@ namespace {
 // A logical tree as flat lists, with its own attributes numbered in the order of their appearance.
 class SubqueryShape {
  public:
-  explicit SubqueryShape(const logical::Subquery& subquery) : outer_(OuterAttributesOf(subquery)) {
+  SubqueryShape(Binding* binding, const logical::Subquery& subquery)
+      : binding_(*binding), outer_(OuterAttributesOf(subquery)) {
     Add(subquery);
   }
 
+  bool is_volatile() const { return volatile_; }
   bool Matches(const SubqueryShape& other) const {
     return !volatile_ && numbers_ == other.numbers_ && names_ == other.names_ &&
            std::equal(expressions_.begin(), expressions_.end(), other.expressions_.begin(),
@@ -58,6 +60,10 @@ class SubqueryShape {
     if (expression == nullptr) return;
     volatile_ |= VolatilityOf(*expression) == Volatility::kVolatile;
     expressions_.push_back(Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+      if (const auto* const inner = As<SubqueryExpression>(part)) {
+        Add(binding_.inline_subqueries()[inner->number].subquery);
+        return MakeExpression(part->type, SubqueryExpression());
+      }
       const ColumnRef* const column = As<ColumnRef>(part);
       return column == nullptr ? nullptr : MakeColumnRef(part->type, NumberOf(column->slot), {});
     }));
@@ -124,6 +130,7 @@ class SubqueryShape {
   }
   void Add(const logical::SetOperation::Input& node) { AddAll(node.relation, node.values); }
 
+  Binding& binding_;
   const AttributeSet outer_;
   std::map<Attribute, size_t> own_;
   std::map<size_t, size_t> working_tables_;
@@ -135,9 +142,13 @@ class SubqueryShape {
 
 }  // namespace
 
-bool SameSubquery(const logical::Subquery& a, const logical::Subquery& b) {
+bool SameSubquery(Binding* binding, const logical::Subquery& a, const logical::Subquery& b) {
   return a.kind == b.kind && a.query->node.index() == b.query->node.index() &&
-         SubqueryShape(a).Matches(SubqueryShape(b));
+         SubqueryShape(binding, a).Matches(SubqueryShape(binding, b));
+}
+
+bool IsVolatile(Binding* binding, const logical::Subquery& subquery) {
+  return SubqueryShape(binding, subquery).is_volatile();
 }
 
 }  // namespace sql

@@ -2,13 +2,16 @@
 #ifndef SQL_PLAN_BIND_SAME_SUBQUERY_H_
 #define SQL_PLAN_BIND_SAME_SUBQUERY_H_
 
+#include "sql/plan/binding.h"
 #include "sql/plan/logical.h"
 
 namespace sql {
 
 // Whether both have the same steps and expressions apart from the numbers of their own attributes,
 // and call no volatile function. They then give the same value for every outer row.
-bool SameSubquery(const logical::Subquery& a, const logical::Subquery& b);
+bool SameSubquery(Binding* binding, const logical::Subquery& a, const logical::Subquery& b);
+// Whether two runs for the same outer row may differ.
+bool IsVolatile(Binding* binding, const logical::Subquery& subquery);
 
 }  // namespace sql
 

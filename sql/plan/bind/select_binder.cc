@@ -97,6 +97,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
                                                 .wait = LockWaitOf(select_)});
   }
   RETURN_IF_ERROR(AddRowFunctions());
+  if (select_.offset != nullptr) ComputeEffects();
   ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, scope_, std::move(relation_)));
   // Subqueries of the select list run only for the rows that remain after LIMIT.
   relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
@@ -253,10 +254,8 @@ absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
   }
   for (logical::FunctionScan& function : found_.row_functions)
     RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
-  for (logical::Subquery& subquery : found_.subqueries) {
-    RETURN_IF_ERROR(grouping->Regroup(&subquery.guard));
+  for (const logical::Subquery& subquery : found_.subqueries)
     RETURN_IF_ERROR(grouping->Check(subquery));
-  }
   return absl::OkStatus();
 }
 
@@ -351,6 +350,15 @@ void SelectBinder::Compute(const std::vector<size_t>& columns) {
   if (computed.empty()) return;
   relation_ =
       logical::Make(logical::Extend{.input = std::move(relation_), .columns = std::move(computed)});
+}
+
+// As in PostgreSQL, calls such as nextval() also run for the rows that OFFSET skips.
+void SelectBinder::ComputeEffects() {
+  std::vector<size_t> columns;
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    if (HasEffects(columns_[i].value)) columns.push_back(i);
+  }
+  Compute(columns);
 }
 
 void SelectBinder::Deduplicate() {

@@ -46,6 +46,7 @@ class SelectBinder {
   // Sets the lock mode of the scans. Returns the tables whose rows a LockRows step must lock.
   std::vector<TableColumns> LockTables();
   absl::Status CheckDistinct() const;
+  void ComputeEffects();
   void Deduplicate();
   void Sort();
   // Turns these output columns into attributes, so that each is evaluated only once.

@@ -1,10 +1,12 @@
 // Binds subqueries in expressions. EXISTS and IN conjuncts of WHERE become semi or anti joins.
-// Other subqueries become an extra column of the row.
+// Other subqueries become an extra column of the row if every row reaches them, and else a step of
+// their expression.
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/query_binder.h"
@@ -124,7 +126,7 @@ class WhereBinder {
     const Membership membership = AsMembership(term);
     if (membership.subquery != nullptr) return AddMembership(membership, term.position);
     ASSIGN_OR_RETURN(ExpressionPtr condition, binder_.BindCondition(term));
-    conditions_.push_back(std::move(condition));
+    AddCondition(std::move(condition));
     return absl::OkStatus();
   }
 
@@ -175,12 +177,25 @@ class WhereBinder {
       return absl::OkStatus();
     }
     query.relation = Filter(std::move(query.relation), std::move(join.conditions));
+    // As in PostgreSQL, an EXISTS that is the same for all rows is tested before they are read.
+    const Found::Reach reach = found_.reach;
+    if (exists && only_row_terms_) found_.reach = Found::Reach::kAlways;
     ASSIGN_OR_RETURN(ExpressionPtr condition,
                      binder_.BindSubquery(node, std::move(query), position));
+    found_.reach = reach;
     if (membership.negated)
       condition = MakeExpression(kBooleanType, NotExpression{std::move(condition)});
-    conditions_.push_back(std::move(condition));
+    AddCondition(std::move(condition));
     return absl::OkStatus();
+  }
+
+  // The condition guards the subqueries of the terms that follow.
+  void AddCondition(ExpressionPtr condition) {
+    const bool runs_first = !Waits(*condition) && VolatilityOf(*condition) != Volatility::kVolatile;
+    found_.reach =
+        std::max(found_.reach, runs_first ? Found::Reach::kAfterTerms : Found::Reach::kSometimes);
+    only_row_terms_ &= runs_first && AttributesOf(*condition).HasAnyOf(given_);
+    conditions_.push_back(std::move(condition));
   }
 
   bool AreNeverNull(const std::vector<ExpressionPtr>& left, const logical::Relation& query,
@@ -199,6 +214,7 @@ class WhereBinder {
   Found found_;
   ExpressionBinder binder_;
   Conditions conditions_;
+  bool only_row_terms_ = true;  // All of `conditions_` test the rows as these are read.
   std::vector<logical::PairJoin> joins_;
 };
 
@@ -232,19 +248,42 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
   const Attribute result = binding_.Add(name, type);
   logical::Subquery subquery{
       .kind = kind, .query = std::move(query), .value = std::move(value), .result = result};
-  // A volatile condition cannot be evaluated a second time, so it and the later ones guard nothing.
-  const auto repeatable = std::ranges::find_if(guards_, [](const ExpressionPtr& guard) {
-    return VolatilityOf(*guard) == Volatility::kVolatile;
-  });
-  if (repeatable != guards_.begin()) subquery.guard = MakeAnd({guards_.begin(), repeatable});
-  for (logical::Subquery& other : found_.subqueries) {
-    if (!found_.share_subqueries || !SameSubquery(other, subquery)) continue;
-    if (!other.guard || !subquery.guard || !Alike(*other.guard, *subquery.guard))
-      other.guard = nullptr;
-    return binding_.Ref(other.result);
+  if (ExpressionPtr same = FindSame(subquery)) return same;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const AttributeSet outer = OuterAttributesOf(subquery);
+  // Each extra column is a step that copies the layout of those before it.
+  constexpr size_t kColumnsMax = 32;
+  const bool reached = found_.reach == Found::Reach::kAlways ||
+                       (found_.reach == Found::Reach::kAfterTerms && scope_.HasAnyOf(outer));
+  if (reached && found_.subqueries.size() < kColumnsMax) {
+    found_.subqueries.push_back(std::move(subquery));
+    return binding_.Ref(result);
   }
-  found_.subqueries.push_back(std::move(subquery));
-  return binding_.Ref(result);
+  SubqueryExpression node{.number = binding_.inline_subqueries().size(),
+                          .arguments = {},
+                          .is_volatile = IsVolatile(&binding_, subquery)};
+  Binding::InlineSubquery& kept = binding_.inline_subqueries().emplace_back(std::move(subquery));
+  outer.ForEach([&](Attribute attribute) {
+    kept.outer.push_back(attribute);
+    node.arguments.push_back(binding_.Ref(attribute));
+  });
+  ExpressionPtr expression = MakeExpression(type, std::move(node));
+  if (found_.share_subqueries) found_.inline_subqueries.push_back(expression);
+  return expression;
+}
+
+ExpressionPtr ExpressionBinder::FindSame(const logical::Subquery& subquery) const {
+  if (!found_.share_subqueries) return nullptr;
+  for (const logical::Subquery& other : found_.subqueries) {
+    if (SameSubquery(&binding_, other, subquery)) return binding_.Ref(other.result);
+  }
+  for (const ExpressionPtr& other : found_.inline_subqueries) {
+    const size_t number = As<SubqueryExpression>(other)->number;
+    if (runtime::Interrupted()) break;
+    if (SameSubquery(&binding_, binding_.inline_subqueries()[number].subquery, subquery))
+      return other;
+  }
+  return nullptr;
 }
 
 absl::StatusOr<Query> ExpressionBinder::BindInnerQuery(const syntax::Select& select) {

@@ -330,4 +330,12 @@ class PathChooser {
 
 AccessPath ChooseAccess(const AccessRequest& request) { return PathChooser(request).Choose(); }
 
+void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace) {
+  for (KeySpan& span : path->spans) {
+    for (ExpressionPtr& value : span.prefix) value = replace(value);
+    if (span.low) span.low->value = replace(span.low->value);
+    if (span.high) span.high->value = replace(span.high->value);
+  }
+}
+
 }  // namespace sql

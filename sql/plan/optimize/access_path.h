@@ -9,6 +9,7 @@
 #include <limits>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "sql/catalog/table.h"
 #include "sql/expression/expression.h"
 #include "sql/plan/attribute.h"
@@ -43,6 +44,9 @@ struct AccessPath {
 };
 
 AccessPath ChooseAccess(const AccessRequest& request);
+
+// Replaces each value in the spans of `path` with the result of `replace`.
+void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace);
 
 }  // namespace sql
 

@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/guarded_keys.h"
 
 namespace sql {
 namespace {
@@ -54,19 +55,38 @@ const logical::Scan* AsStoredTable(const logical::Relation& relation) {
 }
 
 // A volatile condition that names no table, such as random() < 0.1, runs for each joined row.
-// So does a condition that may wait.
+// A condition with a subquery follows the subqueries among the inputs, which may guard it.
 bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
-  if (Waits(condition)) return true;
+  const auto is_subquery = [](const logical::RelationPtr& input) {
+    return logical::As<logical::Subquery>(input) != nullptr;
+  };
+  const auto* const call = std::get_if<Call>(&condition.node);
+  const bool may_be_key = call != nullptr && call->function->comparison != Comparison::kNone;
+  if (!may_be_key && std::ranges::any_of(join.inputs, is_subquery) && Waits(condition)) return true;
   if (join.inputs.size() == 1 || VolatilityOf(condition) != Volatility::kVolatile) return false;
   const AttributeSet used = AttributesOf(condition);
   return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
-    return logical::As<logical::Subquery>(input) == nullptr && input->attributes.HasAnyOf(used);
+    return !is_subquery(input) && input->attributes.HasAnyOf(used);
   });
 }
 
 bool IsEquality(const ExpressionPtr& condition) {
   const Call* const call = As<Call>(condition);
   return call != nullptr && call->function->comparison == Comparison::kEqual;
+}
+
+// If the condition can be the key of a hash join, returns the position of its left operand. As in
+// PostgreSQL, a call with effects runs for each pair of rows instead.
+std::optional<size_t> LeftSideOfKey(const ExpressionPtr& condition, const AttributeSet& left,
+                                    const AttributeSet& right) {
+  if (!IsEquality(condition) || HasEffects(condition)) return std::nullopt;
+  for (const size_t side : {0, 1}) {
+    const AttributeSet a = AttributesOf(*As<Call>(condition)->arguments[side]);
+    const AttributeSet b = AttributesOf(*As<Call>(condition)->arguments[1 - side]);
+    if (a.HasAnyOf(left) && !a.HasAnyOf(right) && b.HasAnyOf(right) && !b.HasAnyOf(left))
+      return side;
+  }
+  return std::nullopt;
 }
 
 // If the equalities cover a unique key of a table on either side, each row of the other side
@@ -210,10 +230,16 @@ size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
 size_t JoinPlanner::ChooseNext(double rows) const {
   size_t next = inputs_.size();
   std::tuple<bool, bool, double> least;
+  bool has_subquery = false;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     const Input& input = inputs_[i];
     if (input.joined || !joined_.HasAll(input.outer)) continue;
     if (runtime::Interrupted()) return i;  // The plan will be discarded.
+    // Correlated subqueries run in their written order, because one may guard the next.
+    if (!input.outer.empty() &&
+        std::holds_alternative<logical::Subquery>(input.right.relation->node) &&
+        std::exchange(has_subquery, true))
+      continue;
     const Conditions conditions = ConditionsWith(input);
     const Way way = FindWay(JoinKind::kInner, rows, input.right, conditions, {});
     // A join that may multiply the rows waits for those that cannot. A cross product with a table
@@ -388,6 +414,9 @@ JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Rig
 
 Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
                        const AttributeSet& wanted) {
+  // NOT IN tells a null key from a key that has no match.
+  if (kind != JoinKind::kNullAnti) GuardKeys(right.relation->attributes, &conditions);
+  if (kind == JoinKind::kFull) GuardKeys(SetOf(left.layout), &conditions);
   Way way = FindWay(kind, left.plan->rows, right, conditions, wanted);
   if (kind != JoinKind::kInner && kind != JoinKind::kLeft && kind != JoinKind::kFull)
     way.rows = std::min(way.rows, left.plan->rows);
@@ -404,7 +433,7 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
       AddAttributes(*condition, &below.attributes);
     other = planner_.Filter(planner_.Build(*right.relation, below), right.conditions);
   }
-  return HashOrLoop(kind, std::move(left), std::move(other), conditions, way.rows);
+  return HashOrLoop(kind, std::move(left), std::move(other), std::move(conditions), way.rows);
 }
 
 Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
@@ -413,7 +442,10 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
   // Conditions that the spans do not imply filter either the right row or the joined row.
   const AttributeSet& own = right.relation->attributes;
   Conditions both = std::move(path.filter);
+  Conditions waiting = TakeWaiting(&both);
   path.filter = TakeWithin(&both, own, SetOf(left.layout));
+  MoveBehind(&both, std::move(waiting));
+  ReplaceKeys(&path, [&](const ExpressionPtr& key) { return planner_.Precomputed(key, &left); });
   AttributeSet read = wanted;
   for (const ExpressionPtr& condition : both) AddAttributes(*condition, &read);
   const Layout columns = PhysicalPlanner::LayoutOf(right.scan->table, read, path.filter);
@@ -471,7 +503,7 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
                            OrderingAfter(kind, std::move(left->ordering)));
 }
 
-Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditions& conditions,
+Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, Conditions conditions,
                              double rows) {
   // Keep the smaller side in memory, unless the left side's order avoids a sort.
   const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
@@ -479,31 +511,29 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, const Conditi
     std::swap(left, right);
   const AttributeSet in_left = SetOf(left.layout);
   const AttributeSet in_right = SetOf(right.layout);
+
+  HashJoinPlan hash;
+  hash.kind = kind;
+  Conditions others;
+  for (ExpressionPtr& condition : conditions) {
+    const std::optional<size_t> side = LeftSideOfKey(condition, in_left, in_right);
+    if (!side) {
+      others.push_back(condition);
+      continue;
+    }
+    std::vector<ExpressionPtr> keys = PartsOf(*condition);
+    keys[*side] = planner_.Precomputed(keys[*side], &left);
+    keys[1 - *side] = planner_.Precomputed(keys[1 - *side], &right);
+    hash.left_keys.push_back(planner_.Lower(keys[*side], left.layout));
+    hash.right_keys.push_back(planner_.Lower(keys[1 - *side], right.layout));
+    condition = WithParts(*condition, std::move(keys));
+  }
   Layout both = left.layout;
   both.insert(both.end(), right.layout.begin(), right.layout.end());
   const bool left_only =
       kind == JoinKind::kSemi || kind == JoinKind::kAnti || kind == JoinKind::kNullAnti;
   Layout layout = left_only ? left.layout : both;
   Ordering ordering = OrderingAfter(kind, std::move(left.ordering));
-
-  HashJoinPlan hash;
-  hash.kind = kind;
-  Conditions others;
-  for (const ExpressionPtr& condition : conditions) {
-    const Call* const call = IsEquality(condition) ? As<Call>(condition) : nullptr;
-    bool is_key = false;
-    for (const size_t side : {0, 1}) {
-      if (call == nullptr || is_key) break;
-      const AttributeSet a = AttributesOf(*call->arguments[side]);
-      const AttributeSet b = AttributesOf(*call->arguments[1 - side]);
-      is_key = a.HasAnyOf(in_left) && !a.HasAnyOf(in_right) && b.HasAnyOf(in_right) &&
-               !b.HasAnyOf(in_left);
-      if (!is_key) continue;
-      hash.left_keys.push_back(planner_.Lower(call->arguments[side], left.layout));
-      hash.right_keys.push_back(planner_.Lower(call->arguments[1 - side], right.layout));
-    }
-    if (!is_key) others.push_back(condition);
-  }
   // NOT IN must detect a null condition, which a hash join can do only for its keys.
   if (hash.left_keys.empty() || (kind == JoinKind::kNullAnti && !others.empty())) {
     NestedLoopPlan loop{.kind = kind, .left = std::move(left.plan), .right = std::move(right.plan)};

@@ -73,7 +73,7 @@ class JoinPlanner {
   // leaves `left` unchanged.
   std::optional<Step> Merge(JoinKind kind, Step* left, const Right& right,
                             const Conditions& conditions, const Wanted& wanted);
-  Step HashOrLoop(JoinKind kind, Step left, Step right, const Conditions& conditions, double rows);
+  Step HashOrLoop(JoinKind kind, Step left, Step right, Conditions conditions, double rows);
 
   PhysicalPlanner& planner_;
   std::vector<Input> inputs_;

@@ -100,6 +100,12 @@ ExpressionPtr PhysicalPlanner::Lower(const ExpressionPtr& expression, const Layo
         call != nullptr && call->function->strict &&
         std::any_of(call->arguments.begin(), call->arguments.end(), IsWrittenNull))
       return MakeConstant(part->type, Datum());
+    if (const auto* const subquery = As<SubqueryExpression>(part)) {
+      SubqueryExpression lowered = *subquery;
+      lowered.arguments = Lower(subquery->arguments, layout);
+      lowered.plan = SubplanOf(*subquery);
+      return MakeExpression(part->type, std::move(lowered));
+    }
     const ColumnRef* const column = As<ColumnRef>(part);
     if (column == nullptr) return nullptr;
     const auto place = std::find(layout.begin(), layout.end(), column->slot);
@@ -124,27 +130,48 @@ std::vector<SortKey> PhysicalPlanner::Lower(const std::vector<SortKey>& keys,
   return lowered;
 }
 
-ExpressionPtr PhysicalPlanner::LowerOn(const ExpressionPtr& expression, Step* input) {
+ExpressionPtr PhysicalPlanner::Append(const ExpressionPtr& expression, Step* input) {
+  ExpressionPtr lowered = Lower(expression, input->layout);
+  // One step computes all values, so that it finishes a row before it begins the next.
+  const auto* const last = std::get_if<ProjectPlan>(&input->plan->node);
+  if (last == nullptr || !last->appends) {
+    *input = MakeStep(ProjectPlan{.input = input->plan, .expressions = {}, .appends = true},
+                      input->layout, input->plan->rows, input->ordering);
+  }
+  const Attribute attribute = binding_.Add("computed", expression->type);
+  std::get<ProjectPlan>(input->plan->node).expressions.push_back(std::move(lowered));
+  input->plan->output.push_back(OutputOf(attribute));
+  input->layout.push_back(attribute);
+  return binding_.Ref(attribute);
+}
+
+ExpressionPtr PhysicalPlanner::LowerOn(const ExpressionPtr& expression, Step* input,
+                                       const ExpressionPtr& filter) {
   if (expression == nullptr || !Waits(*expression)) return Lower(expression, input->layout);
-  Layout layout = input->layout;
-  ProjectPlan project{.input = input->plan, .expressions = {}};
-  for (const Attribute attribute : layout)
-    project.expressions.push_back(Lower(binding_.Ref(attribute), layout));
-  project.expressions.push_back(Lower(expression, layout));
-  layout.push_back(binding_.Add("call", expression->type));
-  *input = MakeStep(std::move(project), layout, input->plan->rows, input->ordering);
-  return Lower(binding_.Ref(layout.back()), layout);
+  const Type& type = expression->type;
+  const ExpressionPtr value =
+      filter == nullptr ? expression
+                        : MakeExpression(type, CaseExpression{{{filter, expression}},
+                                                              MakeConstant(type, Datum())});
+  return Lower(Append(value, input), input->layout);
 }
 
 std::vector<ExpressionPtr> PhysicalPlanner::LowerOn(std::vector<ExpressionPtr> expressions,
-                                                    Step* input) {
-  for (ExpressionPtr& expression : expressions) expression = LowerOn(expression, input);
+                                                    Step* input, const ExpressionPtr& filter) {
+  for (ExpressionPtr& expression : expressions) expression = LowerOn(expression, input, filter);
   return expressions;
 }
 
-std::vector<SortKey> PhysicalPlanner::LowerOn(std::vector<SortKey> keys, Step* input) {
-  for (SortKey& key : keys) key.expression = LowerOn(key.expression, input);
+std::vector<SortKey> PhysicalPlanner::LowerOn(std::vector<SortKey> keys, Step* input,
+                                              const ExpressionPtr& filter) {
+  for (SortKey& key : keys) key.expression = LowerOn(key.expression, input, filter);
   return keys;
+}
+
+ExpressionPtr PhysicalPlanner::RepeatableFilter(const ExpressionPtr& filter, Step* input) {
+  if (filter == nullptr) return nullptr;
+  return VolatilityOf(*filter) == Volatility::kVolatile ? Append(filter, input)
+                                                        : Precomputed(filter, input);
 }
 
 // --- Steps ---
@@ -293,7 +320,7 @@ Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wante
   Wanted below = Below(wanted, node.input->attributes);
   std::vector<const logical::Computed*> computed;
   for (const logical::Computed& column : node.columns) {
-    if (!wanted.attributes.Has(column.attribute) && !Waits(*column.value)) continue;
+    if (!wanted.attributes.Has(column.attribute) && !HasEffects(column.value)) continue;
     computed.push_back(&column);
     AddAttributes(*column.value, &below.attributes);
   }
@@ -349,9 +376,10 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
   }
   for (const logical::Aggregation::Call* call : calls) {
     AggregateCallPlan lowered = call->plan;
-    lowered.arguments = LowerOn(lowered.arguments, &input);
-    lowered.filter = LowerOn(lowered.filter, &input);
-    lowered.order = LowerOn(lowered.order, &input);
+    const ExpressionPtr filter = RepeatableFilter(lowered.filter, &input);
+    lowered.filter = Lower(filter, input.layout);
+    lowered.arguments = LowerOn(lowered.arguments, &input, filter);
+    lowered.order = LowerOn(lowered.order, &input, filter);
     aggregate.aggregates.push_back(std::move(lowered));
     layout.push_back(call->result);
   }
@@ -368,6 +396,38 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
   return MakeStep(std::move(aggregate), std::move(layout), rows, std::move(ordering));
 }
 
+void PhysicalPlanner::PrecomputeKeys(std::vector<WindowCallPlan>* calls, Step* input) {
+  std::vector<std::pair<ExpressionPtr, ExpressionPtr>> known;  // Each key, and its column.
+  const auto find = [&](const ExpressionPtr& value) -> ExpressionPtr {
+    for (const auto& [key, column] : known) {
+      if (AlikeButForType(*key, *value)) return Relabelled(column, value->type);
+    }
+    return nullptr;
+  };
+  const auto precompute = [&](ExpressionPtr* key) {
+    if (!Waits(**key) && VolatilityOf(**key) != Volatility::kVolatile) return;
+    if (find(*key) == nullptr) known.emplace_back(*key, Append(*key, input));
+    *key = find(*key);
+  };
+  for (WindowCallPlan& call : *calls) {
+    for (ExpressionPtr& key : call.partition_by) precompute(&key);
+    for (SortKey& key : call.order_by) precompute(&key.expression);
+    for (ExpressionPtr& bound : call.bounds) bound = Rewrite(bound, find);
+  }
+  // As in PostgreSQL, arguments with effects are computed in the order of their window.
+  const auto first = std::ranges::find_if(*calls, [](const WindowCallPlan& call) {
+    return std::ranges::any_of(call.arguments, HasEffects) ||
+           (call.filter != nullptr && HasEffects(call.filter));
+  });
+  if (first == calls->end()) return;
+  std::vector<SortKey> keys = first->order_by;
+  for (size_t i = first->partition_by.size(); i-- > 0;)
+    keys.insert(keys.begin(), {first->partition_by[i], {}});
+  if (keys.empty()) return;
+  *input = MakeStep(SortPlan{.input = input->plan, .keys = Lower(keys, input->layout)},
+                    input->layout, input->plan->rows);
+}
+
 Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wanted) {
   AttributeSet used = wanted.attributes;
   for (const logical::Window::Call& call : node.calls) {
@@ -379,14 +439,15 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
   }
   Step input = Build(*node.input, AllRows(used));
   WindowPlan window;
-  for (const logical::Window::Call& call : node.calls) {
-    WindowCallPlan lowered = call.plan;
-    lowered.arguments = LowerOn(lowered.arguments, &input);
-    lowered.partition_by = LowerOn(lowered.partition_by, &input);
-    lowered.order_by = LowerOn(lowered.order_by, &input);
-    lowered.bounds = LowerOn(lowered.bounds, &input);
-    lowered.filter = LowerOn(lowered.filter, &input);
-    window.calls.push_back(std::move(lowered));
+  for (const logical::Window::Call& call : node.calls) window.calls.push_back(call.plan);
+  PrecomputeKeys(&window.calls, &input);
+  for (WindowCallPlan& call : window.calls) {
+    call.partition_by = Lower(call.partition_by, input.layout);
+    call.order_by = Lower(call.order_by, input.layout);
+    call.bounds = LowerOn(call.bounds, &input);
+    const ExpressionPtr filter = RepeatableFilter(call.filter, &input);
+    call.filter = Lower(filter, input.layout);
+    call.arguments = LowerOn(call.arguments, &input, filter);
   }
   Layout layout = input.layout;
   for (const logical::Window::Call& call : node.calls) layout.push_back(call.result);
@@ -428,7 +489,11 @@ Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted)
 
 // Returns LIMIT plus OFFSET, or null if the sum cannot be expressed at planning time.
 ExpressionPtr PhysicalPlanner::FirstRows(const logical::Limit& limit) {
-  if (limit.count == nullptr || limit.offset == nullptr) return limit.count;
+  // The steps below would compute the count a second time.
+  if (limit.count == nullptr || Waits(*limit.count) ||
+      VolatilityOf(*limit.count) == Volatility::kVolatile)
+    return nullptr;
+  if (limit.offset == nullptr) return limit.count;
   const Constant* const count = As<Constant>(limit.count);
   const Constant* const offset = As<Constant>(limit.offset);
   if (count == nullptr || offset == nullptr || count->value.is_null()) return nullptr;

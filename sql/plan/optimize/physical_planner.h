@@ -70,6 +70,14 @@ class PhysicalPlanner {
                                    const Layout& layout);
   std::vector<SortKey> Lower(const std::vector<SortKey>& keys, const Layout& layout);
 
+  // Makes `*input` append the value of `expression` to each row, and returns a reference to that
+  // attribute. Positions in the input's rows stay valid.
+  ExpressionPtr Append(const ExpressionPtr& expression, Step* input);
+  // Does that if the expression waits, and else returns the expression.
+  ExpressionPtr Precomputed(const ExpressionPtr& expression, Step* input) {
+    return Waits(*expression) ? Append(expression, input) : expression;
+  }
+
   Step MakeStep(Plan::Node node, Layout layout, double rows, Ordering ordering = {});
   Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
   Step Project(Step input, const std::vector<Query::Column>& columns);
@@ -127,11 +135,21 @@ class PhysicalPlanner {
   // Returns the assignments that set a subquery's variables from an outer row of `layout`.
   Arguments ArgumentsOf(const Frame& frame, const Layout& layout);
   ExpressionPtr FirstRows(const logical::Limit& limit);
-  // Lowers an expression for a step that cannot wait. If the expression may wait, a projection on
-  // top of `input` computes it instead. Positions in the input's rows stay valid.
-  ExpressionPtr LowerOn(const ExpressionPtr& expression, Step* input);
-  std::vector<ExpressionPtr> LowerOn(std::vector<ExpressionPtr> expressions, Step* input);
-  std::vector<SortKey> LowerOn(std::vector<SortKey> keys, Step* input);
+  // Lowers Precomputed(`expression`), for a step that cannot wait. An expression that waits is
+  // computed only where `filter`, which may be null, holds.
+  ExpressionPtr LowerOn(const ExpressionPtr& expression, Step* input,
+                        const ExpressionPtr& filter = nullptr);
+  std::vector<ExpressionPtr> LowerOn(std::vector<ExpressionPtr> expressions, Step* input,
+                                     const ExpressionPtr& filter = nullptr);
+  std::vector<SortKey> LowerOn(std::vector<SortKey> keys, Step* input,
+                               const ExpressionPtr& filter = nullptr);
+  // Returns the FILTER of an aggregate in a form that can be tested twice. It may be null.
+  ExpressionPtr RepeatableFilter(const ExpressionPtr& filter, Step* input);
+  // Computes the volatile and waiting keys of the windows below them, each once for a row.
+  void PrecomputeKeys(std::vector<WindowCallPlan>* calls, Step* input);
+  std::shared_ptr<const Subplan> SubplanOf(const SubqueryExpression& expression);
+  // Builds the plan of a subquery, whose outer references `frame` collects.
+  PlanPtr BuildSubquery(const logical::Subquery& subquery, Frame* frame);
   // Gives the scan `step` a HashedScan if that pays off. `cost` is the cost of one run.
   void AddHashedScan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                      const Wanted& wanted, double cost, Step* step);

@@ -44,6 +44,7 @@ ExpressionPtr RestrictionOf(const ExpressionPtr& condition, const AttributeSet& 
   OrExpression restriction;
   for (const ExpressionPtr& branch : any->terms) {
     Conditions terms = TermsOf(branch);
+    TakeWaiting(&terms);  // A subquery would run twice, and without its guards.
     Conditions within = TakeWithin(&terms, own, others);
     if (within.empty()) return nullptr;
     restriction.terms.push_back(MakeAnd(std::move(within)));

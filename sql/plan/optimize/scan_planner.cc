@@ -6,7 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/physical_planner.h"
+#include "sql/plan/optimize/rewrite.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -66,11 +68,14 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
 Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                            const Wanted& wanted) {
   const TableColumns& table = scan.table;
+  AttributeSet own;
+  own.AddRange(table.first, table.table->columns.size());
+  GuardKeys(own, &conditions);
   if (table.table->indexes.empty()) {
     Layout layout = LayoutOf(table, wanted.attributes, conditions);
     SystemViewPlan view{.view = table.table, .columns = {}};
     for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
-    if (frame_ == nullptr || !frame_->repeated || table.table->sequence ||
+    if (frame_ == nullptr || !frame_->repeated || table.table->sequence || AnyWaits(conditions) ||
         VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
       return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
     }
@@ -91,16 +96,29 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   // Without locks, a row need not match the index entry that led to it.
   if (scan.lock == RowLock::kNone) path.filter = conditions;
   Layout layout = LayoutOf(table, wanted.attributes, path.filter);
+  const Conditions waiting = TakeWaiting(&path.filter);
+  std::vector<SubqueryArgument> keys;
+  ReplaceKeys(&path, [&](const ExpressionPtr& key) {
+    if (!Waits(*key)) return key;
+    keys.push_back({.variable = binding_.AddVariable(), .value = Lower(key, {})});
+    return MakeExpression(key->type, VariableRef{keys.back().variable});
+  });
   ScanPlan plan = MakeScan(scan, path, layout, {});
+  plan.keys = std::move(keys);
   const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries;
   plan.filter_at_shards =
       is_long && plan.filter != nullptr && IsShared(scan.lock) && 2 * path.rows <= path.entries;
   double rows = path.rows;
   if (path.ordering.Satisfies(wanted.order)) {
     rows = std::min(rows, wanted.rows);
-    plan.limit = Lower(wanted.first, {});
+    if (waiting.empty()) plan.limit = Lower(wanted.first, {});
   }
   Step step = MakeStep(std::move(plan), std::move(layout), rows, std::move(path.ordering));
+  if (AnyWaits(conditions)) {
+    step = Filter(std::move(step), waiting);
+    step.plan->rows = rows;
+    return step;
+  }
   step.long_scan = is_long;
   if (frame_ != nullptr && frame_->repeated && IsShared(scan.lock))
     AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
@@ -215,9 +233,8 @@ PhysicalPlanner::Arguments PhysicalPlanner::ArgumentsOf(const Frame& frame, cons
   return arguments;
 }
 
-Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
-  Frame frame = FrameFor(OuterAttributesOf(*subquery.query));
-  frame_ = &frame;
+PlanPtr PhysicalPlanner::BuildSubquery(const logical::Subquery& subquery, Frame* frame) {
+  frame_ = frame;
   Wanted wanted;
   std::vector<Query::Column> columns;
   if (subquery.value != nullptr) {
@@ -227,14 +244,33 @@ Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
   if (subquery.kind == SubqueryPlan::Kind::kExists) wanted.rows = 1;
   Step query = Build(*subquery.query, wanted);
   if (subquery.value != nullptr) query = Project(std::move(query), columns);
-  frame_ = frame.around;
+  frame_ = frame->around;
+  return query.plan;
+}
 
+std::shared_ptr<const Subplan> PhysicalPlanner::SubplanOf(const SubqueryExpression& expression) {
+  Binding::InlineSubquery& bound = binding_.inline_subqueries()[expression.number];
+  if (bound.plan != nullptr) return bound.plan;
+  Subplan plan{.kind = bound.subquery.kind, .query = nullptr, .variables = {}};
+  Frame frame{.around = frame_, .repeated = !bound.outer.empty()};
+  for (const Attribute attribute : bound.outer) {
+    plan.variables.push_back(binding_.AddVariable());
+    frame.variables.emplace_back(attribute, plan.variables.back());
+  }
+  bound.subquery.query = Simplify(std::move(bound.subquery.query));
+  plan.query = BuildSubquery(bound.subquery, &frame);
+  bound.plan = std::make_shared<const Subplan>(std::move(plan));
+  return bound.plan;
+}
+
+Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
+  Frame frame = FrameFor(OuterAttributesOf(*subquery.query));
+  PlanPtr query = BuildSubquery(subquery, &frame);
   const double rows = input.plan->rows;
   SubqueryPlan plan{.kind = subquery.kind,
                     .input = std::move(input.plan),
-                    .subquery = std::move(query.plan),
-                    .arguments = ArgumentsOf(frame, input.layout),
-                    .guard = Lower(subquery.guard, input.layout)};
+                    .subquery = std::move(query),
+                    .arguments = ArgumentsOf(frame, input.layout)};
   input.layout.push_back(subquery.result);
   return MakeStep(std::move(plan), std::move(input.layout), rows, std::move(input.ordering));
 }

@@ -143,6 +143,9 @@ AttributeSet ChangePlanner::Returning::Inputs() const {
 Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& layout,
                            Returning returning) {
   std::vector<ExpressionPtr>& output = ReturningOf(&change);
+  if (!returning.found.subqueries.empty() || std::ranges::any_of(returning.checks, HasSubquery) ||
+      std::ranges::any_of(returning.columns, HasSubquery, &Query::Column::value))
+    binding_.HoldWrites();
   if (returning.found.subqueries.empty() && returning.checks.empty()) {
     for (const Query::Column& column : returning.columns)
       output.push_back(planner_.Lower(column.value, layout));
@@ -154,7 +157,6 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
     output.push_back(planner_.Lower(binding_.Ref(attribute), layout));
   Step step = planner_.MakeStep(std::move(change), layout, rows);
   for (logical::Subquery& subquery : returning.found.subqueries) {
-    binding_.HoldWrites();
     subquery.query = Simplify(std::move(subquery.query));
     step = planner_.Apply(std::move(step), subquery);
   }
@@ -223,8 +225,12 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
                    BindReturning(update.table, update.returning, /*new_rows=*/true));
   AttributeSet wanted = returning.Inputs();
   wanted.AddAll(AttributesOf(plan.values));
-  const Step input =
+  Step input =
       ReadRows(ApplySubqueries(std::move(rows.relation), std::move(found.subqueries)), wanted);
+  // Subqueries must not see the statement's writes, so they run while the rows are read.
+  for (ExpressionPtr& value : plan.values) {
+    if (HasSubquery(value)) value = planner_.Append(value, &input);
+  }
   plan.values = planner_.Lower(plan.values, input.layout);
   plan.input = input.plan;
   return Finish(std::move(plan), input.plan->rows, input.layout, std::move(returning));

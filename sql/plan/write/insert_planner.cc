@@ -224,7 +224,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   const syntax::OnConflict& conflict = *insert.on_conflict;
   const Attribute existing = binding_.AddTable(table());
   const Attribute excluded = binding_.AddTable(table());
-  Found found;
+  Found found{.reach = Found::Reach::kSometimes};  // Only the rows with a conflict reach these.
   Scope scope(nullptr, &with_);
   ASSIGN_OR_RETURN(const ChangeTarget::ViewScopes views,
                    target_->AddTo(&scope, insert.table, existing, &found));
@@ -251,17 +251,10 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
     if (plan.update[i] == nullptr) plan.update[i] = binding_.Ref(existing + i);
     layout.push_back(excluded + i);
   }
-  if (!found.subqueries.empty()) {
+  if (std::ranges::any_of(plan.update, HasSubquery) ||
+      std::ranges::any_of(plan.views, HasSubquery, &ViewCondition::condition) ||
+      (plan.condition != nullptr && HasSubquery(plan.condition)))
     binding_.HoldWrites();
-    plan.working_table = binding_.AddWorkingTable();
-    Step step = planner_.MakeStep(WorkingTablePlan{plan.working_table}, layout, 1);
-    for (logical::Subquery& subquery : found.subqueries) {
-      subquery.query = Simplify(std::move(subquery.query));
-      step = planner_.Apply(std::move(step), subquery);
-    }
-    plan.subqueries = step.plan;
-    layout = step.layout;
-  }
   plan.update = planner_.Lower(plan.update, layout);
   plan.condition = planner_.Lower(plan.condition, layout);
   for (ViewCondition& view : plan.views) view.condition = planner_.Lower(view.condition, layout);
