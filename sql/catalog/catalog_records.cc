@@ -30,6 +30,7 @@ absl::StatusOr<Message> Parse(absl::string_view bytes) {
 }
 
 using ColumnNumbers = google::protobuf::RepeatedField<uint32_t>;
+using DependencyRecords = google::protobuf::RepeatedPtrField<proto::Dependency>;
 
 // --- Writing. Columns are named by their ids. ---
 
@@ -69,12 +70,30 @@ void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
   if (sequence.home) out->set_home(sequence.home->value());
 }
 
+void Encode(const std::vector<Dependency>& uses, DependencyRecords* out) {
+  for (const Dependency& use : uses) {
+    proto::Dependency* const record = out->Add();
+    record->set_object(use.object.value());
+    Encode(use.columns, record->mutable_columns());
+    record->set_primary_key(use.primary_key);
+  }
+}
+
+bool IsStoredResolved(const Definition& definition) {
+  return definition.text.empty() && definition.resolved();
+}
+
+void Encode(const Definition& definition, proto::Resolved* out) {
+  out->set_tree(definition.tree);
+  Encode(definition.uses, out->mutable_uses());
+}
+
 void Encode(const ViewDefinition& view, proto::View* out) {
-  out->set_query_text(view.query_text);
-  for (const Dependency& dependency : view.dependencies) {
-    proto::View::Dependency* const out_dependency = out->add_dependencies();
-    out_dependency->set_object(dependency.object.value());
-    Encode(dependency.columns, out_dependency->mutable_columns());
+  out->set_query_text(view.query.text);
+  if (IsStoredResolved(view.query)) {
+    Encode(view.query, out->mutable_query());
+  } else {
+    Encode(view.query.uses, out->mutable_dependencies());
   }
   out->set_check_option(static_cast<uint32_t>(view.check_option));
   out->set_populated(view.populated);
@@ -87,10 +106,13 @@ void Encode(const Column& column, proto::Column* out) {
   out->set_modifier(column.type.modifier);
   out->set_not_null(column.not_null);
   out->set_hidden(column.hidden);
-  out->set_default_text(column.default_text);
+  out->set_default_text(column.default_value.text);
+  if (IsStoredResolved(column.default_value))
+    Encode(column.default_value, out->mutable_default_value());
   out->set_identity(column.identity != Column::Identity::kNone);
   out->set_generated_always(column.identity == Column::Identity::kAlways);
-  out->set_generated_text(column.generated_text);
+  out->set_generated_text(column.generation.text);
+  if (IsStoredResolved(column.generation)) Encode(column.generation, out->mutable_generation());
   if (column.type.definition) AppendType(column.type, out->mutable_defined_type());
   if (!column.missing.is_null()) out->set_missing(ToText(column.type, column.missing, {}));
 }
@@ -118,7 +140,8 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   }
   out->set_constraint(index.constraint);
   out->set_inverted(index.inverted);
-  out->set_predicate_text(index.predicate_text);
+  out->set_predicate_text(index.predicate.text);
+  if (IsStoredResolved(index.predicate)) Encode(index.predicate, out->mutable_predicate());
   out->set_deferral(static_cast<uint32_t>(index.deferral));
   out->set_oid(index.oid);
 }
@@ -136,7 +159,8 @@ void EncodeBody(const Table& table, proto::Table* out) {
   for (const Check& check : table.checks) {
     proto::Check* const out_check = out->add_checks();
     out_check->set_name(check.name);
-    out_check->set_text(check.text);
+    out_check->set_text(check.condition.text);
+    if (IsStoredResolved(check.condition)) Encode(check.condition, out_check->mutable_condition());
     out_check->set_no_inherit(check.no_inherit);
     out_check->set_not_valid(!check.validated);
     out_check->set_oid(check.oid);
@@ -229,11 +253,20 @@ absl::StatusOr<SequenceDefinition> Decode(const proto::Sequence& in) {
   return sequence;
 }
 
+std::vector<Dependency> Decode(const DependencyRecords& in) {
+  std::vector<Dependency> uses;
+  for (const proto::Dependency& use : in)
+    uses.push_back({ObjectId(use.object()), Decode(use.columns()), use.primary_key()});
+  return uses;
+}
+
+Definition Decode(const std::string& text, const proto::Resolved& in) {
+  return {.text = text, .tree = in.tree(), .uses = Decode(in.uses())};
+}
+
 absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
-  ViewDefinition view{.query_text = in.query_text(), .populated = in.populated()};
-  for (const proto::View::Dependency& dependency : in.dependencies()) {
-    view.dependencies.push_back({TableId(dependency.object()), Decode(dependency.columns())});
-  }
+  ViewDefinition view{.query = Decode(in.query_text(), in.query()), .populated = in.populated()};
+  if (!view.query.resolved()) view.query.uses = Decode(in.dependencies());
   ASSIGN_OR_RETURN(view.check_option,
                    DecodeEnum(in.check_option(), ViewDefinition::CheckOption::kCascaded));
   return view;
@@ -265,8 +298,8 @@ absl::StatusOr<Column> Decode(const proto::Column& in) {
                 .type = *type,
                 .not_null = in.not_null(),
                 .hidden = in.hidden(),
-                .default_text = in.default_text(),
-                .generated_text = in.generated_text()};
+                .default_value = Decode(in.default_text(), in.default_value()),
+                .generation = Decode(in.generated_text(), in.generation())};
   column.type.modifier = in.modifier();
   if (in.identity()) {
     column.identity =
@@ -293,7 +326,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .unique = in.unique(),
               .columns = {},
               .constraint = in.constraint(),
-              .predicate_text = in.predicate_text(),
+              .predicate = Decode(in.predicate_text(), in.predicate()),
               .oid = in.oid(),
               .inverted = in.inverted()};
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
@@ -355,8 +388,8 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   if (table.kind == Table::Kind::kStored && table.indexes.empty())
     return Garbage("a table without a primary key");
   for (const proto::Check& check : in.checks()) {
-    table.checks.push_back(
-        {check.name(), check.text(), check.no_inherit(), !check.not_valid(), check.oid()});
+    table.checks.push_back({check.name(), Decode(check.text(), check.condition()),
+                            check.no_inherit(), !check.not_valid(), check.oid()});
   }
   for (const proto::ForeignKey& key : in.foreign_keys()) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));

@@ -5,6 +5,7 @@
 
 #include "runtime/check.h"
 #include "sql/types/type_definition.h"
+#include "storage/crc32c.h"
 
 namespace sql {
 
@@ -85,10 +86,31 @@ std::vector<ObjectId> Table::UsedObjects() const {
   for (const Column& column : columns) {
     if (column.type.definition) ids.emplace(column.type.definition->oid);
   }
-  if (view) {
-    for (const Dependency& used : view->dependencies) ids.insert(used.object);
-  }
+  ForEachDefinition(*this, [&ids](DefinitionKind, const std::string&, const Definition& each) {
+    for (const Dependency& used : each.uses) ids.insert(used.object);
+  });
   return {ids.begin(), ids.end()};
+}
+
+uint32_t ColumnNumberOf(const Table& table, const Column& column) {
+  return table.kind == Table::Kind::kSystemView ? storage::Crc32c(column.name) : column.id.value();
+}
+
+const Column* FindColumnByNumber(const Table& table, uint32_t number) {
+  for (const Column& column : table.columns) {
+    if (ColumnNumberOf(table, column) == number) return &column;
+  }
+  return nullptr;
+}
+
+const Dependency* Definition::UseOf(ObjectId object) const {
+  const auto found = std::ranges::find(uses, object, &Dependency::object);
+  return found == uses.end() ? nullptr : &*found;
+}
+
+bool Definition::Reads(ObjectId table, ColumnId column) const {
+  const Dependency* const use = UseOf(table);
+  return use != nullptr && std::ranges::count(use->columns, column) > 0;
 }
 
 }  // namespace sql

@@ -13,14 +13,14 @@
 #include <vector>
 
 #include "runtime/strong_id.h"
+#include "sql/catalog/definition.h"
 #include "sql/catalog/object.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
 namespace sql {
 
-// Column and index ids are unique within a table, and are never reused after a DROP.
-using ColumnId = runtime::StrongId<struct ColumnIdTag, uint32_t>;
+// Index ids are unique within a table, and are never reused after a DROP.
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
 
 // When a constraint is checked. SET CONSTRAINTS switches between the last two.
@@ -36,16 +36,16 @@ struct Column {
   bool not_null = false;
   // SELECT * omits hidden columns, such as the row id of a table without a primary key.
   bool hidden = false;
-  // The SQL text of the DEFAULT expression. If empty, the default is NULL.
-  std::string default_text = {};
+  // If empty, the default is that of the column's domain, or NULL.
+  Definition default_value = {};
   // Its value in rows that were written before the column was added.
   Datum missing = {};
   Identity identity = Identity::kNone;
   // The expression of a generated column. It is immutable and reads other columns of the row. Only
   // an index expression may read a generated column, and that column comes before it.
-  std::string generated_text = {};
+  Definition generation = {};
 
-  bool generated() const { return !generated_text.empty(); }
+  bool generated() const { return !generation.empty(); }
   // An index expression is a hidden generated column. Only its index stores the value.
   bool is_index_expression() const { return hidden && generated(); }
 };
@@ -77,7 +77,7 @@ struct Index {
   // True if PRIMARY KEY or UNIQUE created the index, false for CREATE INDEX.
   bool constraint = false;
   // The condition of a partial index, which has entries only for rows that satisfy it.
-  std::string predicate_text = {};
+  Definition predicate = {};
   // A deferrable UNIQUE constraint tolerates duplicates until it is checked. Its index therefore
   // has `constraint` set and `unique` unset.
   Deferral deferral = Deferral::kNotDeferrable;
@@ -89,13 +89,13 @@ struct Index {
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
   std::vector<size_t> WrittenInclude() const;
-  bool partial() const { return !predicate_text.empty(); }
+  bool partial() const { return !predicate.empty(); }
   bool deferrable() const { return deferral != Deferral::kNotDeferrable; }
 };
 
 struct Check {
   std::string name;
-  std::string text;  // The SQL text of the condition.
+  Definition condition;
   bool no_inherit = false;
   bool validated = true;  // False after NOT VALID: writes obey it, but older rows may not.
   uint32_t oid = 0;       // Read it through oids.h.
@@ -146,18 +146,11 @@ struct SequenceDefinition {
   friend bool operator==(const SequenceDefinition&, const SequenceDefinition&) = default;
 };
 
-// An object that a view's query uses, with the columns that it reads.
-struct Dependency {
-  TableId object;
-  std::vector<ColumnId> columns = {};
-};
-
 // The query of a view or a materialized view. Its outputs are the visible Table::columns, in order.
 struct ViewDefinition {
   enum class CheckOption : uint8_t { kNone, kLocal, kCascaded };
 
-  std::string query_text;
-  std::vector<Dependency> dependencies = {};
+  Definition query;
   CheckOption check_option = CheckOption::kNone;
   bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
 };
@@ -214,6 +207,29 @@ struct Table : Object, TableStorage {
   // The referenced columns of a foreign key always have one.
   const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;
 };
+
+// Calls visit(kind, name, definition) for each definition of a Table or a const Table. `name` is
+// that of the column, the check or the index.
+enum class DefinitionKind : uint8_t { kDefault, kGeneration, kCheck, kPredicate, kQuery };
+template <typename AnyTable, typename Visit>
+void ForEachDefinition(AnyTable& table, const Visit& visit) {
+  const auto offer = [&](DefinitionKind kind, const std::string& name, auto& definition) {
+    if (!definition.empty()) visit(kind, name, definition);
+  };
+  for (auto& column : table.columns) {
+    offer(DefinitionKind::kDefault, column.name, column.default_value);
+    offer(DefinitionKind::kGeneration, column.name, column.generation);
+  }
+  for (auto& check : table.checks) offer(DefinitionKind::kCheck, check.name, check.condition);
+  for (auto& index : table.indexes) offer(DefinitionKind::kPredicate, index.name, index.predicate);
+  if (table.view) offer(DefinitionKind::kQuery, table.name, table.view->query);
+}
+
+// Returns the number by which a resolved tree names the column. That is its id, except in a system
+// view: a release may insert columns there, so the number is a checksum of the name.
+uint32_t ColumnNumberOf(const Table& table, const Column& column);
+// Returns null if there is no such column.
+const Column* FindColumnByNumber(const Table& table, uint32_t number);
 
 }  // namespace sql
 

@@ -22,7 +22,7 @@ add_floor(
     split_points.cc
     storage_hints.cc
     table_placement.cc
-    texts.cc
+    definitions.cc
     user_types.cc
     views.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan

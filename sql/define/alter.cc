@@ -1,17 +1,21 @@
 // ALTER: finds the object, and applies the actions in PostgreSQL's order.
+#include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
 #include <variant>
 
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
 #include "sql/define/storage_hints.h"
-#include "sql/define/texts.h"
 
 namespace sql::define {
 namespace {
@@ -76,18 +80,30 @@ absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& o
                NameOf(KindOf(object)), " ", Quoted(object.name));
 }
 
-// Checks the expressions and foreign keys of a table once all its columns have their new types.
+// Resolves the expressions that read a column of a new type again from their text, as PostgreSQL
+// does, and checks the foreign keys.
 absl::Status CheckNewTypes(const Editor& editor, Table* table) {
+  const Table& old = *editor.original().FindTable(table->id);
+  const auto is_affected = [&](const Definition& expression) {
+    return !expression.resolved() ||
+           std::ranges::any_of(ColumnsIn(*table, expression), [&old](const Column* column) {
+             const std::optional<size_t> before = old.FindColumn(column->id);
+             return before && old.columns[*before].type != column->type;
+           });
+  };
   for (Column& column : table->columns) {
-    if (!column.generated()) continue;
+    if (!column.generated() || (column.hidden && !is_affected(column.generation))) continue;
     RETURN_IF_ERROR(column.hidden ? DefineIndexExpression(editor, *table, &column)
                                   : DefineGeneration(editor, *table, &column));
   }
-  for (const Check& check : table->checks) {
-    RETURN_IF_ERROR(StoreExpression(editor, check.text, table, kBooleanType).status());
+  for (Check& check : table->checks) {
+    if (!is_affected(check.condition)) continue;
+    ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, *table, check.condition));
+    ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, table, kBooleanType));
+    check.condition = std::move(stored.definition);
   }
   for (Index& index : table->indexes) {
-    RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
+    if (is_affected(index.predicate)) RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
     if (!index.inverted) continue;
     for (const IndexColumn& key : index.columns) {
       RETURN_IF_ERROR(CheckInvertedClass(key.operator_class, table->columns[key.column].type));
@@ -136,7 +152,6 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
   if (editor->result().placement && passes.size() > 1) {
     return NotSupported("placing a table together with other changes", written.position);
   }
-  const Editor::InStoredText stored(editor);
   return passes.contains(Pass::kSetType) ? CheckNewTypes(*editor, table) : absl::OkStatus();
 }
 

@@ -9,6 +9,7 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
+#include "sql/define/definitions.h"
 #include "sql/define/dependencies.h"
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
@@ -17,7 +18,6 @@
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/user_types.h"
-#include "sql/define/views.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/plan/attribute.h"
@@ -51,20 +51,16 @@ absl::Status RequireIdentity(const Table& table, const Column& column) {
 // Decides what the existing rows hold in a new column. A value that is the same for all of them is
 // kept in the catalog, so no row is touched.
 absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
-  std::string text = column->default_text;
-  if (text.empty() && IsDomain(column->type)) text = column->type.definition->default_text;
-  if (!text.empty() || column->generated()) RETURN_IF_ERROR(RefuseStoredValues(*editor, *table));
+  const Definition& initial = DefaultFor(editor->catalog(), *column);
+  if (!initial.empty() || column->generated()) RETURN_IF_ERROR(RefuseStoredValues(*editor, *table));
   if (column->generated()) {
     RewriteRows(table, editor);
     return DefineGeneration(*editor, *table, column);
   }
-  if (text.empty()) text = "NULL";
-  const Editor::InStoredText stored(editor);
-  editor->Publish();  // The default may use a new sequence.
-  ASSIGN_OR_RETURN(const StoredExpression value,
-                   StoreExpression(*editor, text, nullptr, column->type));
-  if (VolatilityOf(*value.bound) != Volatility::kVolatile && !Waits(*value.bound)) {
-    absl::StatusOr<Datum> constant = Evaluate(*value.bound, {.session = &editor->session()});
+  ASSIGN_OR_RETURN(const ExpressionPtr value,
+                   BindTableExpression(editor->catalog(), initial, nullptr, column->type));
+  if (VolatilityOf(*value) != Volatility::kVolatile && !Waits(*value)) {
+    absl::StatusOr<Datum> constant = Evaluate(*value, {.session = &editor->session()});
     if (constant.ok()) {
       column->missing = *std::move(constant);
       return absl::OkStatus();
@@ -72,7 +68,7 @@ absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
     // The violation of a domain's constraint is an error only if the table has rows.
     if (!HasDomainChecks(column->type)) return Relocated(constant.status(), -1);
   }
-  RewriteRows(table, editor).new_values[column->id] = text;
+  RewriteRows(table, editor).new_values[column->id] = initial;
   return absl::OkStatus();
 }
 
@@ -112,18 +108,20 @@ absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const 
   return RefuseStoredValues(editor, table);
 }
 
-// Returns the expression that computes the column's new value from the old row.
-absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTable::SetType& action,
-                                           const Table& old, const Type& type) {
+struct TypeConversion {
+  Definition value;  // Computes the column's new value from the old row.
+  bool is_old_value = false;
+};
+
+absl::StatusOr<TypeConversion> ConversionOf(const Editor& editor, const AlterTable::SetType& action,
+                                            const Table& old, const Type& type) {
   const std::string column = QuoteIdentifier(action.column.name);
   const bool given = !action.using_text.empty();
-  ASSIGN_OR_RETURN(const StoredExpression value,
-                   StoreExpression(editor, given ? action.using_text : column, &old, kUnknownType));
-  ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(value.text));
-  if (std::holds_alternative<syntax::Literal>(parsed->node)) {  // It takes the column's type.
-    ASSIGN_OR_RETURN(const StoredExpression typed, StoreExpression(editor, value.text, &old, type));
-    return typed.text;
-  }
+  const std::string& text = given ? action.using_text : column;
+  ASSIGN_OR_RETURN(const syntax::ExpressionPtr parsed, syntax::ParseExpression(text));
+  const bool literal = std::holds_alternative<syntax::Literal>(parsed->node);  // It takes the type.
+  ASSIGN_OR_RETURN(StoredExpression value,
+                   StoreExpression(editor, text, &old, literal ? type : kUnknownType));
   const Type& from = value.bound->type;
   if (!Resolver::CanCast(from, type, CastContext::kAssignment)) {
     return SqlError(
@@ -137,18 +135,19 @@ absl::StatusOr<std::string> ConversionText(const Editor& editor, const AlterTabl
   }
   // Migration tools write `USING c::type` even where it changes nothing.
   const auto* const cast = std::get_if<syntax::Cast>(&parsed->node);
-  const auto* const operand =
-      cast == nullptr ? nullptr : std::get_if<syntax::ColumnName>(&cast->operand->node);
-  const bool redundant = operand != nullptr && operand->name.back() == action.column.name &&
-                         KeepsValues(old.columns[*old.FindColumn(action.column.name)].type, from);
-  return redundant && KeepsValues(from, type) ? column : value.text;
+  const auto* const name =
+      std::get_if<syntax::ColumnName>(&(cast != nullptr ? cast->operand : parsed)->node);
+  const bool same = name != nullptr && name->name.back() == action.column.name &&
+                    KeepsValues(old.columns[*old.FindColumn(action.column.name)].type, from) &&
+                    KeepsValues(from, type);
+  return TypeConversion{std::move(value.definition), same};
 }
 
 // Checks the column's default, sequence and indexes against its new type.
 absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
   const Column& column = table->columns[position];
-  if (!column.default_text.empty() &&
-      !Rebind(*editor, {Part::Kind::kDefault, table->id, column.name}, column.default_text).ok()) {
+  if (!column.default_value.empty() &&
+      !BindTableExpression(editor->catalog(), column.default_value, nullptr, column.type).ok()) {
     return Error(sqlstate::kDatatypeMismatch, "default for column ", Quoted(column.name),
                  " cannot be cast automatically to type ", TypeName(column.type));
   }
@@ -178,7 +177,6 @@ absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* ed
   }
   RETURN_IF_ERROR(DefineColumn(action.column, table, editor));
   if (table->is_type()) return absl::OkStatus();
-  RETURN_IF_ERROR(HideFromNaturalJoins(*table, table->columns.back(), editor));
   RETURN_IF_ERROR(FillNewColumn(&table->columns.back(), table, editor));
   for (const syntax::Constraint& constraint : action.constraints) {
     RETURN_IF_ERROR(AddConstraint(constraint, table, editor));
@@ -209,13 +207,13 @@ absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* edit
     return Error(sqlstate::kInvalidColumnDefinition,
                  "cannot specify USING when altering type of generated column");
   }
-  ASSIGN_OR_RETURN(const std::string value, ConversionText(*editor, action, old, type));
-  if (value != QuoteIdentifier(column.name) || !KeepsValues(old_type, type)) {
+  ASSIGN_OR_RETURN(const TypeConversion conversion, ConversionOf(*editor, action, old, type));
+  if (!conversion.is_old_value || !KeepsValues(old_type, type)) {
     if (HasKeyColumn(table->primary(), position)) {
       RETURN_IF_ERROR(CheckKeyMayChange(*editor, *table));
     }
     RewriteRows(table, editor).new_values[column.id] =
-        column.generated() ? column.generated_text : value;
+        column.generated() ? column.generation : conversion.value;
     column.missing = {};
   }
   return AdaptToType(position, table, editor);
@@ -248,7 +246,7 @@ absl::Status Apply(const AlterTable::AddIdentity& action, Table* table, Editor* 
   };
   if (!column->not_null) return refuse("must be declared NOT NULL before identity can be added");
   if (column->identity != Column::Identity::kNone) return refuse("is already an identity column");
-  if (!column->default_text.empty() || column->generated()) {
+  if (!column->default_value.empty() || column->generated()) {
     return refuse("already has a default value");
   }
   column->identity = IdentityKind(action.always);
@@ -270,7 +268,7 @@ absl::Status Apply(const AlterTable::DropIdentity& action, Table* table, Editor*
   const absl::Status identity = RequireIdentity(*table, *column);
   if (!identity.ok()) return editor->SkipIf(action.if_exists, identity);
   column->identity = Column::Identity::kNone;
-  column->default_text.clear();
+  column->default_value = {};
   const Table* const sequence = FindIdentitySequence(*editor, *table, *column);
   if (sequence == nullptr) return absl::OkStatus();
   return DropParts({{Part::Kind::kObject, sequence->id}}, /*cascade=*/false, editor);
@@ -283,7 +281,7 @@ absl::Status Apply(const AlterTable::DropExpression& action, Table* table, Edito
                           ColumnError(sqlstate::kNotInPrerequisiteState, *table, *column,
                                       "is not a stored generated column"));
   }
-  column->generated_text.clear();
+  column->generation = {};
   return absl::OkStatus();
 }
 

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
-#include "sql/define/texts.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/type_definition.h"
 
@@ -99,7 +99,7 @@ absl::Status DefineColumn(const syntax::ColumnDefinition& written, Table* table,
                 .name = written.name,
                 .type = {},
                 .not_null = written.not_null,
-                .generated_text = written.generated_text};
+                .generation = {.text = written.generated_text}};
   const std::optional<TypeId> serial = table->is_type() ? std::nullopt : SerialType(written.type);
   if (serial) {
     RETURN_IF_ERROR(CheckSerial(written, *table));
@@ -130,32 +130,31 @@ absl::Status DefineColumn(const syntax::ColumnDefinition& written, Table* table,
                                 " is of type bigint: its values are unique, but not consecutive"));
   }
   added.type = kBigintType;
-  added.default_text = kRowIdDefault;
-  return absl::OkStatus();
+  return DefineDefault(*editor, kRowIdDefault, &added);
 }
 
 absl::Status DefineGeneration(const Editor& editor, const Table& table, Column* column) {
-  ASSIGN_OR_RETURN(StoredExpression stored,
-                   StoreExpression(editor, column->generated_text, &table, column->type));
-  for (const std::string& name : ColumnsIn(stored.text)) {
-    ASSIGN_OR_RETURN(const size_t input, RequireColumn(table, name));
-    if (!table.columns[input].generated()) continue;
-    return Error(sqlstate::kInvalidObjectDefinition, "cannot use generated column ", Quoted(name),
-                 " in column generation expression");
+  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, column->generation));
+  ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, &table, column->type));
+  for (const Column* input : ColumnsIn(table, stored.definition)) {
+    RETURN_IF_ERROR(RequireColumn(table, input->name).status());
+    if (!input->generated()) continue;
+    return Error(sqlstate::kInvalidObjectDefinition, "cannot use generated column ",
+                 Quoted(input->name), " in column generation expression");
   }
   if (!stored.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition, "generation expression is not immutable");
   }
-  column->generated_text = std::move(stored.text);
+  column->generation = std::move(stored.definition);
   return absl::OkStatus();
 }
 
 absl::Status DefineDefault(const Editor& editor, const std::string& text, Column* column) {
-  column->default_text.clear();
+  column->default_value = {};
   // DEFAULT NULL is the same as no default, unless it overrides that of a domain.
   if (text.empty() || (text == "NULL" && !IsDomain(column->type))) return absl::OkStatus();
   ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, nullptr, column->type));
-  column->default_text = std::move(stored.text);
+  column->default_value = std::move(stored.definition);
   return absl::OkStatus();
 }
 

@@ -59,9 +59,6 @@ absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor*
 absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor);
-// Gives a relation, a type or an extension another name, without checking that it is free.
-absl::Status MoveObject(const std::string& schema, const std::string& name, Object* object,
-                        Editor* editor);
 // Returns the schema to which SET SCHEMA may move the object.
 absl::StatusOr<std::string> TargetSchema(const Editor& editor, const AlterTable::SetSchema& action,
                                          const Object& object);

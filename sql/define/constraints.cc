@@ -9,12 +9,12 @@
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
+#include "sql/define/definitions.h"
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
-#include "sql/define/texts.h"
 #include "sql/expression/function.h"
 
 namespace sql::define {
@@ -25,12 +25,13 @@ using syntax::Constraint;
 absl::Status AddCheck(const Editor& editor, const Constraint& written, Table* table) {
   ASSIGN_OR_RETURN(StoredExpression stored,
                    StoreExpression(editor, written.check_text, table, kBooleanType));
-  std::vector<std::string> columns = ColumnsIn(stored.text);
-  if (columns.size() != 1 || table->kind == Table::Kind::kDomain) columns.clear();
+  const std::vector<const Column*> inputs = ColumnsIn(*table, stored.definition);
+  std::vector<std::string> columns;
+  if (inputs.size() == 1 && table->kind != Table::Kind::kDomain) columns = {inputs[0]->name};
   RETURN_IF_ERROR(CheckConstraintNameFree(*table, written.name));
   table->checks.push_back(
       {.name = written.name.empty() ? MakeName(editor, *table, columns, "check") : written.name,
-       .text = std::move(stored.text),
+       .condition = std::move(stored.definition),
        .no_inherit = written.no_inherit,
        .validated = !written.not_valid});
   return absl::OkStatus();

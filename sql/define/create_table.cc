@@ -10,6 +10,7 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
@@ -133,9 +134,12 @@ class TableCopier {
       RETURN_IF_ERROR(AppendColumn({{}, column.name, column.type, column.not_null}, table_));
       Column& copy = table_->columns.back();
       const bool identity = column.identity != Column::Identity::kNone;
-      if (identity ? like_.identity : like_.defaults) copy.default_text = column.default_text;
+      if (identity ? like_.identity : like_.defaults) copy.default_value = column.default_value;
       if (identity && like_.identity) RETURN_IF_ERROR(CopyIdentity(column, &copy));
-      if (like_.generated) copy.generated_text = column.generated_text;
+      if (like_.generated) {
+        ASSIGN_OR_RETURN(copy.generation.text,
+                         ExpressionText(*editor_, source_, column.generation));
+      }
       CopyComment(CommentKey(source_.id, column.id), CommentKey(table_->id, copy.id));
     }
     return absl::OkStatus();
@@ -150,7 +154,10 @@ class TableCopier {
     if (!like_.checks) return absl::OkStatus();
     for (const Check& check : source_.checks) {
       RETURN_IF_ERROR(CheckConstraintNameFree(*table_, check.name));
-      table_->checks.push_back({check.name, check.text, check.no_inherit});
+      ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor_, source_, check.condition));
+      ASSIGN_OR_RETURN(StoredExpression copy,
+                       StoreExpression(*editor_, text, table_, kBooleanType));
+      table_->checks.push_back({check.name, std::move(copy.definition), check.no_inherit});
       CopyComment(CommentKey(source_.id, CommentOn::kConstraint, check.name),
                   CommentKey(table_->id, CommentOn::kConstraint, check.name));
     }
@@ -220,11 +227,7 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
     }
   }
   for (Column& column : table->columns) {
-    if (!column.generated()) continue;
-    std::optional<Editor::InStoredText> copied;
-    const auto is_written = [&column](const auto& one) { return one.name == column.name; };
-    if (std::ranges::none_of(written.columns, is_written)) copied.emplace(editor);
-    RETURN_IF_ERROR(DefineGeneration(*editor, *table, &column));
+    if (column.generated()) RETURN_IF_ERROR(DefineGeneration(*editor, *table, &column));
   }
   return absl::OkStatus();
 }
@@ -277,13 +280,13 @@ absl::Status Apply(const syntax::CreateTable& written, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
-  ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names,
-                                                    written.materialized_view));
+  ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names));
   ASSIGN_OR_RETURN(Table* const table, BeginTable(written.table, editor));
   if (table == nullptr) return absl::OkStatus();
   for (const Column& column : query.columns) RETURN_IF_ERROR(AppendColumn(column, table));
   RETURN_IF_ERROR(UseRowIds(table, editor));
-  if (written.with_data) Populate(*table, query.view.query_text, /*reports_rows=*/true, editor);
+  if (written.with_data)
+    RETURN_IF_ERROR(Populate(*table, query.view.query, /*reports_rows=*/true, editor));
   if (written.materialized_view) {
     if (query.temporary) {
       return Error(sqlstate::kFeatureNotSupported,

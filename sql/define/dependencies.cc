@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
-#include "sql/define/views.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/types/type_definition.h"
 
@@ -20,9 +20,6 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
   if (const Object* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
   if (const Table* const table = object.As<Table>()) {
     for (const ObjectId used : table->UsedObjects()) ids.insert(used);
-    for (const auto& [part, text] : define::TextsOf(*table)) {
-      for (const Table* used : define::ObjectsIn(scoped, *text)) ids.insert(used->id);
-    }
   }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
@@ -44,6 +41,22 @@ Part DroppablePart(const Table& object, const Part& part) {
   return part;
 }
 
+// Adds the parts of `user` whose definitions use `object` in a way that `matters`.
+void AddUsingParts(const Table& user, ObjectId object,
+                   absl::FunctionRef<bool(const Dependency&)> matters,
+                   std::vector<Dependent>* found) {
+  ForEachDefinition(
+      user, [&](DefinitionKind kind, const std::string& name, const Definition& each) {
+        const Dependency* const use = each.UseOf(object);
+        if (use == nullptr || !matters(*use)) return;
+        const Part part = PartOf(user, kind, name);
+        // The checks and indexes of a table go with its columns.
+        found->push_back({part, user.id == object && part.kind != Part::Kind::kColumn});
+      });
+}
+
+bool AnyUse(const Dependency& /*use*/) { return true; }
+
 void AddObjectDependents(const Table& object, const Table& other, std::vector<Dependent>* found) {
   const Part whole{Part::Kind::kObject, other.id};
   const bool owned = other.sequence && other.sequence->owner_table;
@@ -58,9 +71,7 @@ void AddObjectDependents(const Table& object, const Table& other, std::vector<De
     if (!column.type.definition || column.type.definition->oid != OidOf(object)) continue;
     found->push_back({DroppablePart(other, {Part::Kind::kColumn, other.id, column.name})});
   }
-  for (const auto& [part, text] : TextsOf(other)) {
-    if (Mentions(*text, object)) found->push_back({DroppablePart(other, part)});
-  }
+  AddUsingParts(other, object.id, AnyUse, found);
 }
 
 std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table, size_t position) {
@@ -76,17 +87,13 @@ std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table
     if (std::ranges::count(key.columns, column.id) == 0) continue;
     found.push_back({{Part::Kind::kForeignKey, table.id, key.name}, true});
   }
-  for (const auto& [part, text] : TextsOf(table)) {
-    if (std::ranges::count(ColumnsIn(*text), column.name) == 0) continue;
-    const Part reader = DroppablePart(table, part);
-    found.push_back({reader, reader.kind != Part::Kind::kColumn});
-  }
-  for (const Table* other : editor.DatabaseObjects()) {
-    const bool owned = other->sequence && other->sequence->owner_table == table.id &&
-                       other->sequence->owner_column == column.id;
-    if (owned || ViewReads(*other, table.id, column.id)) {
-      found.push_back({{Part::Kind::kObject, other->id}, owned});
-    }
+  const auto reads = [&column](const Dependency& use) {
+    return std::ranges::count(use.columns, column.id) > 0;
+  };
+  for (const Table* user : editor.UsersOf(table.id)) {
+    if (user->sequence && user->sequence->owner_column == column.id)
+      found.push_back({{Part::Kind::kObject, user->id}, true});
+    AddUsingParts(*user, table.id, reads, &found);
   }
   return found;
 }
@@ -98,6 +105,8 @@ void AddIndexDependents(const Table& table, const Index* index, const Table& oth
       found->push_back({{Part::Kind::kForeignKey, other.id, key.name}});
     }
   }
+  if (index == &table.primary())
+    AddUsingParts(other, table.id, [](const Dependency& use) { return use.primary_key; }, found);
 }
 
 std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& schema) {
@@ -107,10 +116,28 @@ std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& sche
     const bool owned = table != nullptr && table->sequence && table->sequence->owner_table;
     found.push_back({{Part::Kind::kObject, object->id}, owned});
   }
+  for (const Table* user : editor.UsersOf(schema.id))
+    AddUsingParts(*user, schema.id, AnyUse, &found);
   return found;
 }
 
 }  // namespace
+
+Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
+  switch (kind) {
+    case DefinitionKind::kDefault:
+      return {Part::Kind::kDefault, table.id, name};
+    case DefinitionKind::kGeneration:
+      return DroppablePart(table, {Part::Kind::kColumn, table.id, name});
+    case DefinitionKind::kCheck:
+      return {Part::Kind::kCheck, table.id, name};
+    case DefinitionKind::kPredicate:
+      return {Part::Kind::kIndex, table.id, name};
+    case DefinitionKind::kQuery:
+      break;
+  }
+  return {Part::Kind::kObject, table.id};
+}
 
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   const Object& head = *editor.FindObject(part.object);
@@ -122,7 +149,7 @@ std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   }
   std::vector<Dependent> found;
   if (part.kind != Part::Kind::kObject && part.kind != Part::Kind::kIndex) return found;
-  for (const Table* other : editor.DatabaseObjects()) {
+  for (const Table* other : editor.UsersOf(object.id)) {
     if (part.kind == Part::Kind::kObject) {
       AddObjectDependents(object, *other, &found);
     } else {

@@ -2,11 +2,11 @@
 #ifndef SQL_DEFINE_DEPENDENCIES_H_
 #define SQL_DEFINE_DEPENDENCIES_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "sql/define/editor.h"
-#include "sql/define/texts.h"
 
 namespace sql {
 
@@ -14,6 +14,20 @@ namespace sql {
 std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object);
 
 namespace define {
+
+// An object, or a part of one that can be dropped on its own.
+struct Part {
+  // In the order of removal: an index goes before its columns.
+  enum class Kind : uint8_t { kForeignKey, kCheck, kDefault, kIndex, kColumn, kObject };
+
+  Kind kind;
+  TableId object;
+  std::string name = {};  // A default has the name of its column.
+
+  friend auto operator<=>(const Part&, const Part&) = default;
+};
+// Returns the part that goes with a definition. The arguments are those of ForEachDefinition().
+Part PartOf(const Table& table, DefinitionKind kind, const std::string& name);
 
 struct Dependent {
   Part part;

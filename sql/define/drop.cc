@@ -106,7 +106,7 @@ absl::Status ErasePart(const Part& part, Editor* editor) {
       std::erase_if(table->checks, named);
       break;
     case Part::Kind::kDefault:
-      table->columns[*table->FindColumn(part.name)].default_text.clear();
+      table->columns[*table->FindColumn(part.name)].default_value = {};
       break;
     case Part::Kind::kIndex:
       if (named(table->primary())) return UseRowIds(table, editor);

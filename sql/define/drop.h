@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "sql/define/dependencies.h"
 #include "sql/define/editor.h"
-#include "sql/define/texts.h"
 
 namespace sql::define {
 

@@ -12,6 +12,7 @@
 #include "sql/catalog/catalog_records.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
@@ -41,7 +42,7 @@ absl::Status AssignOids(const EditContext& context, Table* object) {
   return absl::OkStatus();
 }
 
-// Refuses what the stored text could not evaluate later.
+// Refuses what a stored definition could not evaluate later.
 absl::Status CheckStorable(const syntax::Statement& statement) {
   const auto* const create = syntax::CommandAs<syntax::CreateTableAs>(statement);
   if (create != nullptr && !create->materialized_view) return absl::OkStatus();
@@ -82,7 +83,8 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
-  RETURN_IF_ERROR(define::CheckDependentTexts(&editor));
+  RETURN_IF_ERROR(define::CheckDependentDefinitions(&editor));
+  RETURN_IF_ERROR(define::RecordDefinitions(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
   for (Table* table : editor.Changed()) {
     RETURN_IF_ERROR(AssignOids(context, table));

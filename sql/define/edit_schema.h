@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -35,7 +36,7 @@ struct RowWork {
   // the new row, the old column with the same id, Column::missing.
   bool rewrite = false;
   // Expressions on the old row, to be cast to the column's new type. They may be volatile.
-  std::map<ColumnId, std::string> new_values = {};
+  std::map<ColumnId, Definition> new_values = {};
   // New secondary indexes. Empty if `rewrite` is set.
   std::vector<IndexId> fill = {};
 
@@ -43,9 +44,10 @@ struct RowWork {
   std::vector<ColumnId> not_null = {};
   std::vector<std::string> checks = {};
   std::vector<std::string> foreign_keys = {};
-  // Conditions that no row may make false, such as a new constraint of a column's domain.
+  // The new constraints of domains, which no value of a column may make false.
   struct Condition {
-    std::string text;
+    ColumnId column;
+    Definition condition;
     ErrorReport violation;
   };
   std::vector<Condition> conditions = {};
@@ -59,7 +61,7 @@ struct SchemaEdit {
   struct Population {
     TableId table;
     // An INSERT to run in the new catalog, with the parameters of the statement.
-    std::string insert_text;
+    std::shared_ptr<const syntax::Statement> insert;
     bool reports_rows = false;  // The command tag is "SELECT n".
   };
   std::optional<Population> population = {};
@@ -83,6 +85,8 @@ struct EditContext {
   std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
   // Whether the counter of a new owned sequence is stored with its table. That needs level 2.
   bool counters_with_tables = false;
+  // Whether definitions are recorded as trees instead of text. That needs level 2.
+  bool stores_trees = true;
   std::vector<Type> parameter_types = {};  // For the query of CREATE TABLE AS.
   // Returns the name of the session's temporary schema. Called only to create a temporary object.
   std::function<std::string()> temporary_schema = {};

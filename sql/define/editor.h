@@ -26,21 +26,6 @@ class Editor {
   explicit Editor(const EditContext* context)
       : context_(*context), scope_(context->catalog->scope()) {}
 
-  // While this object lives, the editor is given stored texts, in which the month comes first.
-  class InStoredText {
-   public:
-    explicit InStoredText(Editor* editor)
-        : order_(editor->date_order_), outer_(std::exchange(order_, DateOrder::kMdy)) {}
-    ~InStoredText() { order_ = outer_; }
-    InStoredText(const InStoredText&) = delete;
-    InStoredText& operator=(const InStoredText&) = delete;
-
-   private:
-    DateOrder& order_;
-    const DateOrder outer_;
-  };
-  DateOrder date_order() const { return date_order_; }
-
   const EditContext& context() const { return context_; }
   const SessionFacts& session() const { return *context_.session; }
   // The catalog before the statement.
@@ -101,7 +86,6 @@ class Editor {
 
   const EditContext& context_;
   NameScope scope_;
-  DateOrder date_order_ = scope_.date_order;
   std::vector<std::shared_ptr<const Catalog>> published_;
   std::map<ObjectId, std::shared_ptr<Object>> edited_;
   std::set<TableId> removed_;

@@ -10,11 +10,11 @@
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/storage_hints.h"
-#include "sql/define/texts.h"
-#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/rows/key_datum.h"
 #include "sql/syntax/parse.h"
@@ -30,10 +30,10 @@ IndexId TakeIndexId(Table* table) {
 }
 
 // Returns the word that stands for the column in a generated index name.
-std::string LabelOf(const Column& column) {
+std::string LabelOf(const Editor& editor, const Table& table, const Column& column) {
   if (!column.is_index_expression()) return column.name;
   const absl::StatusOr<syntax::ExpressionPtr> parsed =
-      syntax::ParseExpression(column.generated_text);
+      syntax::ParseExpression(ExpressionText(editor, table, column.generation).value_or(""));
   if (!parsed.ok() || ColumnNameOf(**parsed) == "?column?") return "expr";
   return std::string(ColumnNameOf(**parsed));
 }
@@ -43,7 +43,7 @@ std::string MakeIndexName(const Editor& editor, const Table& table, const Index&
   if (primary) return MakeName(editor, table, {}, "pkey");
   std::vector<std::string> labels;
   const auto add = [&](size_t column) {
-    const std::string plain = LabelOf(table.columns[column]);
+    const std::string plain = LabelOf(editor, table, table.columns[column]);
     std::string label = plain;
     for (int i = 1; std::ranges::count(labels, label) > 0; ++i) label = absl::StrCat(plain, i);
     labels.push_back(std::move(label));
@@ -117,12 +117,11 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::strin
                 .name = absl::StrCat("isochron_expression_", table->next_column.value()),
                 .type = {},
                 .hidden = true,
-                .generated_text = text};
+                .generation = {.text = text}};
   RETURN_IF_ERROR(DefineIndexExpression(editor, *table, &column));
-  const std::vector<std::string> inputs = ColumnsIn(column.generated_text);
-  if (inputs.size() == 1 && QuoteIdentifier(inputs[0]) == column.generated_text) {
-    return RequireColumn(*table, inputs[0]);
-  }
+  ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(editor.catalog(), column.generation));
+  if (const auto* const plain = std::get_if<syntax::ColumnKey>(&tree.expression->node))
+    return RequireColumn(*table, FindColumnByNumber(*table, plain->column)->name);
   RETURN_IF_ERROR(AppendColumn(std::move(column), table));
   return table->columns.size() - 1;
 }
@@ -221,26 +220,26 @@ absl::Status CheckKeyType(const Type& type) {
 }
 
 absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Column* column) {
-  ASSIGN_OR_RETURN(StoredExpression stored,
-                   StoreExpression(editor, column->generated_text, &table, kUnknownType));
+  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, column->generation));
+  ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, &table, kUnknownType));
   if (!stored.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition,
                  "functions in index expression must be marked IMMUTABLE");
   }
-  column->generated_text = std::move(stored.text);
+  column->generation = std::move(stored.definition);
   column->type = stored.bound->type;
   return CheckKeyType(column->type);
 }
 
 absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index) {
   if (!index->partial()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(StoredExpression predicate,
-                   StoreExpression(editor, index->predicate_text, &table, kBooleanType));
+  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, index->predicate));
+  ASSIGN_OR_RETURN(StoredExpression predicate, StoreExpression(editor, text, &table, kBooleanType));
   if (!predicate.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition,
                  "functions in index predicate must be marked IMMUTABLE");
   }
-  index->predicate_text = std::move(predicate.text);
+  index->predicate = std::move(predicate.definition);
   return absl::OkStatus();
 }
 
@@ -265,15 +264,12 @@ absl::Status UseRowIds(Table* table, Editor* editor) {
     return Error(sqlstate::kDuplicateColumn, "column name ", Quoted(kRowIdColumn),
                  " is reserved in a table without a primary key");
   }
-  RETURN_IF_ERROR(AppendColumn({.id = {},
-                                .name = kRowIdColumn,
-                                .type = kBigintType,
-                                .hidden = true,
-                                .default_text = kRowIdDefault},
-                               table));
-  if (!table->indexes.empty()) {
-    editor->WorkOn(table->id).new_values[table->columns.back().id] = kRowIdDefault;
-  }
+  RETURN_IF_ERROR(
+      AppendColumn({.id = {}, .name = kRowIdColumn, .type = kBigintType, .hidden = true}, table));
+  Column& row_id = table->columns.back();
+  RETURN_IF_ERROR(DefineDefault(*editor, kRowIdDefault, &row_id));
+  if (!table->indexes.empty())
+    editor->WorkOn(table->id).new_values[row_id.id] = row_id.default_value;
   return SetPrimaryIndex({.id = TakeIndexId(table),
                           .name = MakeName(*editor, *table, {}, kRowIdColumn),
                           .unique = true,
@@ -287,11 +283,14 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.id = {};
   copy.name.clear();
   copy.oid = 0;
+  ASSIGN_OR_RETURN(std::string predicate, ExpressionText(*editor, source, index.predicate));
+  copy.predicate = {.text = std::move(predicate)};
+  RETURN_IF_ERROR(DefinePredicate(*editor, *table, &copy));
   for (IndexColumn& key : copy.columns) {
     const Column& column = source.columns[key.column];
-    ASSIGN_OR_RETURN(key.column, column.hidden
-                                     ? AddIndexExpression(*editor, column.generated_text, table)
-                                     : RequireColumn(*table, column.name));
+    ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor, source, column.generation));
+    ASSIGN_OR_RETURN(key.column, column.hidden ? AddIndexExpression(*editor, text, table)
+                                               : RequireColumn(*table, column.name));
   }
   for (size_t& column : copy.include) {
     ASSIGN_OR_RETURN(column, RequireColumn(*table, source.columns[column].name));
@@ -327,7 +326,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
     RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
   }
   RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
-  index.predicate_text = written.predicate_text;
+  index.predicate = {.text = written.predicate_text};
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
   return AddIndex(std::move(index), /*primary=*/false, table, editor);
 }

@@ -96,9 +96,10 @@ absl::Status CheckDatabaseUnused(const Editor& editor, const Object& database, c
 absl::Status RenameSchema(const std::string& name, Object* schema, Editor* editor) {
   RETURN_IF_ERROR(CheckSchemaNameFree(*editor, name));
   if (schema->temporary()) return NotSupported("renaming a temporary schema");
-  for (const Object* object : editor->ObjectsIn(schema->name)) {
-    RETURN_IF_ERROR(MoveObject(name, object->name, editor->Edit<Object>(object->id), editor));
-  }
+  for (const Object* object : editor->ObjectsIn(schema->name))
+    editor->Edit<Object>(object->id)->schema = name;
+  // A definition that is recorded as text may have the schema's name in a constant.
+  for (const Table* user : editor->UsersOf(schema->id)) editor->Edit(user->id);
   schema->name = name;
   return absl::OkStatus();
 }

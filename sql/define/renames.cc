@@ -1,6 +1,5 @@
-// RENAME, SET SCHEMA and OWNER TO. Stored SQL text follows the new names.
+// RENAME, SET SCHEMA and OWNER TO. Definitions refer to objects by id, so none changes.
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,38 +12,9 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/sequences.h"
-#include "sql/define/texts.h"
-#include "sql/define/views.h"
-#include "sql/expression/functions/identifier.h"
 
 namespace sql::define {
 namespace {
-
-// Gives a relation or type another name, also in every text that mentions it.
-absl::Status Move(const std::string& schema, const std::string& name, Table* object,
-                  Editor* editor) {
-  const Table old = *object;
-  object->schema = schema;
-  object->name = name;
-  const auto follow = [&](const syntax::NameInText& found) -> std::optional<std::string> {
-    if (!found.names_object() || found.name != syntax::Name{old.schema, old.name}) {
-      return std::nullopt;
-    }
-    const std::string moved = QualifiedName(*object);
-    if (found.kind == syntax::NameInText::Kind::kRegclass) return QuoteLiteral(moved);
-    // The old name becomes an alias, because column references use it.
-    return found.bare && name != old.name ? absl::StrCat(moved, " ", QuoteIdentifier(old.name))
-                                          : moved;
-  };
-  for (const Table* user : editor->DatabaseObjects()) {
-    const auto mentions = [&old](const auto& entry) { return Mentions(*entry.second, old); };
-    if (std::ranges::none_of(TextsOf(*user), mentions)) continue;
-    for (const auto& [part, text] : TextsOf(*editor->Edit(user->id))) {
-      ASSIGN_OR_RETURN(*text, syntax::ReplaceNames(*text, follow));
-    }
-  }
-  return absl::OkStatus();
-}
 
 absl::Status MoveIfFree(const std::string& schema, const std::string& name, Table* object,
                         Editor* editor) {
@@ -55,7 +25,8 @@ absl::Status MoveIfFree(const std::string& schema, const std::string& name, Tabl
       RETURN_IF_ERROR(CheckRelationNameFree(*editor, schema, index.name));
     }
   }
-  RETURN_IF_ERROR(Move(schema, name, object, editor));
+  object->schema = schema;
+  object->name = name;
   // Users do not see the index of row ids, so its name must not get in their way later.
   if (!object->indexes.empty() && !HasPrimaryKey(*object)) {
     Index& index = object->indexes.front();
@@ -80,13 +51,6 @@ bool RenameIn(std::vector<T>* parts, const std::string& from, const std::string&
 }
 
 }  // namespace
-
-absl::Status MoveObject(const std::string& schema, const std::string& name, Object* object,
-                        Editor* editor) {
-  if (Table* const table = object->As<Table>()) return Move(schema, name, table, editor);
-  object->schema = schema;
-  return absl::OkStatus();
-}
 
 absl::StatusOr<std::string> TargetSchema(const Editor& editor, const AlterTable::SetSchema& action,
                                          const Object& object) {
@@ -126,19 +90,14 @@ absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* edi
   return absl::OkStatus();
 }
 
-absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor* editor) {
+absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor* /*editor*/) {
   ASSIGN_OR_RETURN(const size_t position, RequireColumn(*table, action.from));
   if (table->FindColumn(action.to)) {
     return Error(sqlstate::kDuplicateColumn, OfRelation("column", action.to, *table),
                  " already exists");
   }
-  const Column old = table->columns[position];
   table->columns[position].name = action.to;
-  for (const auto& [part, text] : TextsOf(*table)) {
-    if (part.kind == Part::Kind::kObject) continue;
-    ASSIGN_OR_RETURN(*text, RenameColumnIn(*text, action.from, action.to));
-  }
-  return RenameColumnInViews(old, table, editor);
+  return absl::OkStatus();
 }
 
 absl::Status RenameIndex(const std::string& from, const std::string& to, Table* table,

@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/define/errors.h"
-#include "sql/define/texts.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
@@ -75,7 +74,7 @@ bool IsOfDomain(const Type& type, const Table& domain) {
 }
 
 // Has every stored column of the domain checked against a condition on VALUE.
-absl::Status ValidateDomain(const Table& domain, const std::string& condition, const char* state,
+absl::Status ValidateDomain(const Table& domain, const Definition& condition, const char* state,
                             const char* offenders, Editor* editor) {
   for (const Table* table : editor->DatabaseObjects()) {
     if (table->kind != Table::Kind::kStored) continue;
@@ -85,15 +84,13 @@ absl::Status ValidateDomain(const Table& domain, const std::string& condition, c
         return Error(sqlstate::kFeatureNotSupported, "cannot alter type ", Quoted(domain.name),
                      " because column ", Quoted(table->name + "." + column.name), " uses it");
       }
-      ASSIGN_OR_RETURN(std::string text,
-                       RenameColumnIn(condition, syntax::kDomainColumn, column.name));
       ErrorReport violation{.sqlstate = state,
                             .message = absl::StrCat("column ", Quoted(column.name), " of table ",
                                                     Quoted(table->name), " contains ", offenders),
                             .table = table->name,
                             .column = column.name,
                             .schema = table->schema};
-      editor->WorkOn(table->id).conditions.push_back({std::move(text), std::move(violation)});
+      editor->WorkOn(table->id).conditions.push_back({column.id, condition, std::move(violation)});
     }
   }
   return absl::OkStatus();
@@ -101,12 +98,12 @@ absl::Status ValidateDomain(const Table& domain, const std::string& condition, c
 
 absl::Status DeriveDomainWork(const Table& old, const Table& domain, Editor* editor) {
   if (domain.columns.front().not_null && !old.columns.front().not_null) {
-    RETURN_IF_ERROR(ValidateDomain(domain, "VALUE IS NOT NULL", sqlstate::kNotNullViolation,
-                                   "null values", editor));
+    RETURN_IF_ERROR(ValidateDomain(domain, {.text = "VALUE IS NOT NULL"},
+                                   sqlstate::kNotNullViolation, "null values", editor));
   }
   for (const Check& check : domain.checks) {
     if (!check.validated || WasValid(check, old)) continue;
-    RETURN_IF_ERROR(ValidateDomain(domain, check.text, sqlstate::kCheckViolation,
+    RETURN_IF_ERROR(ValidateDomain(domain, check.condition, sqlstate::kCheckViolation,
                                    "values that violate the new constraint", editor));
   }
   return absl::OkStatus();

@@ -185,8 +185,9 @@ absl::StatusOr<Table*> AddOwnedSequence(const SequenceOptions& options, const Ta
                                    .owner_column = column->id,
                                    .identity = column->identity != Column::Identity::kNone};
   RETURN_IF_ERROR(InitializeSequence(std::move(unnamed), initial, object, editor));
-  column->default_text =
-      absl::StrCat("nextval(", QuoteLiteral(QualifiedName(*object)), "::regclass)");
+  RETURN_IF_ERROR(DefineDefault(
+      *editor, absl::StrCat("pg_catalog.nextval(", QuoteLiteral(QualifiedName(*object)), ")"),
+      column));
   return object;
 }
 

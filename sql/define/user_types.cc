@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,12 +12,9 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
-#include "sql/define/dependencies.h"
+#include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/define/texts.h"
-#include "sql/define/views.h"
-#include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/rows/column_coding.h"
 #include "sql/types/enum_value.h"
@@ -51,9 +47,9 @@ Type DeriveType(const Table& object, std::vector<EnumLabel> labels) {
     definition.kind = TypeDefinition::Kind::kDomain;
     definition.base = value.type;
     definition.not_null = value.not_null;
-    definition.default_text = value.default_text;
+    definition.default_text = value.default_value.text;
     for (const Check& check : object.checks) {
-      definition.checks.push_back({check.name, check.text, check.validated});
+      definition.checks.push_back({check.name, check.condition.text, check.validated});
     }
   } else {
     for (const Column& column : object.columns) {
@@ -97,42 +93,6 @@ absl::StatusOr<size_t> RequireLabel(const std::vector<EnumLabel>& labels, const 
   return Error(sqlstate::kInvalidParameter, Quoted(name), " is not an existing enum label");
 }
 
-// Only the binder knows which literals are of the enum's type. It rejects them one at a time.
-absl::StatusOr<std::string> RenameLabelIn(const Editor& editor, const Part& part, std::string text,
-                                          const AlterTable::RenameLabel& action) {
-  for (absl::Status bound = Rebind(editor, part, text); HasState(bound, sqlstate::kInvalidText);
-       bound = Rebind(editor, part, text)) {
-    const int position = ReportOf(bound).position;
-    const auto rename = [&](const syntax::NameInText& found) -> std::optional<std::string> {
-      if (static_cast<int>(found.begin) != position || found.name[0] != action.from) {
-        return std::nullopt;
-      }
-      return QuoteLiteral(action.to);
-    };
-    ASSIGN_OR_RETURN(std::string renamed, syntax::ReplaceNames(text, rename));
-    if (renamed == text) break;
-    text = std::move(renamed);
-  }
-  return text;
-}
-
-// Returns whether any text changed.
-absl::StatusOr<bool> RenameLabelInTexts(const AlterTable::RenameLabel& action, Editor* editor) {
-  bool changed = false;
-  for (const Table* object : editor->DatabaseObjects()) {
-    const auto texts = TextsOf(*object);
-    for (size_t i = 0; i < texts.size(); ++i) {
-      const auto& [part, text] = texts[i];
-      if (text->find(QuoteLiteral(action.from)) == std::string::npos) continue;
-      ASSIGN_OR_RETURN(std::string renamed, RenameLabelIn(*editor, part, *text, action));
-      if (renamed == *text) continue;
-      *TextsOf(*editor->Edit(object->id))[i].second = std::move(renamed);
-      changed = true;
-    }
-  }
-  return changed;
-}
-
 }  // namespace
 
 absl::Status Apply(const syntax::CreateEnum& written, Editor* editor) {
@@ -157,9 +117,7 @@ absl::Status Apply(const syntax::CreateDomain& written, Editor* editor) {
   ASSIGN_OR_RETURN(Table* const object, CreateType(Table::Kind::kDomain, written.type, editor));
   RETURN_IF_ERROR(DefineColumn(written.value, object, editor));
   Column& value = object->columns.front();
-  if (value.default_text.empty() && IsDomain(value.type)) {
-    value.default_text = value.type.definition->default_text;
-  }
+  value.default_value = DefaultFor(editor->catalog(), value);
   for (const syntax::Constraint& check : written.checks) {
     RETURN_IF_ERROR(AddConstraint(check, object, editor));
   }
@@ -178,19 +136,13 @@ absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* edi
   return editor->SkipIf(action.if_not_exists && HasState(added, sqlstate::kDuplicateObject), added);
 }
 
-absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor) {
+absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* /*editor*/) {
   std::vector<EnumLabel> labels = LabelsOf(table->type);
   ASSIGN_OR_RETURN(const size_t position, RequireLabel(labels, action.from));
   std::vector<EnumLabel> trial = labels;
   RETURN_IF_ERROR(InsertEnumLabel(action.to, 0, &trial));  // Checks the new name.
   labels[position].name = action.to;
   table->type = DeriveType(*table, std::move(labels));
-  // A text binds only after the views and domains that it uses are up to date.
-  for (bool changed = true; changed;) {
-    RETURN_IF_ERROR(PropagateTypes(editor));
-    editor->Publish();
-    ASSIGN_OR_RETURN(changed, RenameLabelInTexts(action, editor));
-  }
   return absl::OkStatus();
 }
 
@@ -226,32 +178,6 @@ absl::Status PropagateTypes(Editor* editor) {
       ASSIGN_OR_RETURN(const bool changed, RedefineColumns(type, editor));
       again |= changed;
     }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status CheckDependentTexts(Editor* editor) {
-  std::map<Part, std::string> texts;
-  for (const Table* object : editor->Changed()) {
-    const Table* const old = editor->original().FindTable(object->id);
-    if (old == nullptr || !DefinesType(*object) || TypeDefinedBy(*old) == TypeDefinedBy(*object)) {
-      continue;
-    }
-    for (const Table* user : editor->DatabaseObjects()) {
-      const bool typed = HasColumnOfType(*user, object->id);
-      for (const auto& [part, text] : TextsOf(*user)) {
-        if (typed || Mentions(*text, *object)) texts.emplace(part, *text);
-      }
-    }
-  }
-  if (!texts.empty()) editor->Publish();
-  for (const auto& [part, text] : texts) {
-    const absl::Status bound = Rebind(*editor, part, text);
-    if (bound.ok()) continue;
-    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
-                     .message = absl::StrCat("the change would break ", Describe(*editor, part)),
-                     .detail = ReportOf(bound).message,
-                     .hint = "Drop it first, and create it again afterwards."});
   }
   return absl::OkStatus();
 }

@@ -16,8 +16,6 @@ absl::Status RefuseStoredValues(const Editor& editor, const Table& object);
 
 // Rebuilds the types that the changed objects define, and updates every column that uses them.
 absl::Status PropagateTypes(Editor* editor);
-// Fails with 0A000 if a changed table or type breaks the text of a definition that depends on it.
-absl::Status CheckDependentTexts(Editor* editor);
 
 }  // namespace sql::define
 

@@ -22,12 +22,13 @@ add_floor(
           functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
           functions/object_text.cc functions/operators_comparison.cc functions/operators_number.cc
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
+          functions/stored_tree.cc
           json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc
           json/reading.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc
-  FLOORS runtime sql/types sql/syntax sql/catalog sql/print
+  FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref
            absl::fixed_array absl::inlined_vector mpfr ICU::uc)

@@ -131,6 +131,8 @@ struct Expression {
   // The position in the statement for run-time errors, or -1. PostgreSQL reports one only for
   // literals.
   int position = -1;
+  // While a definition is resolved, the serial of the syntax node that this is the value of, or 0.
+  uint32_t origin = 0;
   ProgramCache compiled = {};
 };
 

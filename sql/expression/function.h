@@ -238,14 +238,6 @@ struct BoundSubscript {
   ExpressionPtr upper = {};
 };
 
-// How to read the dates in the literals of a text. Stored texts are always read month first,
-// so a definition that is written in another order is stored with `rewritten`.
-struct LiteralDates {
-  DateOrder order = DateOrder::kMdy;
-  // The ISO form of each literal whose meaning depends on the order, by position.
-  std::map<int, std::string> rewritten = {};
-};
-
 // Builds bound expressions by PostgreSQL's type conversion rules (manual, chapter 10). It infers
 // the types of unknown literals and parameters, and inserts implicit casts.
 // Errors:      42883 (no match, listing the argument types), 42725 (ambiguous), 42804 (type
@@ -264,16 +256,20 @@ class Resolver {
   unsigned traits() const { return traits_; }
   void AddTraits(unsigned traits) { traits_ |= traits; }
 
-  // Binds the text of a domain's CHECK to a condition in which VALUE is `value`.
-  using CheckBinder = std::function<absl::StatusOr<ExpressionPtr>(const std::string& text,
-                                                                  const ExpressionPtr& value)>;
+  // Binds a CHECK of the domain with this OID to a condition in which VALUE is `value`.
+  using CheckBinder = std::function<absl::StatusOr<ExpressionPtr>(
+      uint32_t domain, const std::string& check, const ExpressionPtr& value)>;
   // Casts to domains need this.
   void set_check_binder(CheckBinder binder) { check_binder_ = std::move(binder); }
   // Checks the constraints of all domains in the value's type. Cast() and Parameter() do so
   // themselves. This is for values that come from FromText() or FromBinary().
   absl::StatusOr<ExpressionPtr> WithDomainChecks(ExpressionPtr value);
 
-  LiteralDates& dates() { return dates_; }
+  // Cast() reports each conversion to the observer, also one that changes nothing.
+  using CastObserver = std::function<void(const Expression& operand, const Type& to, CastContext)>;
+  void set_cast_observer(CastObserver observer) { cast_observer_ = std::move(observer); }
+  // A resolved function that has the trait kSinceLevel2, or null.
+  const Function* newer_function() const { return newer_function_; }
 
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
   // The call of a set-returning function has the type of an array of its rows.
@@ -361,7 +357,8 @@ class Resolver {
   const FunctionLibrary& library_;
   unsigned traits_ = 0;
   CheckBinder check_binder_;
-  LiteralDates dates_;
+  CastObserver cast_observer_;
+  const Function* newer_function_ = nullptr;
 };
 
 // Builds a record of `type` from expressions that have the types of its fields.

@@ -17,7 +17,8 @@ bool IsCheapToRepeat(const Expression& operand) {
 ExpressionPtr SharedOperands::Share(const ExpressionPtr& operand) {
   if (IsLeaf(*operand)) return operand;
   operands_.push_back({.id = NewExpressionId(), .operand = operand});
-  return MakeExpression(operand->type, OperandRef{operands_.back().id}, operand->position);
+  return std::make_shared<const Expression>(Expression{
+      operand->type, OperandRef{operands_.back().id}, operand->position, operand->origin});
 }
 
 ExpressionPtr SharedOperands::ShareUnlessSmall(const ExpressionPtr& operand) {

@@ -98,6 +98,7 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     return absl::UnavailableError("no table id is reserved");
   };
   context.counters_with_tables = service_.catalogs().world().level().Allows(runtime::Level::k2);
+  context.stores_trees = context.counters_with_tables;
   const auto run = [&] { return EditSchema(*statement, context); };
   absl::StatusOr<SchemaEdit> edit = Guarded(run);
   while (wants_own_shards.has_value()) {

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/expression/evaluator.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/definition_binder.h"
@@ -101,13 +102,13 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     const Column& column = table_.columns[i];
     old_positions_.push_back(source_.FindColumn(column.id));
-    if (const auto text = work.new_values.find(column.id); text != work.new_values.end()) {
+    if (const auto given = work.new_values.find(column.id); given != work.new_values.end()) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
-                       BindTableExpression(catalog, text->second, &source_, column.type));
+                       BindTableExpression(catalog, given->second, &source_, column.type));
       new_values_.push_back({i, std::move(value)});
     } else if (column.generated() && !column.is_index_expression()) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
-                       BindTableExpression(catalog, column.generated_text, &table_, column.type));
+                       BindTableExpression(catalog, column.generation, &table_, column.type));
       generated_.push_back({i, std::move(value)});
     }
   }
@@ -118,7 +119,15 @@ absl::Status TableJob::BindConstraints(const RowWork& work) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (std::ranges::count(work.not_null, table_.columns[i].id) > 0) not_null_.push_back(i);
   }
-  std::vector<RowWork::Condition> conditions = work.conditions;
+  for (const auto& [id, condition, violation] : work.conditions) {
+    const size_t position = *table_.FindColumn(id);
+    const Column& column = table_.columns[position];
+    ASSIGN_OR_RETURN(
+        ExpressionPtr bound,
+        BindDomainCondition(*context_.after, condition,
+                            MakeColumnRef(BaseTypeOf(column.type), position, column.name)));
+    conditions_.push_back({std::move(bound), violation});
+  }
   for (const Check& check : table_.checks) {
     if (std::ranges::count(work.checks, check.name) == 0) continue;
     ErrorReport violation =
@@ -126,12 +135,9 @@ absl::Status TableJob::BindConstraints(const RowWork& work) {
                   absl::StrCat("check constraint \"", check.name, "\" of relation \"", table_.name,
                                "\" is violated by some row"));
     violation.constraint = check.name;
-    conditions.push_back({check.text, std::move(violation)});
-  }
-  for (RowWork::Condition& condition : conditions) {
     ASSIGN_OR_RETURN(ExpressionPtr bound,
-                     BindTableExpression(*context_.after, condition.text, &table_, kBooleanType));
-    conditions_.push_back({std::move(bound), std::move(condition.violation)});
+                     BindTableExpression(*context_.after, check.condition, &table_, kBooleanType));
+    conditions_.push_back({std::move(bound), std::move(violation)});
   }
   return absl::OkStatus();
 }
@@ -310,7 +316,7 @@ absl::Status TableJob::Duplicate(const Entry& entry) const {
     ASSIGN_OR_RETURN(const std::optional<Row> value,
                      codec.Decode(entry.stored.key, entry.stored.value, {key.column}));
     if (!value) return InternalError("an entry does not belong to its index");
-    names.push_back(column.is_index_expression() ? column.generated_text : column.name);
+    names.push_back(IndexColumnLabel(*context_.after, table_, key.column));
     values.push_back(ToText(column.type, value->front(), context_.session->format()));
   }
   ErrorReport report =

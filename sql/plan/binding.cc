@@ -1,30 +1,18 @@
 #include "sql/plan/binding.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/stored_tree.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
-#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
-#include "sql/types/internal_error.h"
 
 namespace sql {
-
-namespace {
-
-NameUses::Column UseOf(const Scope::Column& column, int position) {
-  NameUses::Column use{.position = position,
-                       .range = std::string(column.range),
-                       .name = std::string(column.name),
-                       .column = column.id};
-  if (column.relation != nullptr) use.table = column.relation->id;
-  return use;
-}
-
-}  // namespace
 
 Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes,
                  Isolation isolation)
@@ -33,10 +21,10 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       isolation_(isolation),
       parameters_{std::move(parameter_types)},
       resolver_(&parameters_, &catalog) {
-  resolver_.dates().order = catalog.scope().date_order;
-  resolver_.set_check_binder([this](const std::string& text, const ExpressionPtr& value) {
-    return BindDomainCheck(catalog_, text, value);
-  });
+  resolver_.set_check_binder(
+      [this](uint32_t domain, const std::string& check, const ExpressionPtr& value) {
+        return BindDomainCheck(catalog_, domain, check, value);
+      });
 }
 
 Attribute Binding::AddTable(const Table& table) {
@@ -73,27 +61,18 @@ ExpressionPtr Binding::Ref(Attribute attribute) const {
   return MakeColumnRef(info.type, attribute, std::string(info.name));
 }
 
-absl::StatusOr<const syntax::Select*> Binding::ParseView(const Table& view) {
-  ASSIGN_OR_RETURN(std::vector<syntax::Statement> parsed, syntax::Parse(view.view->query_text));
-  if (parsed.size() != 1 || !std::holds_alternative<syntax::Select>(parsed[0].node))
-    return InternalError("the definition of a view is not a query");
+absl::StatusOr<const syntax::Select*> Binding::OpenView(const Table& view) {
+  ASSIGN_OR_RETURN(syntax::Tree tree, OpenQuery(catalog_, view.view->query));
+  if (!view.view->query.resolved()) ReadsOldText();
   relations_.insert(view.id);
-  return &std::get<syntax::Select>(views_.emplace_back(std::move(parsed[0])).node);
+  return views_.emplace_back(std::move(tree)).query.get();
 }
 
-void Binding::NoteRelation(const Table& table, int position) {
-  if (uses_ != nullptr && open_views_.empty()) uses_->relations.push_back({position, table.id});
-}
-
-void Binding::NoteColumn(const Scope::Column& column, int position) {
-  if (uses_ != nullptr && open_views_.empty()) uses_->columns.push_back(UseOf(column, position));
-}
-
-void Binding::NoteStar(const std::vector<Scope::Column>& columns, int position) {
-  if (uses_ == nullptr || !open_views_.empty()) return;
-  uses_->stars.push_back({.position = position});
-  for (const Scope::Column& column : columns)
-    uses_->stars.back().columns.push_back(UseOf(column, -1));
+void Binding::set_resolution(Resolution* resolution) {
+  resolution_ = resolution;
+  resolver_.set_cast_observer(resolution == nullptr
+                                  ? Resolver::CastObserver()
+                                  : std::bind_front(&Resolution::NoteCast, resolution));
 }
 
 }  // namespace sql

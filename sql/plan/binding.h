@@ -18,16 +18,17 @@
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
 #include "sql/plan/bind/scope.h"
-#include "sql/plan/definition_binder.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
 #include "sql/plan/plan.h"
 #include "sql/plan/table_sizes.h"
+#include "sql/syntax/resolved.h"
 #include "sql/syntax/statement.h"
 
 namespace sql {
 
 class ExpressionBinder;
+class Resolution;
 
 // Names point into the syntax tree or the catalog, which outlive the binding.
 struct AttributeInfo {
@@ -42,21 +43,6 @@ struct AttributeInfo {
 
 class Binding {
  public:
-  // While this object lives, the binding reads dates as in the catalog's texts: month first.
-  class InStoredText {
-   public:
-    explicit InStoredText(Binding* binding)
-        : order_(binding->resolver().dates().order),
-          outer_(std::exchange(order_, DateOrder::kMdy)) {}
-    ~InStoredText() { order_ = outer_; }
-    InStoredText(const InStoredText&) = delete;
-    InStoredText& operator=(const InStoredText&) = delete;
-
-   private:
-    DateOrder& order_;
-    const DateOrder outer_;
-  };
-
   // `sizes` supplies row counts and may be null.
   Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr,
           Isolation isolation = Isolation::kSerializable);
@@ -133,17 +119,19 @@ class Binding {
 
   // The tables and views on whose definitions the plan depends.
   std::set<TableId>& relations() { return relations_; }
-  // Parses a view's query, and keeps it for the lifetime of the binding.
-  absl::StatusOr<const syntax::Select*> ParseView(const Table& view);
-  const std::deque<syntax::Statement>& parsed_views() const { return views_; }
+  // Decodes a view's query, and keeps it for the lifetime of the binding.
+  absl::StatusOr<const syntax::Select*> OpenView(const Table& view);
+  std::deque<syntax::Tree>& parsed_views() { return views_; }
   // The views that are being expanded, outermost first.
   std::vector<TableId>& open_views() { return open_views_; }
 
-  // Records in `uses`, unless it is null, what the names outside views refer to.
-  void RecordUses(NameUses* uses) { uses_ = uses; }
-  void NoteRelation(const Table& table, int position);
-  void NoteColumn(const Scope::Column& column, int position);
-  void NoteStar(const std::vector<Scope::Column>& columns, int position);
+  // Where the binder reports its decisions while a definition is resolved. It is null otherwise,
+  // and within the views that the definition uses.
+  Resolution* resolution() const { return open_views_.empty() ? resolution_ : nullptr; }
+  void set_resolution(Resolution* resolution);
+  // In the text of an earlier release, a name that fits two FROM items means the first.
+  void ReadsOldText() { reads_old_text_ = true; }
+  bool reads_old_text() const { return reads_old_text_; }
 
  private:
   const Catalog& catalog_;
@@ -159,9 +147,10 @@ class Binding {
   bool holds_writes_ = false;
   std::deque<Materialized> materialized_;
   std::set<TableId> relations_;
-  std::deque<syntax::Statement> views_;
+  std::deque<syntax::Tree> views_;
   std::vector<TableId> open_views_;
-  NameUses* uses_ = nullptr;
+  Resolution* resolution_ = nullptr;
+  bool reads_old_text_ = false;
   size_t working_tables_ = 0;
   size_t steps_ = 0;
   size_t variables_ = 0;

@@ -1,60 +1,75 @@
-// Binds the SQL text in definitions: the queries of views, and the expressions of tables.
+// Makes and binds definitions: the queries of views, and the expressions of tables and domains.
+//
+// Resolve...() binds SQL text once and returns what the catalog stores (sql/catalog/definition.h).
+// Bind...() binds that form for a use. Both run the binder of ordinary statements.
 #ifndef SQL_PLAN_DEFINITION_BINDER_H_
 #define SQL_PLAN_DEFINITION_BINDER_H_
 
-#include <optional>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
-#include "sql/expression/function.h"
-#include "sql/plan/plan.h"
+#include "sql/catalog/oids.h"
+#include "sql/expression/evaluate.h"
+#include "sql/plan/output_column.h"
+#include "sql/syntax/expression.h"
 
 namespace sql {
 
-// What the names in a query refer to. Positions are byte offsets in its text.
-struct NameUses {
-  struct Relation {
-    int position = -1;
-    TableId table;
-  };
-  struct Column {
-    int position = -1;       // -1 for a column of USING, of NATURAL, or of a whole row.
-    std::string range = {};  // The name of its FROM item. Empty if USING has merged the column.
-    std::string name = {};
-    std::optional<TableId> table = {};  // Set if the FROM item is a relation of the catalog.
-    ColumnId column = {};
-  };
-  struct Star {
-    int position = -1;
-    std::vector<Column> columns = {};
-  };
-
-  // Each list is sorted by position, and has each position other than -1 once.
-  std::vector<Relation> relations;
-  std::vector<Column> columns;
-  std::vector<Star> stars;
+// What the text of a definition is read with.
+struct DefinitionSource {
+  const Catalog* catalog = nullptr;
+  // It decides what literals such as 'today' mean. It is null for a text from a record.
+  const SessionFacts* session = nullptr;
+  // Finds the relation of a regclass literal, which `catalog` may not have yet.
+  std::function<absl::StatusOr<CatalogObject>(const syntax::Name&)> find_relation;
+  std::vector<Type> parameters = {};  // Only the query of CREATE TABLE AS has any.
 };
 
-struct QueryDescription {
+struct ResolvedQuery {
+  Definition definition;
   std::vector<OutputColumn> columns;
-  NameUses uses;
-  // Why a view with this query takes no writes, as a sentence. Empty if it does.
-  std::string not_updatable;
-  bool changes_rows = false;  // Its WITH clause has an INSERT, UPDATE or DELETE.
 };
+absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text);
+// Binds a stored query. Returns why a view with it takes no writes, or an empty string.
+absl::StatusOr<std::string> CheckQuery(const Catalog& catalog, const Definition& query);
 
-// Both functions take `dates` for a text as the user wrote it, and null for a stored text.
-absl::StatusOr<QueryDescription> DescribeQuery(const Catalog& catalog, const std::string& text,
-                                               std::vector<Type> parameters = {},
-                                               LiteralDates* dates = nullptr);
+// An expression reads the columns of `table`, which is null for a default. Its result is cast to
+// `type`, unless that is kUnknownType.
+absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
+                                             const std::string& text, const Table* table,
+                                             const Type& type);
+// Column references become positions in `table`. An empty definition is NULL.
+absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog,
+                                                  const Definition& definition, const Table* table,
+                                                  const Type& type);
+// Binds a condition of a domain, in which VALUE stands for `value`.
+absl::StatusOr<ExpressionPtr> BindDomainCondition(const Catalog& catalog,
+                                                  const Definition& condition,
+                                                  const ExpressionPtr& value);
+// Returns the column's default, or else that of its domain. It is empty if there is neither.
+const Definition& DefaultFor(const Catalog& catalog, const Column& column);
 
-// Binds a default, a CHECK, a generated column or an index predicate, and casts it to `type` unless
-// that is kUnknownType. Column references become positions in `table`, which is null for a default.
-absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
-                                                  const Table* table, const Type& type,
-                                                  LiteralDates* dates = nullptr);
+// Where a definition stands in its table: the arguments for ResolveExpression().
+struct ExpressionPlace {
+  const Table* table = nullptr;
+  Type type;
+};
+ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::string& name);
+
+// Resolves a text from a record, with the meaning that it has for a node of level 1.
+absl::StatusOr<Definition> ResolveRecordedText(const Catalog& catalog, const Table& table,
+                                               DefinitionKind kind, const std::string& name,
+                                               const std::string& text);
+// Names something in a resolved definition that nodes of level 1 lack, or returns an empty string.
+absl::StatusOr<std::string> NewerFeatureIn(const Catalog& catalog, const Table& table,
+                                           DefinitionKind kind, const std::string& name,
+                                           const Definition& definition);
+// Gives their trees to the definitions in `loaded` that have only text. `catalog` has the loaded
+// objects. A text that no longer binds stays as it is, and fails where it is used.
+absl::Status TakeOverTexts(const Catalog& catalog, CatalogChanges* loaded);
 
 }  // namespace sql
 

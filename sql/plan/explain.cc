@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/plan/planner.h"
 
 namespace sql {
@@ -40,7 +41,8 @@ const char* NameOf(JoinKind kind) {
 // Writes one step: its title, its details, then the steps below it.
 class Explainer {
  public:
-  Explainer(std::vector<std::string>* lines, const StepNote& note) : lines_(*lines), note_(note) {}
+  Explainer(const Catalog* catalog, std::vector<std::string>* lines, const StepNote& note)
+      : catalog_(*catalog), lines_(*lines), note_(note) {}
 
   void Add(const PlanPtr& plan, std::string_view role = {}) {
     const size_t indent = indent_;
@@ -274,9 +276,8 @@ class Explainer {
   // Formats a span, for example "a = 1 and b >= 2 and b < 5".
   std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
     std::vector<std::string> terms;
-    const auto name = [&](size_t place) -> const std::string& {
-      const Column& column = scan.table->columns[scan.index->columns[place].column];
-      return column.is_index_expression() ? column.generated_text : column.name;
+    const auto name = [&](size_t place) {
+      return IndexColumnLabel(catalog_, *scan.table, scan.index->columns[place].column);
     };
     if (span.search) {
       return absl::StrCat(name(span.search->column), " ", span.search->operator_name, " ",
@@ -348,6 +349,7 @@ class Explainer {
 
   static constexpr size_t kSpansShown = 5;
 
+  const Catalog& catalog_;
   std::vector<std::string>& lines_;
   const StepNote& note_;
   std::set<size_t> shown_;  // The materialized queries that have been written.
@@ -362,7 +364,7 @@ class Explainer {
 
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note) {
   std::vector<std::string> lines;
-  Explainer explainer(&lines, note);
+  Explainer explainer(statement.catalog.get(), &lines, note);
   explainer.Add(statement.plan);
   for (const CommonTablePlan& change : statement.changes) explainer.AddOnce(change);
   return lines;

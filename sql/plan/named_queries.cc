@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/query_binder.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/write/change_planner.h"
@@ -133,6 +134,7 @@ void DependentQueries::Enclose(Query* query) && {
 absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
                                       bool repeated, int position) {
   const syntax::CommonTable& table = (*with.tables)[index];
+  if (Resolution* const resolution = binding->resolution()) resolution->NoteUse(table);
   if (const CommonTablePlan* const plan = FindMaterialized(binding, table)) {
     if (table.change == nullptr || !plan->query->output.empty())
       return ReadMaterialized(binding, *plan);
@@ -190,9 +192,8 @@ absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int positi
     return SqlError(sqlstate::kStatementTooComplex,
                     absl::StrCat("views are nested more than ", kViewDepthMax, " deep"));
   }
-  ASSIGN_OR_RETURN(const syntax::Select* const select, binding->ParseView(view));
+  ASSIGN_OR_RETURN(const syntax::Select* const select, binding->OpenView(view));
   open.push_back(view.id);
-  const Binding::InStoredText stored(binding);
   absl::StatusOr<Query> query = BindQuery(binding, *select, nullptr, nullptr);
   open.pop_back();
   if (!query.ok()) {

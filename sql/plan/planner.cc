@@ -65,10 +65,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.isolation = binding->isolation();
   planned.single_read = ReadsOneKey(*planned.plan);
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
-  for (const syntax::Statement& view : binding->parsed_views()) {
-    planned.view_functions.insert(planned.view_functions.end(), view.functions.begin(),
-                                  view.functions.end());
-  }
+  for (syntax::Tree& view : binding->parsed_views())
+    std::ranges::move(syntax::FunctionsIn(&view), std::back_inserter(planned.view_functions));
   return planned;
 }
 

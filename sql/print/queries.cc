@@ -376,7 +376,8 @@ void QueryPrinter::Expose(const syntax::FromItem& item, const Range& range) {
   if (const Table* const relation = RelationOf(*options_.catalog, item)) {
     for (const Column& column : relation->columns) {
       if (!column.hidden) continue;
-      printer_->columns[{item.range, column.id.value()}] = {name, column.name, &level_};
+      printer_->columns[{item.range, ColumnNumberOf(*relation, column)}] = {name, column.name,
+                                                                            &level_};
     }
   }
   for (const syntax::RangeColumn& column : range.columns) {

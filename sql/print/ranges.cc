@@ -97,7 +97,8 @@ const Range& Ranges::Add(const syntax::FromItem& item) {
     AddInput(*join->right, join->right_keys, &range);
   } else if (relation != nullptr) {
     for (const Column& column : relation->columns) {
-      if (!column.hidden) range.columns.push_back({{item.range, column.id.value()}, column.name});
+      if (!column.hidden)
+        range.columns.push_back({{item.range, ColumnNumberOf(*relation, column)}, column.name});
     }
   } else {
     range.columns = item.columns;

@@ -162,7 +162,8 @@ class Session::Core final : public SessionFacts {
   runtime::Task<absl::StatusOr<SchemaStep>> DefineStep(const BoundStatement* bound,
                                                        SqlTransaction* transaction);
   // Runs the INSERT of CREATE TABLE AS or REFRESH, and returns its number of rows.
-  runtime::Task<absl::StatusOr<uint64_t>> Populate(std::string insert, const BoundStatement* bound,
+  runtime::Task<absl::StatusOr<uint64_t>> Populate(const syntax::Statement* insert,
+                                                   const BoundStatement* bound,
                                                    SqlTransaction* transaction);
   runtime::Task<absl::Status> Comment(const BoundStatement* bound, ResultSink* sink);
   runtime::Task<absl::Status> WriteComment(const syntax::Comment* comment,

@@ -39,17 +39,6 @@ Task<absl::Status> RequireRole(std::string name, const SessionFacts* session,
                      absl::StrCat("role \"", name, "\" does not exist"));
 }
 
-// Every node must be able to evaluate what a definition calls.
-Task<absl::Status> RequireLevelOfFunctions(const syntax::Statement* statement,
-                                           runtime::World* world) {
-  const auto newer = std::ranges::find_if(statement->functions, [](const std::string& name) {
-    const FunctionLibrary::List functions = CoreFunctions().Named("pg_catalog", name);
-    return !functions.empty() && functions[0]->Has(kSinceLevel2);
-  });
-  if (newer == statement->functions.end()) co_return absl::OkStatus();
-  co_return co_await world->level().Require(runtime::Level::k2, *newer + "() in a definition");
-}
-
 // As in PostgreSQL, a table cannot change under the session's cursors or deferred checks.
 absl::Status CheckNotInUse(const SchemaStep& step, absl::string_view command,
                            const Portals& portals, const PendingChecks& checks) {
@@ -131,7 +120,8 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, bound->statement, &database_, this));
-  CO_RETURN_IF_ERROR(co_await RequireLevelOfFunctions(bound->statement, &database_.world()));
+  if (const std::string& feature = step.edit.feature_of_level_2; !feature.empty())
+    CO_RETURN_IF_ERROR(co_await database_.world().level().Require(runtime::Level::k2, feature));
   CO_RETURN_IF_ERROR(co_await UpdateRoles(bound->statement, transaction));
   for (const std::string& role : step.edit.required_roles) {
     CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
@@ -156,7 +146,7 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   CO_RETURN_IF_ERROR(co_await LockChangedTables(&step, transaction));
   if (const auto& population = step.edit.population) {
     CO_ASSIGN_OR_RETURN(const uint64_t rows,
-                        co_await Populate(population->insert_text, bound, transaction));
+                        co_await Populate(population->insert.get(), bound, transaction));
     if (population->reports_rows) tag = absl::StrCat("SELECT ", rows);
   }
   co_return tag;
@@ -200,21 +190,19 @@ Task<absl::StatusOr<SchemaStep>> Session::Core::DefineStep(const BoundStatement*
   }
 }
 
-Task<absl::StatusOr<uint64_t>> Session::Core::Populate(std::string insert,
+Task<absl::StatusOr<uint64_t>> Session::Core::Populate(const syntax::Statement* insert,
                                                        const BoundStatement* bound,
                                                        SqlTransaction* transaction) {
-  CO_ASSIGN_OR_RETURN(const std::vector<syntax::Statement> parsed, syntax::Parse(insert));
   CO_ASSIGN_OR_RETURN(catalog_, co_await transaction->BeginQuery());
-  CO_ASSIGN_OR_RETURN(
-      PlannedStatement plan,
-      PlanPopulation(parsed.front(), VisibleCatalog(), bound->types, transaction->isolation()));
+  CO_ASSIGN_OR_RETURN(PlannedStatement plan, PlanPopulation(*insert, VisibleCatalog(), bound->types,
+                                                            transaction->isolation()));
   if (plan.parameters.size() > bound->parameters.size()) {
     co_return SqlError(sqlstate::kUndefinedParameter,
                        absl::StrCat("there is no parameter $", plan.parameters.size()));
   }
   CO_RETURN_IF_ERROR(co_await transaction->Admit(&plan));
   HideWritesFromPortals(*transaction);
-  if (std::ranges::any_of(parsed.front().functions, NeedsRolesOrComments) ||
+  if (std::ranges::any_of(insert->functions, NeedsRolesOrComments) ||
       std::ranges::any_of(plan.view_functions, NeedsRolesOrComments)) {
     CO_RETURN_IF_ERROR(co_await views_.LoadRolesAndComments(this));
   }

@@ -20,7 +20,6 @@ add_floor(
     convert_maintenance.cc
     feature_names.cc
     tokens.cc
-    stored_text.cc
     convert_objects.cc
     convert_view.cc
     do_block.cc

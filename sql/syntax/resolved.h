@@ -7,8 +7,9 @@
 //   Literal      Is a TypedValue. A Literal remains only as a key of ORDER BY, GROUP BY or
 //                DISTINCT ON, where it is the position of an output, from 1.
 //   ColumnName   Is a ColumnKey. Its `column` is the id in a relation of the catalog
-//                (ColumnNumberOf() in sql/catalog/definition.h), the field's id in the result of a
-//                function, and otherwise the position from 1. A join owns only its merged columns.
+//                (ColumnNumberOf() in sql/catalog/table.h), the field's id in the result of a
+//                function, and otherwise the position from 1. A join owns only the columns that
+//                USING has to compute.
 //   Star         Is expanded, or is the ColumnKey of a whole row. So is `(row).*`.
 //   Cast         Is added for each implicit conversion of an operand or an argument, so a name and
 //                the types of the arguments select exactly one function. A cast that changes
@@ -22,6 +23,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -47,6 +49,8 @@ class TreeVisitor {
   virtual void Visit(TypeName* /*type*/) {}
 };
 void Walk(Tree* tree, TreeVisitor* visitor);
+// Lists the names of the functions that the tree calls, like Statement::functions.
+std::vector<std::string> FunctionsIn(Tree* tree);
 
 // Encodes the types and values in a tree, which takes the catalog.
 class LeafCoding {

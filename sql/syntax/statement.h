@@ -71,7 +71,7 @@ struct FromItem {
   // In a resolved tree, a number that no other FROM item in the tree has.
   uint32_t range = 0;
   // In a resolved tree, the item's columns. A relation of the catalog lists only those with an
-  // alias. A join lists its merged columns, and then the keys of its inputs' other columns.
+  // alias. A join lists those of its inputs by their own keys, after the merged ones.
   std::vector<RangeColumn> columns = {};
 };
 

@@ -33,7 +33,7 @@ struct RecordField {
 
 struct DomainCheck {
   std::string name;
-  std::string text;  // An SQL condition on VALUE.
+  std::string text;  // Only nodes of level 1 read it. The binder asks the catalog.
   bool validated = true;
 
   friend bool operator==(const DomainCheck&, const DomainCheck&) = default;
@@ -54,7 +54,7 @@ struct TypeDefinition {
   // Only a domain has the following.
   Type base = {};
   bool not_null = false;
-  std::string default_text = {};
+  std::string default_text = {};  // Like DomainCheck::text.
   std::vector<DomainCheck> checks = {};
 
   friend bool operator==(const TypeDefinition&, const TypeDefinition&) = default;

@@ -73,7 +73,7 @@ bool IsView(const Table& table);  // Whether PostgreSQL lists it as a view rathe
 // Whether clients see a default. An identity column has one only internally.
 inline bool ShowsDefault(const Column& column) {
   if (column.hidden) return false;
-  return (column.generated() || !column.default_text.empty()) &&
+  return (column.generated() || !column.default_value.empty()) &&
          column.identity == Column::Identity::kNone;
 }
 // Returns the value of pg_type.typname.

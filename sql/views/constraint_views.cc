@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/syntax/stored_text.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -15,14 +14,8 @@ namespace {
 
 std::vector<size_t> CheckedColumns(const Table& table, const Check& check) {
   if (!table.is_relation()) return {};
-  const auto names = syntax::FindNames(check.text);
-  if (!names.ok()) return {};
-  std::set<size_t> positions;
-  for (const syntax::NameInText& used : *names) {
-    if (used.kind != syntax::NameInText::Kind::kColumn) continue;
-    if (const auto position = table.FindColumn(used.name.back())) positions.insert(*position);
-  }
-  return {positions.begin(), positions.end()};
+  const Dependency* const use = check.condition.UseOf(table.id);
+  return use == nullptr ? std::vector<size_t>() : table.PositionsOf(use->columns);
 }
 
 // The table and the unique index that a foreign key references.
@@ -73,7 +66,9 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
          {"conislocal", Datum(true)},
          {"connoinherit", Datum(check == nullptr || check->no_inherit)},
          {"conkey", listed.columns.empty() ? Datum() : AttributeNumbers(*table, listed.columns)},
-         {"conbin", check != nullptr ? Text(ShownText(session.catalog(), check->text)) : Datum()}});
+         {"conbin", check != nullptr
+                        ? Text(ShownText(session.catalog(), listed.object.table, check->condition))
+                        : Datum()}});
     if (foreign_key != nullptr) AmendWithReference(session, *table, *foreign_key, rows);
   }
 }
@@ -115,9 +110,10 @@ void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
 void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(session)) {
     if (listed.object.check == nullptr) continue;
-    const std::string condition = ShownText(session.catalog(), listed.object.check->text);
+    const std::string condition =
+        ShownText(session.catalog(), listed.object.table, listed.object.check->condition);
     AddNamed(session, listed, rows);
-    rows->Amend({{"check_clause", Text(absl::StrCat("((", condition, "))"))}});
+    rows->Amend({{"check_clause", Text(absl::StrCat("(", condition, ")"))}});
   }
 }
 

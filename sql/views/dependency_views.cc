@@ -3,7 +3,6 @@
 #include <string>
 
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/syntax/stored_text.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -33,16 +32,17 @@ class DependencyRows {
                {"deptype", Datum(type)}});
   }
 
-  // Adds the sequences and types that a stored expression names.
-  void AddNamesIn(const ObjectAddress& object, const std::string& text) {
-    const auto names = syntax::FindNames(text);
-    if (!names.ok()) return;
-    for (const syntax::NameInText& used : *names) {
-      if (!used.names_object() || used.name.size() != 2) continue;
-      const Table* const named = used.kind == syntax::NameInText::Kind::kType
-                                     ? catalog_.FindType(used.name[0], used.name[1])
-                                     : catalog_.FindTable(used.name[0], used.name[1]);
-      if (named != nullptr) Add(object, AddressOf(*named), kNormal);
+  // Adds what a definition uses, apart from the columns of its own table.
+  void AddUses(const ObjectAddress& object, const Table& owner, const Definition& definition) {
+    for (const Dependency& used : definition.uses) {
+      const Object* const needed = catalog_.Find(used.object);
+      if (needed == nullptr || used.object == owner.id) continue;
+      if (used.columns.empty()) Add(object, AddressOf(*needed), kNormal);
+      for (const ColumnId column : used.columns)
+        Add(object, AddressOf(used.object, column), kNormal);
+      const Table* const table = needed->As<Table>();
+      if (used.primary_key)
+        Add(object, {ObjectClass::kConstraint, OidOf(*table, table->primary())}, kNormal);
     }
   }
 
@@ -61,7 +61,8 @@ class DependencyRows {
     }
     if (object.kind == Table::Kind::kComposite)
       Add({ObjectClass::kRelation, self.oid}, self, kInternal);
-    if (object.kind == Table::Kind::kDomain) AddNamesIn(self, object.columns.front().default_text);
+    if (object.kind == Table::Kind::kDomain)
+      AddUses(self, object, object.columns.front().default_value);
     for (const Column& column : object.columns) {
       if (column.hidden || !column.type.definition) continue;
       Add(object.is_relation() ? AddressOf(object.id, column.id) : self,
@@ -71,7 +72,10 @@ class DependencyRows {
       Add(self, AddressOf(*sequence->owner_table, sequence->owner_column),
           sequence->identity ? kInternal : kAutomatic);
     }
-    if (object.view) AddRule(self, *object.view);
+    if (!object.view) return;
+    const ObjectAddress rule{ObjectClass::kRule, self.oid};
+    Add(rule, self, kInternal);
+    AddUses(rule, object, object.view->query);
   }
 
   void AddIndex(const Table& table, const Index& index) {
@@ -80,7 +84,9 @@ class DependencyRows {
     for (const IndexColumn& part : index.columns) {
       const Column& column = table.columns[part.column];
       Add(self, column.hidden ? AddressOf(table) : AddressOf(table.id, column.id), kAutomatic);
+      if (column.hidden) AddUses(self, table, column.generation);
     }
+    AddUses(self, table, index.predicate);
   }
 
   void AddConstraint(const ListedConstraint& listed) {
@@ -89,7 +95,7 @@ class DependencyRows {
     if (listed.columns.empty()) Add(self, AddressOf(*table), kAutomatic);
     for (const size_t column : listed.columns)
       Add(self, AddressOf(table->id, table->columns[column].id), kAutomatic);
-    if (check != nullptr) AddNamesIn(self, check->text);
+    if (check != nullptr) AddUses(self, *table, check->condition);
     if (key == nullptr) return;
     const Table& parent = *catalog_.FindTable(key->referenced_table);
     for (const ColumnId column : key->referenced_columns)
@@ -99,15 +105,6 @@ class DependencyRows {
   }
 
  private:
-  void AddRule(const ObjectAddress& view, const ViewDefinition& definition) {
-    const ObjectAddress rule{ObjectClass::kRule, view.oid};
-    Add(rule, view, kInternal);
-    for (const Dependency& used : definition.dependencies) {
-      if (used.columns.empty()) Add(rule, AddressOf(*catalog_.FindTable(used.object)), kNormal);
-      for (const ColumnId column : used.columns) Add(rule, AddressOf(used.object, column), kNormal);
-    }
-  }
-
   const Catalog& catalog_;
   ViewRows& rows_;
 };
@@ -129,22 +126,23 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
     const ObjectAddress self{ObjectClass::kDefault, oid};
     dependencies.Add(self, AddressOf(table.id, column.id),
                      column.generated() ? kInternal : kAutomatic);
-    dependencies.AddNamesIn(self, column.generated() ? column.generated_text : column.default_text);
+    dependencies.AddUses(self, table,
+                         column.generated() ? column.generation : column.default_value);
   });
 }
 
 void FillViewTableUsage(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& view) {
     if (view.kind != Table::Kind::kView) return;
-    for (const Dependency& used : view.view->dependencies) {
-      const Table& table = *session.catalog().FindTable(used.object);
-      if (table.is_type() || table.sequence) continue;
+    for (const Dependency& used : view.view->query.uses) {
+      const Table* const table = session.catalog().FindTable(used.object);
+      if (table == nullptr || table->is_type() || table->sequence) continue;
       rows->Add({{"view_catalog", Text(session.database())},
                  {"view_schema", Text(view.schema)},
                  {"view_name", Text(view.name)},
                  {"table_catalog", Text(session.database())},
-                 {"table_schema", Text(table.schema)},
-                 {"table_name", Text(table.name)}});
+                 {"table_schema", Text(table->schema)},
+                 {"table_name", Text(table->name)}});
     }
   });
 }

@@ -8,7 +8,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/syntax/parse.h"
+#include "sql/expression/functions/stored_tree.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -96,19 +96,19 @@ const char* IdentityCode(const Column& column) {
 }
 
 // An index expression is named after its function, if it is a call.
-std::string AttributeName(const Column& column) {
+std::string AttributeName(const Catalog& catalog, const Column& column) {
   if (!column.is_index_expression()) return column.name;
-  const auto parsed = syntax::ParseExpression(column.generated_text);
+  const auto parsed = OpenExpression(catalog, column.generation);
   const auto* const call =
-      parsed.ok() ? std::get_if<syntax::FunctionCall>(&(*parsed)->node) : nullptr;
+      parsed.ok() ? std::get_if<syntax::FunctionCall>(&parsed->expression->node) : nullptr;
   return call != nullptr ? call->name.back() : "expr";
 }
 
-void AddAttribute(uint32_t relation, int64_t number, const Column& column, bool of_table,
-                  ViewRows* rows) {
+void AddAttribute(const Catalog& catalog, uint32_t relation, int64_t number, const Column& column,
+                  bool of_table, ViewRows* rows) {
   const int16_t length = LengthOf(column.type);
   rows->Add({{"attrelid", Number(relation)},
-             {"attname", Text(AttributeName(column))},
+             {"attname", Text(AttributeName(catalog, column))},
              {"atttypid", Number(OidOf(column.type))},
              {"attstattarget", Number(-1)},
              {"attlen", Number(length)},
@@ -146,7 +146,8 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
                    {"attisdropped", Datum(true)},
                    {"attislocal", Datum(true)}});
       }
-      AddAttribute(OidOf(table), NumberOf(column), column, /*of_table=*/true, rows);
+      AddAttribute(session.catalog(), OidOf(table), NumberOf(column), column, /*of_table=*/true,
+                   rows);
     }
   });
   ForEachIndex(session, [&](const Table& table, const Index& index) {
@@ -154,10 +155,11 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
     for (const IndexColumn& part : index.WrittenColumns()) {
       Column key = table.columns[part.column];
       if (index.inverted) key.type = TermTypeOf(BaseTypeOf(key.type), part.operator_class);
-      AddAttribute(OidOf(table, index), ++number, key, false, rows);
+      AddAttribute(session.catalog(), OidOf(table, index), ++number, key, false, rows);
     }
     for (const size_t column : index.WrittenInclude()) {
-      AddAttribute(OidOf(table, index), ++number, table.columns[column], false, rows);
+      AddAttribute(session.catalog(), OidOf(table, index), ++number, table.columns[column], false,
+                   rows);
     }
   });
 }
@@ -167,7 +169,7 @@ void FillDefaults(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"oid", Number(oid)},
                {"adrelid", Number(OidOf(table))},
                {"adnum", Number(NumberOf(column))},
-               {"adbin", Text(ShownDefault(session.catalog(), column))}});
+               {"adbin", Text(ShownDefault(session.catalog(), table, column))}});
   });
 }
 
@@ -206,8 +208,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
                {"indoption", Numbers(options)},
                {"indexprs", TextOrNull(absl::StrJoin(expressions, ", "))}});
     if (!index.partial()) return;
-    rows->Amend(
-        {{"indpred", Text("(" + ShownText(session.catalog(), index.predicate_text) + ")")}});
+    rows->Amend({{"indpred", Text(ShownText(session.catalog(), &table, index.predicate))}});
   });
 }
 
@@ -225,11 +226,11 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
 void FillViews(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(session, [&](const Table& table) {
     if (!IsView(table)) return;
-    rows->Add({{"schemaname", Text(table.schema)},
-               {"viewname", Text(table.name)},
-               {"viewowner", OwnerNameOf(session, table)},
-               {"definition",
-                table.view ? Text(ShownViewQuery(session.catalog(), *table.view)) : Datum()}});
+    rows->Add(
+        {{"schemaname", Text(table.schema)},
+         {"viewname", Text(table.name)},
+         {"viewowner", OwnerNameOf(session, table)},
+         {"definition", table.view ? Text(ShownViewQuery(session.catalog(), table)) : Datum()}});
   });
 }
 
@@ -241,7 +242,7 @@ void FillMaterializedViews(const SessionFacts& session, ViewRows* rows) {
                {"matviewowner", OwnerNameOf(session, table)},
                {"hasindexes", Datum(table.indexes.size() > 1)},
                {"ispopulated", Datum(table.view->populated)},
-               {"definition", Text(ShownViewQuery(session.catalog(), *table.view))}});
+               {"definition", Text(ShownViewQuery(session.catalog(), table))}});
   });
 }
 
@@ -255,7 +256,7 @@ void FillRewrite(const SessionFacts& session, ViewRows* rows) {
                {"ev_type", Datum("1")},
                {"ev_enabled", Datum("O")},
                {"is_instead", Datum(true)},
-               {"ev_action", Text(table.view->query_text)}});
+               {"ev_action", Text(ShownText(session.catalog(), &table, table.view->query))}});
   });
 }
 

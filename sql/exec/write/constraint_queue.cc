@@ -235,7 +235,8 @@ absl::Status ConstraintQueue::Violated(const Subject& subject, Batch keys) {
   if (subject.kind == Kind::kUnique) {
     const PendingChecks::Constraint constraint{subject.table->id, subject.index->name};
     if (pending == nullptr || !pending->IsDeferred(constraint, subject.index->deferral))
-      return UniqueViolation(*subject.table, *subject.index, keys.front(), format);
+      return UniqueViolation(context_.session->catalog(), *subject.table, *subject.index,
+                             keys.front(), format);
     return pending->Add({.constraint = constraint, .keys = std::move(keys)});
   }
   const BoundReference& reference = *subject.reference;

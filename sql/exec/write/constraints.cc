@@ -4,6 +4,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -90,13 +91,13 @@ std::string RowConstraints::FailingRow(const Row& row) const {
   return absl::StrCat("Failing row contains (", absl::StrJoin(values, ", "), ").");
 }
 
-absl::Status UniqueViolation(const Table& table, const Index& index, const Row& key,
-                             const FormatOptions& format) {
+absl::Status UniqueViolation(const Catalog& catalog, const Table& table, const Index& index,
+                             const Row& key, const FormatOptions& format) {
   std::vector<std::string> names;
   std::vector<std::string> values;
   for (const IndexColumn& part : index.columns) {
     const Column& column = table.columns[part.column];
-    names.push_back(column.is_index_expression() ? column.generated_text : column.name);
+    names.push_back(IndexColumnLabel(catalog, table, part.column));
     values.push_back(TextOf(column, key[values.size()], format));
   }
   return SqlError({.sqlstate = sqlstate::kUniqueViolation,

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/table.h"
 #include "sql/exec/execute.h"
 #include "sql/expression/expression.h"
@@ -42,8 +43,8 @@ class RowConstraints {
 };
 
 // Returns the error 23505 for duplicate values of the columns of `index`.
-absl::Status UniqueViolation(const Table& table, const Index& index, const Row& key,
-                             const FormatOptions& format);
+absl::Status UniqueViolation(const Catalog& catalog, const Table& table, const Index& index,
+                             const Row& key, const FormatOptions& format);
 
 // Returns the values of `columns`.
 Row ValuesAt(const Row& row, const std::vector<size_t>& columns);

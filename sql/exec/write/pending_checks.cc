@@ -78,7 +78,7 @@ Task<absl::Status> CheckAgain(CheckContext context, PendingChecks::Constraint co
   CO_ASSIGN_OR_RETURN(const Batch duplicated,
                       co_await DuplicatedKeys(context, table, index, std::move(keys)));
   if (duplicated.empty()) co_return absl::OkStatus();
-  co_return UniqueViolation(*table, *index, duplicated.front(), *context.format);
+  co_return UniqueViolation(*context.catalog, *table, *index, duplicated.front(), *context.format);
 }
 
 }  // namespace

@@ -225,8 +225,8 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
       const Index& index = *entry.part->index;
       Row row = *entry.change->after;
       RETURN_IF_ERROR(entry.part->rows.Complete(&row).status());
-      return UniqueViolation(table_, index, ValuesAt(row, KeyColumnsOf(index)),
-                             context_.session->format());
+      return UniqueViolation(context_.session->catalog(), table_, index,
+                             ValuesAt(row, KeyColumnsOf(index)), context_.session->format());
     }
     locked_.NoteWrite(entry.added->key, true);
   }

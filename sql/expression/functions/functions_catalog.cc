@@ -220,7 +220,7 @@ std::optional<std::string> ConstraintDefinition(const Evaluation& in, int64_t oi
 std::optional<std::string> QueryOfView(const Evaluation& in, int64_t oid) {
   const Table* const view = in.session->catalog().FindTable(TableId(static_cast<uint64_t>(oid)));
   if (view == nullptr || !view->view) return std::nullopt;
-  return ShownViewQuery(in.session->catalog(), *view->view);
+  return ShownViewQuery(in.session->catalog(), *view);
 }
 absl::StatusOr<std::optional<std::string>> QueryOfNamedView(const Evaluation& in,
                                                             const std::string& name) {

@@ -9,11 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/registered.h"
 #include "sql/print/print.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/stored_text.h"
-#include "sql/syntax/tokens.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -21,37 +19,6 @@
 namespace sql {
 
 namespace {
-
-bool PathFinds(const Catalog& catalog, bool is_type, const std::string& schema,
-               const std::string& name) {
-  if (is_type && FindType(name)) return schema == "pg_catalog";
-  const Table* const found = is_type ? catalog.FindType("", name) : catalog.FindTable("", name);
-  return found != nullptr && found->schema == schema;
-}
-
-// Returns the installed extension that has this function in PostgreSQL, or null.
-const Object* ExtensionOf(const Catalog& catalog, const std::string& function) {
-  if (function.starts_with("uuid_")) return catalog.FindExtension("uuid-ossp");
-  const bool is_crypto = function == "digest" || function == "hmac";
-  return is_crypto ? catalog.FindExtension("pgcrypto") : nullptr;
-}
-
-// The functions of extensions are built in here, but PostgreSQL needs their schema in a dump.
-std::string QualifyExtensionCalls(const Catalog& catalog, std::string text) {
-  if (!absl::StrContains(text, '(')) return text;
-  const auto tokens = syntax::Tokenize(text);
-  if (!tokens.ok()) return text;
-  for (size_t i = tokens->size(); i-- > 1;) {
-    const syntax::SourceToken& name = (*tokens)[i - 1];
-    if (text[(*tokens)[i].begin] != '(' || (i > 1 && text[(*tokens)[i - 2].begin] == '.')) continue;
-    const Object* const extension =
-        ExtensionOf(catalog, absl::AsciiStrToLower(text.substr(name.begin, name.end - name.begin)));
-    if (extension != nullptr && std::ranges::count(catalog.lookup_path(), extension->schema) == 0) {
-      text.insert(name.begin, QuoteIdentifier(extension->schema) + ".");
-    }
-  }
-  return text;
-}
 
 // Writes the constants of regclass and its relatives outside a session.
 class NamesInCatalog final : public ObjectNames {
@@ -69,10 +36,12 @@ class NamesInCatalog final : public ObjectNames {
   const Catalog& catalog_;
 };
 
-template <typename Node>
-bool ParsesAs(const std::string& text) {
-  const absl::StatusOr<syntax::ExpressionPtr> parsed = syntax::ParseExpression(text);
-  return parsed.ok() && std::holds_alternative<Node>((*parsed)->node);
+// A key of an index needs parentheses unless it looks like a call.
+std::string KeyText(const Catalog& catalog, const Table& table, const Definition& key,
+                    bool pretty) {
+  const std::string text = ShownText(catalog, &table, key, pretty);
+  const absl::StatusOr<syntax::Tree> tree = OpenExpression(catalog, key);
+  return tree.ok() && PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
 }
 
 std::string ColumnListText(const Table& table, const std::vector<size_t>& positions) {
@@ -98,11 +67,6 @@ const char* DeferralClause(Deferral deferral) {
   if (deferral == Deferral::kNotDeferrable) return "";
   return deferral == Deferral::kInitiallyDeferred ? " DEFERRABLE INITIALLY DEFERRED"
                                                   : " DEFERRABLE";
-}
-
-std::string ConditionText(const Catalog& catalog, const std::string& stored, bool pretty) {
-  const std::string text = ShownText(catalog, stored);
-  return pretty ? text : absl::StrCat("(", text, ")");
 }
 
 std::string ForeignKeyText(const Catalog& catalog, const Table& table, const ForeignKey& key) {
@@ -158,49 +122,34 @@ std::string PortableText(const Catalog& catalog, const Table* owner, const synta
                                                                  .portable = true})));
 }
 
-std::string ShownText(const Catalog& catalog, const std::string& stored) {
-  std::string text = QualifyExtensionCalls(catalog, stored);
-  if (!absl::StrContains(text, '.')) return text;
-  return syntax::ShortenNames(
-      text, [&catalog](bool is_type, const std::string& schema, const std::string& name) {
-        return PathFinds(catalog, is_type, schema, name);
-      });
+std::string ShownText(const Catalog& catalog, const Table* owner, const Definition& definition,
+                      bool pretty, const Type* assigned_to) {
+  const absl::StatusOr<syntax::Tree> tree = OpenTree(catalog, definition);
+  if (!tree.ok()) return definition.text;
+  const NamesInCatalog names(&catalog);
+  return PrintTree(*tree, {.catalog = &catalog,
+                           .owner = owner,
+                           .format = {.names = &names},
+                           .pretty = pretty,
+                           .assigned_to = assigned_to});
 }
 
-std::string ShownDefault(const Catalog& catalog, const Column& column) {
+std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column) {
+  const Column& shown = table.columns[column];
+  return shown.is_index_expression() ? KeyText(catalog, table, shown.generation, /*pretty=*/true)
+                                     : shown.name;
+}
+
+std::string ShownDefault(const Catalog& catalog, const Table& table, const Column& column) {
   if (column.hidden || column.identity != Column::Identity::kNone) return "";
-  if (column.generated()) {
-    return ConditionText(catalog, column.generated_text,
-                         ParsesAs<syntax::FunctionCall>(column.generated_text));
-  }
-  const std::string& text = column.default_text;
-  // Rails recognizes CURRENT_TIMESTAMP and the like only in upper case, as PostgreSQL shows them.
-  const bool starts_like_keyword = text.starts_with("current_") || text.starts_with("local");
-  if (starts_like_keyword && ParsesAs<syntax::CurrentValue>(text)) {
-    return absl::AsciiStrToUpper(text);
-  }
-  if (!text.starts_with('\'') || !ParsesAs<syntax::Literal>(text)) return ShownText(catalog, text);
-  // ORMs read defaults in PostgreSQL's form, in which a quoted literal has the column's type.
-  const Type type = PlainTypeOf(column.type);
-  const absl::StatusOr<Datum> value = FromText(type, text.substr(1, text.size() - 2), {});
-  if (value.ok() && type == kBooleanType) return value->boolean() ? "true" : "false";
-  if (value.ok() && type == kIntegerType && value->integer() >= 0)
-    return absl::StrCat(value->integer());
-  // "character" and "bit" would be read back with length 1.
-  if (type.id == TypeId::kBpchar || type.id == TypeId::kBit) {
-    return absl::StrCat(text, type.id == TypeId::kBit ? "::\"bit\"" : "::bpchar",
-                        type.array ? "[]" : "");
-  }
-  return absl::StrCat(text, "::", ShownName(catalog, type));
+  return ShownText(catalog, &table, column.generated() ? column.generation : column.default_value,
+                   /*pretty=*/false, &column.type);
 }
 
 std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t column) {
   const Column& shown = table.columns[column];
   if (!shown.is_index_expression()) return QuoteIdentifier(shown.name);
-  // Only a call with parentheses can stand alone; AT TIME ZONE, for example, parses as a call too.
-  const bool is_call =
-      shown.generated_text.ends_with(')') && ParsesAs<syntax::FunctionCall>(shown.generated_text);
-  return ConditionText(catalog, shown.generated_text, is_call);
+  return KeyText(catalog, table, shown.generation, /*pretty=*/false);
 }
 
 std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index,
@@ -218,14 +167,14 @@ std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& 
       pretty ? ShownName(catalog, CatalogObject{.table = &table}) : NameWithSchema(table),
       index.inverted ? " USING gin (" : " USING btree (", absl::StrJoin(parts, ", "), ")",
       IncludeClause(table, index),
-      index.partial() ? " WHERE " + ConditionText(catalog, index.predicate_text, pretty) : "");
+      index.partial() ? " WHERE " + ShownText(catalog, &table, index.predicate, pretty) : "");
 }
 
 std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constraint, bool pretty) {
   const auto [table, index, check, foreign_key] = constraint;
   if (foreign_key != nullptr) return ForeignKeyText(catalog, *table, *foreign_key);
   if (check != nullptr) {
-    return absl::StrCat("CHECK (", ConditionText(catalog, check->text, pretty), ")",
+    return absl::StrCat("CHECK (", ShownText(catalog, table, check->condition, pretty), ")",
                         check->no_inherit ? " NO INHERIT" : "",
                         check->validated ? "" : " NOT VALID");
   }
@@ -237,8 +186,8 @@ std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constra
                       DeferralClause(index->deferral));
 }
 
-std::string ShownViewQuery(const Catalog& catalog, const ViewDefinition& view) {
-  return absl::StrCat(" ", ShownText(catalog, view.query_text), ";");
+std::string ShownViewQuery(const Catalog& catalog, const Table& view) {
+  return ShownText(catalog, &view, view.view->query) + ";";
 }
 
 const char* ShownAction(ForeignKey::Action action) {

@@ -28,10 +28,13 @@ std::string NameWithSchema(const Table& object);
 // `owner` is as in PrintOptions.
 std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree);
 
-// Shortens the names in an expression or a query that the catalog stores.
-std::string ShownText(const Catalog& catalog, const std::string& stored);
+// Prints a definition. `owner` is as in PrintOptions.
+std::string ShownText(const Catalog& catalog, const Table* owner, const Definition& definition,
+                      bool pretty = false, const Type* assigned_to = nullptr);
+// Returns the name or the expression of an index's column, for an error message or a plan.
+std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column);
 // Returns a column's default or generation expression, or an empty string if clients see neither.
-std::string ShownDefault(const Catalog& catalog, const Column& column);
+std::string ShownDefault(const Catalog& catalog, const Table& table, const Column& column);
 
 // Returns the name or the expression of an index's column, by its position in Table::columns.
 std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t column);
@@ -39,7 +42,7 @@ std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t 
 std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index, bool pretty);
 // Requires that `constraint` has an index, a check or a foreign key.
 std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constraint, bool pretty);
-std::string ShownViewQuery(const Catalog& catalog, const ViewDefinition& view);
+std::string ShownViewQuery(const Catalog& catalog, const Table& view);
 const char* ShownAction(ForeignKey::Action action);
 
 }  // namespace sql

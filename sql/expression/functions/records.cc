@@ -110,7 +110,8 @@ absl::StatusOr<ExpressionPtr> Constrained(const Resolver::CheckBinder& bind_chec
     if (nesting == kNestingMax)
       return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
     ++nesting;
-    const absl::StatusOr<ExpressionPtr> condition = bind_check(check.text, value);
+    const absl::StatusOr<ExpressionPtr> condition =
+        bind_check(type.definition->oid, check.name, value);
     --nesting;
     RETURN_IF_ERROR(condition.status());
     require(*condition, check.name);

@@ -154,16 +154,13 @@ absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Da
   return MakeExpression(to, Constant{*std::move(read)}, position);
 }
 
-// Like ReadLiteral(), but reads dates in the order of `dates`.
+// Like ReadLiteral(), but reads dates in this order.
 absl::StatusOr<ExpressionPtr> ReadOrderedLiteral(const ExpressionPtr& literal, const Datum& value,
-                                                 const Type& to, int position,
-                                                 LiteralDates* dates) {
+                                                 const Type& to, int position, DateOrder order) {
   if (value.is_null()) return ReadLiteral(literal, value, to, position);
-  const absl::StatusOr<std::optional<std::string>> iso =
-      WithIsoDates(to, value.text(), dates->order);
+  const absl::StatusOr<std::optional<std::string>> iso = WithIsoDates(to, value.text(), order);
   if (!iso.ok()) return At(literal->position >= 0 ? literal->position : position, iso.status());
   if (!iso->has_value()) return ReadLiteral(literal, value, to, position);
-  if (dates->order != DateOrder::kMdy) dates->rewritten[literal->position] = **iso;
   return ReadLiteral(literal, Datum(**iso), to, position);
 }
 
@@ -333,6 +330,7 @@ bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
 
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
+  if (cast_observer_) cast_observer_(*operand, to, context);
   const bool cut = context == CastContext::kExplicit;
   operand = Decided(std::move(operand));
   if (operand->type == to) return operand;
@@ -340,8 +338,8 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
   base.modifier = to.modifier;
   const bool unknown = IsUnknown(operand->type);
   if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
-    ASSIGN_OR_RETURN(operand,
-                     ReadOrderedLiteral(operand, constant->value, base, position, &dates_));
+    const DateOrder order = catalog_ == nullptr ? DateOrder::kMdy : catalog_->scope().date_order;
+    ASSIGN_OR_RETURN(operand, ReadOrderedLiteral(operand, constant->value, base, position, order));
     ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
   } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
     const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);
@@ -411,7 +409,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
       continue;
     }
     if (IsUnknown(signature[i])) {
-      if (IsUnknown(arguments[i]->type)) {
+      if (IsUnknown(arguments[i]->type) && As<Constant>(arguments[i]) == nullptr) {
         ASSIGN_OR_RETURN(arguments[i],
                          Cast(arguments[i], kTextType, CastContext::kAssignment, position));
       }
@@ -424,6 +422,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                           CastContext::kImplicit, position));
   }
   traits_ |= function->traits;
+  if (function->Has(kSinceLevel2)) newer_function_ = function;
   ExpressionPtr call = MakeExpression(function->returns_set ? ArrayTypeOf(result) : result,
                                       Call{function, std::move(arguments)});
   if (generic && function->Has(kMakesFields)) return WithDomainChecks(std::move(call));
@@ -531,6 +530,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     }
   }
   traits_ |= aggregate->traits;
+  if (aggregate->Has(kSinceLevel2)) newer_function_ = aggregate;
   return AggregateCall{aggregate, std::move(arguments), Instantiated(aggregate->result, generic)};
 }
 

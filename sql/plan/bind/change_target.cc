@@ -89,8 +89,7 @@ absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Sele
 
 absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::TableName& name,
                                                 const char* verb, int position) {
-  ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name.name, position));
-  binding->NoteRelation(*named, position);
+  ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name, position));
   if (named->kind == Table::Kind::kSystemView) {
     return SqlError(sqlstate::kInsufficientPrivilege,
                     absl::StrCat("permission denied for view ", named->name), position);
@@ -109,10 +108,9 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
 
 absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
   using Option = ViewDefinition::CheckOption;
-  const Binding::InStoredText stored(binding_);
   const Table* relation = named_;
   for (bool cascaded = false; relation->kind == Table::Kind::kView;) {
-    ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->ParseView(*relation));
+    ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->OpenView(*relation));
     ASSIGN_OR_RETURN(const std::string why_not, WhyNotUpdatable(binding_, *query));
     if (!why_not.empty()) {
       return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
@@ -122,7 +120,7 @@ absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
     const Option option = relation->view->check_option;
     cascaded |= option == Option::kCascaded;
     views_.insert(views_.begin(), View{relation, query, cascaded || option == Option::kLocal});
-    ASSIGN_OR_RETURN(relation, FindTable(*binding_, SourceOf(*query).name, -1));
+    ASSIGN_OR_RETURN(relation, FindTable(*binding_, SourceOf(*query), -1));
   }
   return relation;
 }
@@ -161,7 +159,7 @@ absl::StatusOr<ExpressionPtr> ChangeTarget::DefaultOf(size_t column) const {
   for (size_t level = views_.size(); level-- > 0;) {
     const View& view = views_[level];
     for (size_t i = 0; i < view.columns.size(); ++i) {
-      if (view.columns[i] == column && !view.definition->columns[i].default_text.empty())
+      if (view.columns[i] == column && !view.definition->columns[i].default_value.empty())
         return sql::DefaultOf(binding_->catalog(), *view.definition, i);
     }
   }
@@ -171,12 +169,12 @@ absl::StatusOr<ExpressionPtr> ChangeTarget::DefaultOf(size_t column) const {
 absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
                                                              const syntax::TableName& name,
                                                              Attribute first, Found* found) const {
-  const Binding::InStoredText stored(binding_);
   ViewScopes scopes;
   const Table* relation = &table();
   for (const View& view : views_) {
     Scope& inside = scopes.emplace_back();
     RETURN_IF_ERROR(AddTableTo(&inside, SourceOf(*view.query), *relation, first, -1));
+    inside.SetRange(view.query->from[0]->range);
     ASSIGN_OR_RETURN(std::vector<Query::Column> columns,
                      BindItems(binding_, inside, view.query->items, {.name = "SELECT"}, found));
     RETURN_IF_ERROR(ResolveUnknown(binding_, &columns));
@@ -193,7 +191,6 @@ absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
 
 absl::StatusOr<logical::RelationPtr> ChangeTarget::Restrict(const ViewScopes& scopes,
                                                             logical::RelationPtr rows) const {
-  const Binding::InStoredText stored(binding_);
   for (size_t i = 0; i < views_.size(); ++i) {
     const syntax::ExpressionPtr& where = views_[i].query->where;
     if (where == nullptr) continue;
@@ -204,7 +201,6 @@ absl::StatusOr<logical::RelationPtr> ChangeTarget::Restrict(const ViewScopes& sc
 
 absl::StatusOr<std::vector<ViewCondition>> ChangeTarget::BindConditions(const ViewScopes& scopes,
                                                                         Found* found) const {
-  const Binding::InStoredText stored(binding_);
   std::vector<ViewCondition> conditions;
   for (size_t i = 0; i < views_.size(); ++i) {
     if (views_[i].query->where == nullptr) continue;
@@ -223,7 +219,6 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
                               .result = kBooleanType,
                               .body = FailCheckOption,
                               .volatility = Volatility::kVolatile};
-  const Binding::InStoredText stored(binding_);
   std::vector<ExpressionPtr> checks;
   for (size_t i = 0; i < views_.size(); ++i) {
     const View& view = views_[i];

@@ -25,7 +25,8 @@ struct Namer {
   Naming operator()(const syntax::RowOf&) const { return {"row"}; }
   Naming operator()(const syntax::Cast& node) const {
     const Naming inside = NameOf(*node.operand);
-    return inside.name.empty() || inside.weak ? Naming{node.type.name.back(), true} : inside;
+    const bool stays = (!inside.name.empty() && !inside.weak) || node.type.name.empty();
+    return stays ? inside : Naming{node.type.name.back(), true};
   }
   Naming operator()(const syntax::Case& node) const {
     const Naming inside = node.otherwise == nullptr ? Naming{} : NameOf(*node.otherwise);

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/shared_operands.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -38,8 +39,16 @@ ExpressionPtr OrFalse(ExpressionPtr expression) {
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(CheckStackDepth());
-  return std::visit([&](const auto& node) { return BindNode(node, expression.position); },
-                    expression.node);
+  Bound bound = std::visit([&](const auto& node) { return BindNode(node, expression.position); },
+                           expression.node);
+  if (expression.serial != 0 && bound.ok() && binding_.resolution() != nullptr)
+    bound = binding_.resolution()->NoteValue(expression, scope_, *bound);
+  return bound;
+}
+
+absl::Status ExpressionBinder::CheckRangeName(absl::Span<const std::string> name,
+                                              int position) const {
+  return binding_.reads_old_text() ? absl::OkStatus() : scope_.CheckUnambiguous(name, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCondition(
@@ -136,18 +145,18 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Literal& 
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnName& node,
                                                          int position) {
+  RETURN_IF_ERROR(CheckRangeName({node.name.data(), node.name.size() - 1}, position));
   const absl::StatusOr<const Scope::Column*> column = scope_.Find(node.name, position);
   if (!column.ok()) {
     if (!HasState(column.status(), sqlstate::kUndefinedColumn)) return column.status();
     if (node.name.size() == 1 && scope_.FindRange(node.name) != nullptr)
-      return BindWholeRow(node.name, position);
+      return BindNode(syntax::Star{node.name}, position);
     for (const char* const name : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
       if (node.name.back() != name) continue;
       return NotSupported(absl::StrCat("the system column ", name), position);
     }
     return column.status();
   }
-  binding_.NoteColumn(**column, position);
   const Attribute attribute = (*column)->attribute;
   const AttributeInfo& info = binding_.Info(attribute);
   if (info.definition != nullptr) return info.definition;
@@ -158,8 +167,15 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::TypedValu
   return binding_.resolver().WithDomainChecks(MakeConstant(node.type, node.value));
 }
 
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnKey&, int position) {
-  return NotSupported("a resolved column", position);
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnKey& node,
+                                                         int position) {
+  if (node.column == syntax::ColumnKey::kWholeRow) {
+    if (const Scope::TableEntry* const range = scope_.FindRange(node.range))
+      return BindWholeRow(*range, position);
+  } else if (const Scope::Column* const column = scope_.Find(node)) {
+    return binding_.Ref(column->attribute);
+  }
+  return SqlError(sqlstate::kUndefinedColumn, "a definition reads a column that does not exist");
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Parameter& node,
@@ -174,6 +190,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DefaultVa
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Cast& node, int position) {
   ASSIGN_OR_RETURN(const Type type, BindType(binding_.catalog(), node.type));
+  if (node.implicit) {
+    ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
+    return binding_.resolver().Cast(std::move(operand), type, CastContext::kAssignment, position);
+  }
   return BindAs(*node.operand, type, position);
 }
 

@@ -60,6 +60,7 @@ struct Found {
 struct NamedValue {
   std::string_view name;
   ExpressionPtr value;
+  syntax::ColumnKey key = {};  // Set for a column of a FROM item that is not known by its position.
 };
 
 class ExpressionBinder {
@@ -127,7 +128,9 @@ class ExpressionBinder {
   Bound BindNode(const syntax::RowOf& node, int position);
   Bound BindNode(const syntax::Subscript& node, int position);
   Bound BindNode(const syntax::Field& node, int position);
-  Bound BindWholeRow(const syntax::Name& table, int position);
+  Bound BindWholeRow(const Scope::TableEntry& range, int position);
+  absl::StatusOr<std::vector<Scope::Column>> ExpandStar(const syntax::Star& star,
+                                                        int position) const;
   // Binds consecutive subscripts, and returns the expression that they apply to.
   absl::StatusOr<const syntax::Expression*> BindSubscripts(const syntax::Subscript& last,
                                                            std::vector<BoundSubscript>* subscripts);
@@ -138,6 +141,8 @@ class ExpressionBinder {
   // Defined in subquery_binder.cc.
   Bound BindNode(const syntax::Subquery& node, int position);
 
+  // Fails with 42P09 if the name fits two FROM items.
+  absl::Status CheckRangeName(absl::Span<const std::string> name, int position) const;
   absl::StatusOr<std::vector<ExpressionPtr>> BindAll(const syntax::Expressions& expressions);
   Bound ToCondition(ExpressionPtr expression, const char* of_what, int position);
   absl::StatusOr<std::vector<ExpressionPtr>> BindConditions(const syntax::Expressions& terms,

@@ -7,7 +7,9 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/function_table.h"
 #include "sql/plan/bind/query_binder.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -48,8 +50,10 @@ absl::Status CheckNotBeingDefined(const CommonTables& with, const std::string& n
 }
 
 Scope::TableEntry RangeOf(const syntax::TableName& name, const Table& table) {
-  if (name.alias.empty()) return {.name = table.name, .schema = table.schema, .relation = &table};
-  return {.name = name.alias, .hidden = table.name, .relation = &table};
+  if (!name.alias.empty()) return {.name = name.alias, .hidden = table.name, .relation = &table};
+  // FOR UPDATE OF in a resolved tree has the name that the table had then.
+  if (name.id != 0) return {.name = name.name.back(), .schema = name.name[0], .relation = &table};
+  return {.name = table.name, .schema = table.schema, .relation = &table};
 }
 
 class FromBinder {
@@ -57,10 +61,7 @@ class FromBinder {
   FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
 
   // `outer` is the enclosing query's scope. `beside` adds the preceding FROM items, for LATERAL.
-  absl::StatusOr<From> Bind(const syntax::FromItem& item, const Scope* outer, const Scope* beside) {
-    return std::visit(
-        [&](const auto& node) { return BindNode(node, item.position, outer, beside); }, item.node);
-  }
+  absl::StatusOr<From> Bind(const syntax::FromItem& item, const Scope* outer, const Scope* beside);
 
  private:
   absl::StatusOr<From> BindNode(const syntax::TableName& node, int position, const Scope* outer,
@@ -79,16 +80,32 @@ class FromBinder {
   absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
                                  const std::vector<std::string>& aliases,
                                  const std::vector<std::string>& more_aliases, int position);
-  absl::StatusOr<std::vector<std::string>> SharedColumns(const syntax::Join& node, const From& left,
-                                                         const From& right, int position);
-  absl::Status MergeColumns(const std::vector<std::string>& names, JoinKind kind, const Scope& left,
-                            const Scope& right, int position, Scope* both,
+  // The pairs of columns that USING or NATURAL compares.
+  using ColumnPairs = std::vector<std::pair<const Scope::Column*, const Scope::Column*>>;
+  absl::StatusOr<ColumnPairs> SharedColumns(const syntax::Join& node, const Scope& left,
+                                            const Scope& right, int position) const;
+  absl::Status MergeColumns(const ColumnPairs& pairs, JoinKind kind, int position, Scope* both,
                             std::vector<ExpressionPtr>* conditions,
                             std::vector<logical::Computed>* merged);
 
   Binding& binding_;
   const CommonTables* const with_;
 };
+
+absl::StatusOr<From> FromBinder::Bind(const syntax::FromItem& item, const Scope* outer,
+                                      const Scope* beside) {
+  absl::StatusOr<From> from = std::visit(
+      [&](const auto& node) { return BindNode(node, item.position, outer, beside); }, item.node);
+  if (item.range == 0 || !from.ok()) return from;
+  from->scope.SetRange(item.range);
+  const auto* const join = std::get_if<syntax::Join>(&item.node);
+  if (Resolution* const resolution = binding_.resolution()) {
+    resolution->NoteRange(item, from->scope);
+  } else if (join != nullptr && !join->alias.empty() && !item.columns.empty()) {
+    from->scope.KeepOnly(item.columns);
+  }
+  return from;
+}
 
 // --- Tables and queries ---
 
@@ -111,8 +128,7 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
       }
     }
   }
-  ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node.name, position));
-  binding_.NoteRelation(*table, position);
+  ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node, position));
   if (table->kind == Table::Kind::kView) {
     ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, *table, position));
     return NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases, {}, position);
@@ -180,18 +196,19 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, const Scope::TableEntry&
                                          : i < more_aliases.size()
                                              ? std::string_view(more_aliases[i])
                                              : column.name;
-    const ColumnId id = range.relation != nullptr ? range.relation->columns[i].id : ColumnId();
+    syntax::ColumnKey key = column.key;
+    if (range.relation != nullptr) key = {.column = range.relation->columns[i].id.value()};
     const ColumnRef* const ref = As<ColumnRef>(column.value);
     // A column that the subquery passes through keeps its attribute, unless it is an outer
     // reference.
     if (ref != nullptr && query.relation->attributes.Has(ref->slot) &&
         binding_.Info(ref->slot).type == column.value->type) {
-      from.scope.AddColumn(column_name, ref->slot, /*in_star=*/true, id);
+      from.scope.AddColumn(column_name, ref->slot, /*in_star=*/true, key);
       continue;
     }
     const Attribute attribute = binding_.Add(column_name, column.value->type);
     computed.push_back({.attribute = attribute, .value = column.value});
-    from.scope.AddColumn(column_name, attribute, /*in_star=*/true, id);
+    from.scope.AddColumn(column_name, attribute, /*in_star=*/true, key);
   }
   from.relation = std::move(query.relation);
   if (!computed.empty()) {
@@ -280,10 +297,9 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   RETURN_IF_ERROR(both.Append(right.scope, position));
   std::vector<ExpressionPtr> conditions;
   std::vector<logical::Computed> merged;
-  ASSIGN_OR_RETURN(const std::vector<std::string> shared,
-                   SharedColumns(node, left, right, position));
-  RETURN_IF_ERROR(
-      MergeColumns(shared, kind, left.scope, right.scope, position, &both, &conditions, &merged));
+  ASSIGN_OR_RETURN(const ColumnPairs shared,
+                   SharedColumns(node, left.scope, right.scope, position));
+  RETURN_IF_ERROR(MergeColumns(shared, kind, position, &both, &conditions, &merged));
   if (node.on != nullptr && kind != JoinKind::kInner) {
     Found found{.reach = Found::Reach::kSometimes};  // Only pairs of rows reach the condition.
     ExpressionBinder binder(&binding_, &both, kJoinConditions, &found);
@@ -312,32 +328,30 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   if (node.alias.empty()) return from;
   Query all{.relation = std::move(from.relation), .columns = {}};
   for (const Scope::Column& column : from.scope.columns()) {
-    if (!column.in_star) continue;
-    binding_.NoteColumn(column, -1);
-    all.columns.push_back({column.name, binding_.Ref(column.attribute)});
+    if (column.in_star)
+      all.columns.push_back({column.name, binding_.Ref(column.attribute), column.key});
   }
   return NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position);
 }
 
-absl::StatusOr<std::vector<std::string>> FromBinder::SharedColumns(const syntax::Join& node,
-                                                                   const From& left,
-                                                                   const From& right,
-                                                                   int position) {
-  if (!node.natural) return node.using_columns;
-  std::vector<std::string> shared;
-  for (const Scope::Column& column : left.scope.columns()) {
-    if (!column.in_star) continue;
-    ASSIGN_OR_RETURN(const Scope::Column* const other, right.scope.FindHere(column.name, position));
-    if (other != nullptr) shared.emplace_back(column.name);
+absl::StatusOr<FromBinder::ColumnPairs> FromBinder::SharedColumns(const syntax::Join& node,
+                                                                  const Scope& left,
+                                                                  const Scope& right,
+                                                                  int position) const {
+  ColumnPairs pairs;
+  for (size_t i = 0; i < node.left_keys.size(); ++i) {
+    const auto [a, b] =
+        pairs.emplace_back(left.Find(node.left_keys[i]), right.Find(node.right_keys[i]));
+    if (a == nullptr || b == nullptr)
+      return InternalError("a definition joins on a missing column");
   }
-  return shared;
-}
-
-absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, JoinKind kind,
-                                      const Scope& left, const Scope& right, int position,
-                                      Scope* both, std::vector<ExpressionPtr>* conditions,
-                                      std::vector<logical::Computed>* merged) {
-  size_t place = 0;
+  if (!pairs.empty()) return pairs;
+  std::vector<std::string> names = node.using_columns;
+  for (const Scope::Column& column : left.columns()) {
+    if (!node.natural || !column.in_star) continue;
+    ASSIGN_OR_RETURN(const Scope::Column* const other, right.FindHere(column.name, position));
+    if (other != nullptr) names.emplace_back(column.name);
+  }
   for (const std::string& name : names) {
     ASSIGN_OR_RETURN(const Scope::Column* const a, left.FindHere(name, position));
     ASSIGN_OR_RETURN(const Scope::Column* const b, right.FindHere(name, position));
@@ -353,8 +367,18 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
           sqlstate::kDuplicateColumn,
           absl::StrCat("column name \"", name, "\" appears more than once in USING clause"));
     }
-    binding_.NoteColumn(*a, -1);
-    binding_.NoteColumn(*b, -1);
+    pairs.emplace_back(a, b);
+    if (Resolution* const resolution = binding_.resolution())
+      resolution->NoteJoinColumn(*node.left, pairs.size() - 1, *a, *b);
+  }
+  return pairs;
+}
+
+absl::Status FromBinder::MergeColumns(const ColumnPairs& pairs, JoinKind kind, int position,
+                                      Scope* both, std::vector<ExpressionPtr>* conditions,
+                                      std::vector<logical::Computed>* merged) {
+  uint32_t place = 0;
+  for (const auto& [a, b] : pairs) {
     const ExpressionPtr in_left = binding_.Ref(a->attribute);
     const ExpressionPtr in_right = binding_.Ref(b->attribute);
     ASSIGN_OR_RETURN(ExpressionPtr equal,
@@ -365,25 +389,28 @@ absl::Status FromBinder::MergeColumns(const std::vector<std::string>& names, Joi
                      binding_.resolver().MakeCoalesce({in_left, in_right}, position));
     const bool of_right = kind == JoinKind::kRight ||
                           (kind == JoinKind::kInner && !SameKind(in_left->type, either->type));
-    const std::string_view kept = binding_.Keep(name);
-    Attribute one = (of_right ? b : a)->attribute;
-    if (kind == JoinKind::kFull || !SameKind(binding_.Info(one).type, either->type)) {
-      one = binding_.Add(kept, either->type);
+    const Scope::Column& side = of_right ? *b : *a;
+    Scope::Column one{.name = side.name, .attribute = side.attribute, .key = side.key};
+    if (kind == JoinKind::kFull || !SameKind(binding_.Info(one.attribute).type, either->type)) {
+      one.attribute = binding_.Add(one.name, either->type);
+      one.key = {.column = place + 1};
       merged->push_back(
-          {.attribute = one,
+          {.attribute = one.attribute,
            .value = kind == JoinKind::kFull ? either : PartsOf(*either)[of_right ? 1 : 0]});
     }
-    both->Merge(kept, one, a->attribute, b->attribute, place++);
+    both->Merge(one, *a, *b, place++);
   }
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Name& name,
+absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::TableName& written,
                                        int position) {
+  const syntax::Name& name = written.name;
   const std::string_view schema = name.size() > 1 ? name[name.size() - 2] : std::string_view();
-  const Table* const table = binding.catalog().FindTable(schema, name.back());
+  const Table* const table = written.id != 0 ? binding.catalog().FindTable(TableId(written.id))
+                                             : binding.catalog().FindTable(schema, name.back());
   if (table != nullptr && table->kind == Table::Kind::kComposite) {
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("\"", table->name, "\" is a composite type"), position);
@@ -404,7 +431,7 @@ absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table
     if (column.is_index_expression()) continue;
     const bool renamed = !column.hidden && visible < name.column_aliases.size();
     scope->AddColumn(renamed ? std::string_view(name.column_aliases[visible]) : column.name,
-                     first + i, !column.hidden, column.id);
+                     first + i, !column.hidden, {.column = ColumnNumberOf(table, column)});
     visible += column.hidden ? 0 : 1;
   }
   if (name.column_aliases.size() > visible)

@@ -92,18 +92,24 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
   }
   Query query;
   std::vector<Attribute> columns;
+  bool composite = false;
   for (const auto& [name, type] : function.columns) {
     const size_t place = query.columns.size();
     columns.push_back(
         binding->Add(place < node.column_aliases.size() ? node.column_aliases[place] : name, type));
     const ExpressionPtr value = binding->Ref(columns.back());
     if (type.id != TypeId::kRecord || type.array) {
-      query.columns.push_back({name, value});
+      // The ordinality after a composite type keeps its number when the type gains a field.
+      query.columns.push_back({name, value, {.column = composite ? UINT32_MAX : 0}});
       range->scalar = function.columns.size() == 1;
       continue;
     }
-    for (size_t i = 0; i < FieldsOf(type).size(); ++i)
-      query.columns.push_back({binding->Keep(FieldsOf(type)[i].name), MakeFieldAt(value, i)});
+    composite = IdentityOf(type) != 0;
+    for (size_t i = 0; i < FieldsOf(type).size(); ++i) {
+      const RecordField& field = FieldsOf(type)[i];
+      query.columns.push_back(
+          {binding->Keep(field.name), MakeFieldAt(value, i), {.column = composite ? field.id : 0}});
+    }
   }
   query.relation =
       JoinSubqueries(RowsOfCall(std::move(function), node.with_ordinality, std::move(columns)),

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -60,8 +61,10 @@ bool Grouping::IsGrouped(Attribute attribute) {
     return columns_.Has(first + column.column);
   });
   // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
-  if (depends) AddGroup(binding_.Ref(attribute));
-  return depends;
+  if (!depends) return false;
+  if (Resolution* const resolution = binding_.resolution()) resolution->NotePrimaryKey(*info.table);
+  AddGroup(binding_.Ref(attribute));
+  return true;
 }
 
 absl::Status Grouping::Regroup(ExpressionPtr* expression) {

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/select_binder.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
@@ -243,6 +244,11 @@ absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, 
   const CommonTables* const in_force = select.with.empty() ? with : &own;
   ASSIGN_OR_RETURN(Query query, BindAfterWith(binding, select, outer, in_force));
   std::move(dependent).Enclose(&query);
+  // A definition must be resolved throughout, also in the WITH queries that it does not use.
+  for (size_t i = select.with.size(); binding->resolution() != nullptr && i-- > 0;) {
+    if (binding->resolution()->NoteUse(select.with[i]))
+      RETURN_IF_ERROR(BindCommonQuery(binding, own, i, /*repeated=*/false, -1).status());
+  }
   return query;
 }
 

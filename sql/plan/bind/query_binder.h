@@ -101,7 +101,7 @@ struct From {
 absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromItemPtr>& items,
                               const Scope* outer, const CommonTables* with);
 // Looks a table up in the catalog. Fails with 42P01 if it does not exist.
-absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Name& name,
+absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::TableName& written,
                                        int position);
 // Adds a table to a scope, under its alias if any. Fails with 42P10 on too many column aliases.
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,

@@ -1,4 +1,5 @@
 // Binds records and the parts of values: ROW(...), whole rows, fields and subscripts.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -16,8 +18,9 @@ namespace sql {
 absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
                                         std::vector<NamedValue>* values) {
   if (const auto* star = std::get_if<syntax::Star>(&item.node)) {
-    ASSIGN_OR_RETURN(const std::vector<Scope::Column> all, scope_.Star(star->table, item.position));
-    binding_.NoteStar(all, item.position);
+    ASSIGN_OR_RETURN(const std::vector<Scope::Column> all, ExpandStar(*star, item.position));
+    if (Resolution* const resolution = binding_.resolution())
+      resolution->NoteStar(item, binding_, all);
     for (const Scope::Column& column : all)
       values->push_back({column.name, binding_.Ref(column.attribute)});
     return absl::OkStatus();
@@ -63,17 +66,21 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::RowOf& no
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Star& node, int position) {
   if (node.table.empty()) return NotSupported("row expansion via \"*\" here", position);
-  return BindWholeRow(node.table, position);
+  RETURN_IF_ERROR(ExpandStar(node, position).status());
+  return BindWholeRow(*scope_.FindRange(node.table), position);
 }
 
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const syntax::Name& table,
+absl::StatusOr<std::vector<Scope::Column>> ExpressionBinder::ExpandStar(const syntax::Star& star,
+                                                                        int position) const {
+  RETURN_IF_ERROR(CheckRangeName(star.table, position));
+  return scope_.Star(star.table, position);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const Scope::TableEntry& range,
                                                              int position) {
-  ASSIGN_OR_RETURN(const std::vector<Scope::Column> columns, scope_.Star(table, position));
-  const Scope::TableEntry& range = *scope_.FindRange(table);
   std::vector<ExpressionPtr> fields;
   std::vector<std::string> names;
-  for (const Scope::Column& column : columns) {
-    binding_.NoteColumn(column, -1);
+  for (const Scope::Column& column : scope_.ColumnsOf(range)) {
     fields.push_back(binding_.Ref(column.attribute));
     names.emplace_back(column.name);
   }
@@ -95,6 +102,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const syntax::Name&
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& node, int position) {
   if (node.name.empty()) return NotSupported("row expansion via \"*\" here", position);
   ASSIGN_OR_RETURN(ExpressionPtr record, Bind(*node.row));
+  if (node.id != 0) {
+    const std::vector<RecordField>& fields = FieldsOf(record->type);
+    const auto field = std::ranges::find(fields, node.id, &RecordField::id);
+    if (field != fields.end()) return MakeFieldAt(record, field - fields.begin());
+  }
   return Resolver::MakeField(std::move(record), node.name, position);
 }
 

@@ -20,14 +20,32 @@ absl::Status AmbiguousColumn(std::string_view column, int position) {
 
 }  // namespace
 
-void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star, ColumnId id) {
+void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,
+                      syntax::ColumnKey key) {
+  if (key.column == 0) key.column = static_cast<uint32_t>(columns_.size() + 1);
   columns_.push_back({.name = name,
                       .attribute = attribute,
                       .table = static_cast<uint32_t>(tables_.size() - 1),
                       .in_star = in_star,
                       .range = tables_.back().name,
-                      .relation = tables_.back().relation,
-                      .id = id});
+                      .key = key});
+}
+
+void Scope::SetRange(uint32_t range) {
+  for (TableEntry& table : tables_) {
+    if (table.range == 0) table.range = range;
+  }
+  for (Column& column : columns_) {
+    if (column.key.range == 0) column.key.range = range;
+  }
+}
+
+void Scope::KeepOnly(const std::vector<syntax::RangeColumn>& columns) {
+  const std::vector<Column> all = std::exchange(columns_, {});
+  for (const auto& [key, name] : columns) {
+    const auto found = std::ranges::find(all, key, &Column::key);
+    if (found != all.end()) columns_.emplace_back(*found).name = name;
+  }
 }
 
 void Scope::SetPresence(Attribute presence) {
@@ -68,16 +86,17 @@ void Scope::AppendQualified(const Scope& other) {
   }
 }
 
-void Scope::Merge(std::string_view name, Attribute attribute, Attribute left, Attribute right,
-                  size_t place) {
+void Scope::Merge(const Column& merged, const Column& left, const Column& right, size_t place) {
   for (Column& column : columns_) {
-    if (column.name == name && (column.attribute == left || column.attribute == right)) {
+    const auto is = [&column](const Column& side) {
+      return column.name == side.name && column.attribute == side.attribute;
+    };
+    if (is(left) || is(right)) {
       column.alone = false;
       column.in_star = false;
     }
   }
-  columns_.insert(columns_.begin() + static_cast<ptrdiff_t>(place),
-                  {.name = name, .attribute = attribute});
+  columns_.insert(columns_.begin() + static_cast<ptrdiff_t>(place), merged);
 }
 
 absl::StatusOr<const Scope::Column*> Scope::FindHere(std::string_view column, int position) const {
@@ -133,6 +152,42 @@ const Scope::TableEntry* Scope::FindRange(const syntax::Name& name) const {
   return nullptr;
 }
 
+absl::Status Scope::CheckUnambiguous(absl::Span<const std::string> table, int position) const {
+  if (table.size() != 1) return absl::OkStatus();
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    const auto matches = std::ranges::count(scope->tables_, table[0], &TableEntry::name);
+    if (matches == 1) break;
+    if (matches > 1)
+      return SqlError("42P09", absl::StrCat("table reference \"", table[0], "\" is ambiguous"),
+                      position);
+  }
+  return absl::OkStatus();
+}
+
+const Scope::Column* Scope::Find(const syntax::ColumnKey& key) const {
+  const auto found = std::ranges::find(columns_, key, &Column::key);
+  if (found != columns_.end()) return &*found;
+  return outer_ == nullptr ? nullptr : outer_->Find(key);
+}
+
+const Scope::TableEntry* Scope::FindRange(uint32_t range) const {
+  const auto found = std::ranges::find(tables_, range, &TableEntry::range);
+  if (found != tables_.end()) return &*found;
+  return outer_ == nullptr ? nullptr : outer_->FindRange(range);
+}
+
+std::vector<Scope::Column> Scope::ColumnsOf(const TableEntry& table) const {
+  std::vector<Column> columns;
+  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
+    // table.* includes the table's columns that USING has merged.
+    std::ranges::copy_if(scope->columns_, std::back_inserter(columns), [&](const Column& column) {
+      return column.table != kNoTable && &scope->tables_[column.table] == &table &&
+             (column.in_star || !column.alone);
+    });
+  }
+  return columns;
+}
+
 std::optional<uint32_t> Scope::FindTable(std::string_view schema, std::string_view name) const {
   for (uint32_t i = 0; i < tables_.size(); ++i) {
     if (tables_[i].name == name && (schema.empty() || tables_[i].schema == schema)) return i;
@@ -152,17 +207,7 @@ absl::StatusOr<std::vector<Scope::Column>> Scope::Star(const syntax::Name& table
                  [](const Column& column) { return column.in_star; });
     return columns;
   }
-  const std::string_view schema = table.size() > 1 ? table[table.size() - 2] : std::string_view();
-  for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
-    const std::optional<uint32_t> place = scope->FindTable(schema, table.back());
-    if (!place.has_value()) continue;
-    // table.* includes the table's columns that USING has merged.
-    std::copy_if(scope->columns_.begin(), scope->columns_.end(), std::back_inserter(columns),
-                 [&](const Column& column) {
-                   return column.table == *place && (column.in_star || !column.alone);
-                 });
-    return columns;
-  }
+  if (const TableEntry* const range = FindRange(table)) return ColumnsOf(*range);
   return NoSuchTable(table.back(), position);
 }
 

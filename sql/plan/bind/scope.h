@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "sql/catalog/table.h"
 #include "sql/plan/attribute.h"
 #include "sql/syntax/statement.h"
@@ -56,9 +58,8 @@ class Scope {
     // merged.
     bool alone = true;
     bool in_star = true;
-    std::string_view range = {};      // The name of `table`.
-    const Table* relation = nullptr;  // With `id`, its origin if `table` is in the catalog.
-    ColumnId id = {};
+    std::string_view range = {};  // The name of `table`.
+    syntax::ColumnKey key = {};   // How a resolved tree refers to it.
   };
   // A table of FROM, by its alias if it has one.
   struct TableEntry {
@@ -70,6 +71,7 @@ class Scope {
     bool scalar = false;  // A function of one column, whose whole row is that column's value.
     // In an outer join, an attribute that is null exactly if the table's row is missing.
     std::optional<Attribute> presence = {};
+    uint32_t range = 0;  // See syntax::FromItem::range.
   };
   static constexpr uint32_t kNoTable = UINT32_MAX;
 
@@ -79,17 +81,22 @@ class Scope {
 
   void AddTable(TableEntry entry) { tables_.push_back(entry); }
   // Adds a column to the most recently added table.
-  void AddColumn(std::string_view name, Attribute attribute, bool in_star = true, ColumnId id = {});
+  // Without a `key`, the column is known by its position.
+  void AddColumn(std::string_view name, Attribute attribute, bool in_star = true,
+                 syntax::ColumnKey key = {});
+  // Gives this number to the tables and keys that have no range yet.
+  void SetRange(uint32_t range);
+  // Keeps those of `columns` that still exist, with their names there, and removes all others.
+  void KeepOnly(const std::vector<syntax::RangeColumn>& columns);
   // Sets TableEntry::presence for the tables that have none yet.
   void SetPresence(Attribute presence);
   // Appends the tables and columns of `other`. Fails with 42712 on a duplicate table name.
   absl::Status Append(const Scope& other, int position);
   // Like Append(), but only qualified names find the new columns.
   void AppendQualified(const Scope& other);
-  // For JOIN ... USING, inserts the merged column `attribute` at `place`. It hides `left` and
-  // `right` from unqualified names.
-  void Merge(std::string_view name, Attribute attribute, Attribute left, Attribute right,
-             size_t place);
+  // For JOIN ... USING, inserts the merged column at `place`. It hides `left` and `right` from
+  // unqualified names.
+  void Merge(const Column& merged, const Column& left, const Column& right, size_t place);
 
   const std::vector<Column>& columns() const { return columns_; }
   const std::vector<TableEntry>& tables() const { return tables_; }
@@ -102,6 +109,13 @@ class Scope {
   absl::StatusOr<const Column*> Find(const syntax::Name& name, int position) const;
   // Resolves the name of a FROM item. Returns null if it is unknown.
   const TableEntry* FindRange(const syntax::Name& name) const;
+  // Fails with 42P09 if `table` fits two FROM items, like `t` in FROM a.t, b.t.
+  absl::Status CheckUnambiguous(absl::Span<const std::string> table, int position) const;
+  // These two follow a reference of a resolved tree. They return null if it leads nowhere.
+  const Column* Find(const syntax::ColumnKey& key) const;
+  const TableEntry* FindRange(uint32_t range) const;
+  // Returns the columns of table.*, for a result of FindRange().
+  std::vector<Column> ColumnsOf(const TableEntry& table) const;
   // Resolves an unqualified name in this scope only. Returns null if it is unknown, and fails
   // with 42702 if it is ambiguous.
   absl::StatusOr<const Column*> FindHere(std::string_view column, int position) const;

@@ -1,5 +1,6 @@
 #include "sql/plan/bind/table_expression.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -7,48 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
-#include "sql/plan/bind/expression_binder.h"
-#include "sql/plan/bind/query_binder.h"
 #include "sql/plan/definition_binder.h"
-#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
-
-absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog, const std::string& text,
-                                                  const Table* table, const Type& type,
-                                                  LiteralDates* dates) {
-  ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
-  Binding binding(catalog, {});
-  binding.resolver().dates().order = dates == nullptr ? DateOrder::kMdy : dates->order;
-  Scope scope;
-  Clause clause{.name = "DEFAULT expressions", .subqueries = false};
-  if (table != nullptr) {
-    clause.name = "check constraints";
-    RETURN_IF_ERROR(
-        AddTableTo(&scope, {.name = {table->name}}, *table, binding.AddTable(*table), -1));
-  }
-  Found found;
-  ExpressionBinder binder(&binding, &scope, clause, &found);
-  absl::StatusOr<ExpressionPtr> bound = Guarded([&] { return binder.Bind(*written); });
-  if (table == nullptr && HasState(bound.status(), sqlstate::kUndefinedColumn)) {
-    return SqlError(sqlstate::kFeatureNotSupported,
-                    "cannot use column reference in DEFAULT expression", written->position);
-  }
-  RETURN_IF_ERROR(bound.status());
-  if (!binding.parameters().types.empty()) {
-    return SqlError(sqlstate::kUndefinedParameter, "there is no parameter $1", written->position);
-  }
-  if (type != kUnknownType || (*bound)->type == kUnknownType) {
-    bound = binding.resolver().Cast(*bound, type == kUnknownType ? kTextType : type,
-                                    CastContext::kAssignment, written->position);
-    RETURN_IF_ERROR(bound.status());
-  }
-  if (dates != nullptr) *dates = binding.resolver().dates();
-  return Fold(*bound);
-}
 
 namespace {
 
@@ -65,20 +30,11 @@ BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
   return static_cast<BoundTables&>(*catalog.kept()).tables[table.id];
 }
 
-// A column without a default takes that of its domain.
-std::string DefaultText(const Column& column) {
-  if (!column.default_text.empty()) return column.default_text;
-  for (const Type* type = &column.type; IsDomain(*type); type = &type->definition->base) {
-    if (!type->definition->default_text.empty()) return type->definition->default_text;
-  }
-  return "NULL";
-}
-
 absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table& table,
                                              size_t position) {
   const Column& column = table.columns[position];
   ASSIGN_OR_RETURN(ExpressionPtr value,
-                   BindTableExpression(catalog, column.generated_text, &table, column.type));
+                   BindTableExpression(catalog, column.generation, &table, column.type));
   return ComputedColumn{position, std::move(value)};
 }
 
@@ -86,7 +42,7 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
   TableRules rules{.table = &table};
   for (const Check& check : table.checks) {
     ASSIGN_OR_RETURN(rules.checks.emplace_back(),
-                     BindTableExpression(catalog, check.text, &table, kBooleanType));
+                     BindTableExpression(catalog, check.condition, &table, kBooleanType));
   }
   for (size_t i = 0; i < table.columns.size(); ++i) {
     if (!table.columns[i].generated() || table.columns[i].is_index_expression()) continue;
@@ -122,13 +78,13 @@ absl::StatusOr<ExpressionPtr> EqualValueOfType(Binding* binding, const Expressio
 
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column) {
   const Column& defined = table.columns[column];
-  if (defined.generated() || (defined.default_text.empty() && !IsDomain(defined.type)))
+  if (defined.generated() || (defined.default_value.empty() && !IsDomain(defined.type)))
     return MakeConstant(defined.type, Datum());
   std::vector<ExpressionPtr>& defaults = BoundOf(catalog, table).defaults;
   defaults.resize(table.columns.size());
   if (defaults[column] == nullptr) {
-    ASSIGN_OR_RETURN(defaults[column],
-                     BindTableExpression(catalog, DefaultText(defined), nullptr, defined.type));
+    ASSIGN_OR_RETURN(defaults[column], BindTableExpression(catalog, DefaultFor(catalog, defined),
+                                                           nullptr, defined.type));
   }
   return defaults[column];
 }
@@ -147,7 +103,7 @@ absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& t
   IndexRules rules;
   if (index.partial()) {
     ASSIGN_OR_RETURN(rules.predicate,
-                     BindTableExpression(catalog, index.predicate_text, &table, kBooleanType));
+                     BindTableExpression(catalog, index.predicate, &table, kBooleanType));
     AddAttributes(*rules.predicate, &rules.inputs);
   }
   for (const IndexColumn& key : index.columns) {
@@ -183,19 +139,15 @@ absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table
   return reference;
 }
 
-absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, uint32_t domain,
+                                              const std::string& check,
                                               const ExpressionPtr& value) {
-  ASSIGN_OR_RETURN(const syntax::ExpressionPtr written, syntax::ParseExpression(text));
-  Binding binding(catalog, {});
-  const Binding::InStoredText stored(&binding);
-  const Attribute attribute = binding.Add("value", value->type);
-  binding.Define(attribute, value);
-  Scope scope;
-  scope.AddTable({.name = {}});
-  scope.AddColumn("value", attribute);
-  Found found;
-  return ExpressionBinder(&binding, &scope, {.name = "CHECK", .subqueries = false}, &found)
-      .BindCondition(*written);
+  if (const Table* const object = catalog.FindTable(TableId(domain))) {
+    const auto found = std::ranges::find(object->checks, check, &Check::name);
+    if (found != object->checks.end()) return BindDomainCondition(catalog, found->condition, value);
+  }
+  // The type of a prepared statement's parameter may still list a check that was dropped.
+  return MakeConstant(kBooleanType, Datum(true));
 }
 
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,

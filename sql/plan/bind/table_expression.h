@@ -1,5 +1,5 @@
-// Binds a table's defaults and rules, which the catalog stores as text. DefaultOf() and RulesOf()
-// cache their results in the Catalog object, so they must run on its loop.
+// Binds a table's defaults and rules. DefaultOf() and RulesOf() cache their results in the Catalog
+// object, so they must run on its loop.
 #ifndef SQL_PLAN_BIND_TABLE_EXPRESSION_H_
 #define SQL_PLAN_BIND_TABLE_EXPRESSION_H_
 
@@ -25,9 +25,9 @@ absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& t
                                           const Index& index);
 absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
                                              const ForeignKey& key);
-// Binds a domain's CHECK, in which VALUE stands for `value`.
-absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, const std::string& text,
-                                              const ExpressionPtr& value);
+// Binds the CHECK of this name of the domain with this OID. VALUE stands for `value`.
+absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, uint32_t domain,
+                                              const std::string& check, const ExpressionPtr& value);
 
 // Casts `value` for assignment to the column. Fails with 42804 if no such cast exists.
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,

@@ -8,6 +8,7 @@
 namespace sql {
 
 absl::StatusOr<Type> BindType(const Catalog& catalog, const syntax::TypeName& name) {
+  if (name.name.empty()) return name.resolved;
   absl::StatusOr<Type> type = RequireType(name, &catalog);
   if (!type.ok()) return At(name.position, type.status());
   if (type->definition || IsVector(*type)) {

@@ -22,10 +22,10 @@ Table Accounts() {
                {.id = ColumnId(4),
                 .name = "owner",
                 .type = {.id = TypeId::kVarchar, .modifier = 24},
-                .default_text = "'nobody'",
+                .default_value = {"'nobody'"},
                 .missing = Datum("nobody")}},
               ColumnId(5),
-              {{"accounts_check", "id > 0"}}};
+              {{"accounts_check", {"id > 0"}}}};
   table.indexes = {{.id = IndexId(1),
                     .name = "accounts_pkey",
                     .unique = true,
@@ -35,7 +35,7 @@ Table Accounts() {
                     .name = "accounts_owner_idx",
                     .columns = {{1, {.descending = true, .nulls_first = true}}},
                     .include = {0},
-                    .predicate_text = "id > 5"}};
+                    .predicate = {"id > 5"}}};
   return table;
 }
 
@@ -70,7 +70,7 @@ TEST(CatalogRecords, PreserveEveryFieldOfATable) {
   EXPECT_EQ(back->columns[1].missing.text(), "nobody");
   EXPECT_EQ(back->columns[1].type, table.columns[1].type);
   EXPECT_EQ(back->indexes[1].columns[0].column, 1u);
-  EXPECT_EQ(back->indexes[1].predicate_text, "id > 5");
+  EXPECT_EQ(back->indexes[1].predicate.text, "id > 5");
   EXPECT_EQ(back->interleave_in, table.interleave_in);
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("\xff").status()));
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("").status()));
@@ -97,7 +97,7 @@ TEST(CatalogRecords, ReadATableWithoutIdentityFields) {
   absl::StatusOr<Table> table = DecodeTable(record);
   ASSERT_TRUE(table.ok()) << table.status();
   EXPECT_EQ(table->columns[0].identity, Column::Identity::kNone);
-  EXPECT_EQ(table->columns[0].default_text, "isochron_row_id()");
+  EXPECT_EQ(table->columns[0].default_value.text, "isochron_row_id()");
   EXPECT_EQ(EncodeObject(*table), record);
 
   table->columns[0].identity = Column::Identity::kAlways;

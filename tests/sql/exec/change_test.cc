@@ -26,7 +26,7 @@ class Changes : public ::testing::Test {
                             {0});
     table.indexes.push_back(MakeIndex(2, "people_email_key", true, {1}));
     table.indexes.push_back(MakeIndex(3, "people_age", false, {3}));
-    table.checks.push_back({.name = "people_age_check", .text = "age >= 0"});
+    table.checks.push_back({.name = "people_age_check", .condition = {"age >= 0"}});
     return table;
   }
 

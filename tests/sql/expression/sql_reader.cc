@@ -305,7 +305,7 @@ std::vector<std::shared_ptr<const Table>> TestTables() {
                     .name = "by_owner",
                     .columns = {{.column = 1, .order = {.descending = true, .nulls_first = true}}},
                     .include = {2}}};
-  table.checks = {{.name = "accounts_balance_check", .text = "balance >= 0"}};
+  table.checks = {{.name = "accounts_balance_check", .condition = {"balance >= 0"}}};
   return {std::make_shared<const Table>(std::move(table))};
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
+#include "sql/expression/functions/object_text.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {
@@ -67,7 +68,8 @@ class OnlineBuildsTest : public testing::TestWithParam<const char*> {
     for (const Index& index : table.indexes) {
       entries +=
           index.partial()
-              ? std::stoul(sql_.Run(3, "select count(*) from mirror where " + index.predicate_text))
+              ? std::stoul(sql_.Run(3, "select count(*) from mirror where " +
+                                           ShownText(*lease.catalog, &table, index.predicate)))
               : kRows;
     }
     EXPECT_EQ(sql_.StoredRows(), entries);

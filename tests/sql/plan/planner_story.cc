@@ -59,7 +59,7 @@ void AddRowId(Table* table) {
                             .type = {TypeId::kUuid},
                             .not_null = true,
                             .hidden = true,
-                            .default_text = "gen_random_uuid()"});
+                            .default_value = {"gen_random_uuid()"}});
   table->indexes.insert(table->indexes.begin(),
                         {.id = IndexId(static_cast<uint32_t>(table->indexes.size() + 1)),
                          .name = table->name + "_pkey",
@@ -138,11 +138,11 @@ absl::Status PlannerStory::Create(const syntax::CreateTable& create) {
                              .name = column.name,
                              .type = type,
                              .not_null = column.not_null,
-                             .default_text = column.default_text});
+                             .default_value = {column.default_text}});
   }
   for (const syntax::Constraint& constraint : create.constraints) {
     if (constraint.kind == syntax::Constraint::Kind::kCheck) {
-      table.checks.push_back({.name = constraint.name, .text = constraint.check_text});
+      table.checks.push_back({.name = constraint.name, .condition = {constraint.check_text}});
       continue;
     }
     const bool primary = constraint.kind == syntax::Constraint::Kind::kPrimaryKey;

@@ -29,7 +29,7 @@ std::shared_ptr<const Catalog> MakeCatalog() {
        .name = "name",
        .type = {.id = TypeId::kVarchar, .modifier = 24},
        .not_null = true,
-       .default_text = "'x'"},
+       .default_value = {"'x'"}},
       {.id = ColumnId(3), .name = "amount", .type = {.id = TypeId::kNumeric, .modifier = 655366}},
   };
   t.indexes = {
@@ -44,7 +44,7 @@ std::shared_ptr<const Catalog> MakeCatalog() {
        .columns = {{2, {.descending = true, .nulls_first = true}}, {1}},
        .include = {0}},
   };
-  t.checks = {{"t_amount_check", "amount > 0"}};
+  t.checks = {{"t_amount_check", {"amount > 0"}}};
   // This table declares no primary key, so its key is a hidden column.
   Table u;
   u.id = TableId(16399);

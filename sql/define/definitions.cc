@@ -1,0 +1,151 @@
+#include "sql/define/definitions.h"
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/define/dependencies.h"
+#include "sql/define/errors.h"
+#include "sql/define/names.h"
+#include "sql/define/user_types.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
+#include "sql/expression/functions/stored_tree.h"
+
+namespace sql::define {
+namespace {
+
+struct PlacedDefinition {
+  DefinitionKind kind;
+  std::string name;
+  const Definition* definition;
+};
+
+std::vector<PlacedDefinition> DefinitionsOf(const Table& table) {
+  std::vector<PlacedDefinition> all;
+  ForEachDefinition(table, [&all](DefinitionKind kind, const std::string& name,
+                                  const Definition& each) { all.push_back({kind, name, &each}); });
+  return all;
+}
+
+// Returns the text that a node of level 1 needs. If there is none, it notes that the statement
+// needs level 2, and returns an empty text.
+absl::StatusOr<std::string> TextForLevel1(const Table& table, const PlacedDefinition& placed,
+                                          Editor* editor) {
+  const auto& [kind, name, definition] = placed;
+  const Catalog& catalog = editor->catalog();
+  ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(catalog, *definition));
+  std::string text = PortableText(catalog, &table, tree);
+  if (text == definition->text) return text;
+  ASSIGN_OR_RETURN(std::string feature, NewerFeatureIn(catalog, table, kind, name, *definition));
+  if (feature.empty() && !ResolveRecordedText(catalog, table, kind, name, text).ok()) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    feature = "what text cannot express";
+  }
+  if (feature.empty()) return text;
+  editor->result().feature_of_level_2 = feature + " in a definition";
+  return "";
+}
+
+}  // namespace
+
+DefinitionSource SourceOf(const Editor& editor) {
+  return {.catalog = &editor.catalog(),
+          .session = &editor.session(),
+          .find_relation = [&editor](const syntax::Name& name) {
+            return Resolve(editor, syntax::ObjectKind::kTable, name);
+          }};
+}
+
+bool StoredExpression::immutable() const { return VolatilityOf(*bound) == Volatility::kImmutable; }
+
+absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std::string& text,
+                                                 const Table* table, const Type& type) {
+  absl::StatusOr<Definition> definition = ResolveExpression(SourceOf(editor), text, table, type);
+  if (!definition.ok()) return Relocated(definition.status(), -1);
+  ASSIGN_OR_RETURN(ExpressionPtr bound,
+                   BindTableExpression(editor.catalog(), *definition, table, type));
+  return StoredExpression{*std::move(definition), std::move(bound)};
+}
+
+absl::StatusOr<std::string> ExpressionText(const Editor& editor, const Table& table,
+                                           const Definition& expression) {
+  if (!expression.resolved()) return expression.text;
+  ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(editor.catalog(), expression));
+  return PortableText(editor.catalog(), &table, tree);
+}
+
+std::vector<const Column*> ColumnsIn(const Table& table, const Definition& expression) {
+  std::vector<const Column*> columns;
+  for (const Column& column : table.columns) {
+    if (expression.Reads(table.id, column.id)) columns.push_back(&column);
+  }
+  return columns;
+}
+
+absl::Status CheckDependentDefinitions(Editor* editor) {
+  std::set<TableId> users;
+  for (const Table* object : editor->Changed()) {
+    const Table* const old = editor->original().FindTable(object->id);
+    if (old == nullptr || !DefinesType(*object) || TypeDefinedBy(*old) == TypeDefinedBy(*object))
+      continue;
+    for (const Table* user : editor->UsersOf(object->id)) users.insert(user->id);
+  }
+  if (!users.empty()) editor->Publish();
+  for (const TableId id : users) {
+    const Table& user = *editor->Find(id);
+    for (const auto& [kind, name, definition] : DefinitionsOf(user)) {
+      if (!definition->resolved()) continue;
+      const ExpressionPlace place = PlaceOf(user, kind, name);
+      const absl::Status bound =
+          kind == DefinitionKind::kQuery
+              ? CheckQuery(editor->catalog(), *definition).status()
+              : BindTableExpression(editor->catalog(), *definition, place.table, place.type)
+                    .status();
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      if (bound.ok()) continue;
+      return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                       .message = absl::StrCat("the change would break ",
+                                               Describe(*editor, PartOf(user, kind, name))),
+                       .detail = ReportOf(bound).message,
+                       .hint = "Drop it first, and create it again afterwards."});
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RecordDefinitions(Editor* editor) {
+  std::set<TableId> concerned;
+  for (const Table* object : editor->Changed()) {
+    concerned.insert(object->id);
+    for (const Table* user : editor->UsersOf(object->id)) concerned.insert(user->id);
+  }
+  const bool as_text = !editor->context().stores_trees;
+  if (as_text) editor->Publish();
+  for (const TableId id : concerned) {
+    const Table& table = *editor->Find(id);
+    std::vector<std::string> texts;
+    bool differs = false;
+    for (const PlacedDefinition& placed : DefinitionsOf(table)) {
+      std::string& text = texts.emplace_back();
+      if (!placed.definition->resolved()) {
+        text = placed.definition->text;
+      } else if (as_text) {
+        ASSIGN_OR_RETURN(text, TextForLevel1(table, placed, editor));
+      }
+      differs |= text != placed.definition->text;
+    }
+    if (!differs) continue;
+    auto next = texts.begin();
+    ForEachDefinition(*editor->Edit(id), [&next](DefinitionKind, const std::string&,
+                                                 Definition& each) { each.text = *next++; });
+  }
+  // The type of a domain has copies of its texts.
+  return PropagateTypes(editor);
+}
+
+}  // namespace sql::define

@@ -1,0 +1,187 @@
+#include "sql/expression/functions/stored_tree.h"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/registered.h"
+#include "sql/rows/column_coding.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/internal_error.h"
+#include "sql/types/type_definition.h"
+#include "storage/coding.h"
+
+namespace sql {
+namespace {
+
+// A value is encoded as in a row, so it survives ALTER TYPE as rows do.
+class CatalogLeaves final : public syntax::LeafCoding {
+ public:
+  explicit CatalogLeaves(const Catalog* catalog) : catalog_(*catalog) {}
+
+  std::string Encode(const Type& type) const override {
+    const uint32_t defined = type.definition ? type.definition->oid : 0;
+    std::string bytes;
+    if (type == kUnknownType) return bytes;
+    storage::AppendVarint(defined != 0 ? defined : OidOf(type), &bytes);
+    if (defined != 0) {
+      storage::AppendVarint(OidOf(type) == defined ? 0 : 1, &bytes);
+    } else {
+      storage::AppendVarint(static_cast<uint32_t>(type.modifier) + 1U, &bytes);
+    }
+    return bytes;
+  }
+
+  absl::StatusOr<Type> DecodeType(absl::string_view bytes) const override {
+    if (bytes.empty()) return kUnknownType;
+    storage::Decoder in(bytes);
+    std::optional<Type> type = TypeOfOid(catalog_, static_cast<uint32_t>(in.TakeVarint()));
+    const auto detail = static_cast<uint32_t>(in.TakeVarint());
+    RETURN_IF_ERROR(in.Finish("the type in a definition"));
+    if (!type) return absl::DataLossError("a definition has a type that does not exist");
+    if (type->definition) return detail == 0 ? *type : ArrayTypeOf(*type);
+    type->modifier = static_cast<int32_t>(detail - 1U);
+    return *type;
+  }
+
+  std::string Encode(const Type& type, const Datum& value) const override {
+    ColumnWriter writer;
+    if (NamesFunction(type) && !value.is_null()) {
+      writer.Append(ColumnId(1), kTextType,
+                    Datum(WriteRegistered(TypeId::kRegprocedure, value.integer(), catalog_)));
+    } else {
+      writer.Append(ColumnId(1), StoredAs(type), value);
+    }
+    return writer.Take();
+  }
+
+  absl::StatusOr<Datum> DecodeValue(const Type& type, absl::string_view bytes) const override {
+    ColumnReader reader(bytes);
+    if (!reader.Next()) {
+      RETURN_IF_ERROR(reader.status());
+      return Datum();
+    }
+    ASSIGN_OR_RETURN(Datum value, reader.Take(StoredAs(type)));
+    if (!NamesFunction(type) || value.is_null()) return value;
+    ASSIGN_OR_RETURN(const int64_t oid, ReadRegistered(TypeId::kRegprocedure, value.text(), {}));
+    return Datum(oid);
+  }
+
+ private:
+  // The OIDs of built-in functions differ between releases, so their signatures are stored.
+  static bool NamesFunction(const Type& type) {
+    return !type.array && (type.id == TypeId::kRegproc || type.id == TypeId::kRegprocedure);
+  }
+  static const Type& StoredAs(const Type& type) {
+    return type == kUnknownType || NamesFunction(type) ? kTextType : type;
+  }
+
+  const Catalog& catalog_;
+};
+
+// Lists the objects of users that a tree depends on, by PostgreSQL's rules: a whole row depends on
+// no column.
+class UseCollector final : public syntax::TreeVisitor {
+ public:
+  UseCollector(const Catalog* catalog, const Table* table) : catalog_(*catalog) {
+    if (table != nullptr) tables_[syntax::kOwnRange] = table->id;
+  }
+
+  void Visit(syntax::ExpressionPtr* expression) override {
+    const syntax::Expression::Node& node = (*expression)->node;
+    if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) keys_.insert(*key);
+    if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) Add(*constant);
+    const auto* const field = std::get_if<syntax::Field>(&node);
+    if (field == nullptr || field->id == 0) return;
+    used_[ObjectId(IdentityOf(field->row->type))].emplace(field->id);
+  }
+  void Visit(syntax::FromItem* item) override {
+    if (const auto* const join = std::get_if<syntax::Join>(&item->node)) {
+      keys_.insert(join->left_keys.begin(), join->left_keys.end());
+      keys_.insert(join->right_keys.begin(), join->right_keys.end());
+    }
+    const auto* const name = std::get_if<syntax::TableName>(&item->node);
+    if (name != nullptr && Add(ObjectId(name->id))) tables_[item->range] = TableId(name->id);
+  }
+  void Visit(syntax::TypeName* type) override { Add(type->resolved); }
+
+  std::vector<Dependency> Finish(const std::vector<Dependency>& known) {
+    for (const syntax::ColumnKey& key : keys_) {
+      const auto table = tables_.find(key.range);
+      if (table != tables_.end() && key.column != syntax::ColumnKey::kWholeRow)
+        used_[table->second].emplace(key.column);
+    }
+    std::set<TableId> primary_keys;
+    for (const Dependency& use : known) {
+      used_.try_emplace(use.object);
+      if (use.primary_key) primary_keys.insert(use.object);
+    }
+    std::vector<Dependency> uses;
+    uses.reserve(used_.size());
+    for (const auto& [object, columns] : used_)
+      uses.push_back({object, {columns.begin(), columns.end()}, primary_keys.contains(object)});
+    return uses;
+  }
+
+ private:
+  bool Add(ObjectId object) {
+    const bool stored = catalog_.objects().Find(object) != nullptr;
+    if (stored) used_.try_emplace(object);
+    return stored;
+  }
+  void Add(const Type& type) {
+    if (type.definition) Add(ObjectId(type.definition->oid));
+  }
+  void Add(const syntax::TypedValue& constant) {
+    Add(constant.type);
+    if (constant.type.array || constant.value.is_null() || !IsRegistered(constant.type.id)) return;
+    const auto oid = static_cast<uint32_t>(constant.value.integer());
+    if (constant.type.id == TypeId::kRegnamespace) Add(ObjectId(oid));
+    if (constant.type.id == TypeId::kRegtype) Add(TypeOfOid(catalog_, oid).value_or(kUnknownType));
+    if (constant.type.id != TypeId::kRegclass) return;
+    const Table* const relation = FindObject(catalog_, oid).table;
+    if (relation != nullptr) Add(relation->id);
+  }
+
+  const Catalog& catalog_;
+  std::map<uint32_t, TableId> tables_;  // By range.
+  std::set<syntax::ColumnKey> keys_;
+  std::map<ObjectId, std::set<ColumnId>> used_;
+};
+
+}  // namespace
+
+Definition StoreTree(const Catalog& catalog, syntax::Tree* tree, const Table* table,
+                     const std::vector<Dependency>& known) {
+  UseCollector uses(&catalog, table);
+  syntax::Walk(tree, &uses);
+  return {.tree = syntax::EncodeTree(tree, CatalogLeaves(&catalog)), .uses = uses.Finish(known)};
+}
+
+absl::StatusOr<syntax::Tree> OpenTree(const Catalog& catalog, const Definition& definition) {
+  return syntax::DecodeTree(definition.tree, CatalogLeaves(&catalog));
+}
+
+absl::StatusOr<syntax::Tree> OpenExpression(const Catalog& catalog, const Definition& definition) {
+  if (definition.resolved()) return OpenTree(catalog, definition);
+  ASSIGN_OR_RETURN(syntax::ExpressionPtr parsed, syntax::ParseExpression(definition.text));
+  return syntax::Tree{.expression = std::move(parsed)};
+}
+
+absl::StatusOr<syntax::Tree> OpenQuery(const Catalog& catalog, const Definition& definition) {
+  if (definition.resolved()) return OpenTree(catalog, definition);
+  ASSIGN_OR_RETURN(std::vector<syntax::Statement> parsed, syntax::Parse(definition.text));
+  auto* const query = parsed.size() == 1 ? std::get_if<syntax::Select>(&parsed[0].node) : nullptr;
+  if (query == nullptr) return InternalError("the text of a definition is not a query");
+  return syntax::Tree{.query = std::make_unique<syntax::Select>(std::move(*query))};
+}
+
+}  // namespace sql

@@ -1,0 +1,337 @@
+#include "sql/plan/bind/resolution.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/evaluate.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/stored_tree.h"
+#include "sql/plan/bind/column_name.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/type_name.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+namespace {
+
+struct NodeNumbering final : syntax::TreeVisitor {
+  void Visit(syntax::ExpressionPtr* expression) override { (*expression)->serial = ++values; }
+  void Visit(syntax::FromItem* item) override { item->range = ++ranges; }
+
+  uint32_t values = 0;
+  uint32_t ranges = 0;
+};
+
+syntax::ExpressionPtr TypedNode(syntax::Expression::Node node, const Type& type) {
+  auto expression = std::make_unique<syntax::Expression>(std::move(node), -1);
+  expression->type = type;
+  return expression;
+}
+
+syntax::ExpressionPtr CastNode(syntax::ExpressionPtr operand, const Type& type, bool implicit) {
+  return TypedNode(syntax::Cast{std::move(operand), {.name = {}, .resolved = type}, implicit},
+                   type);
+}
+
+// Takes back a conversion that belongs to the parent's result, and would change what the
+// expression means to its other readers.
+void RemoveImplicitCast(syntax::ExpressionPtr* expression) {
+  auto* const cast = *expression ? std::get_if<syntax::Cast>(&(*expression)->node) : nullptr;
+  if (cast != nullptr && cast->implicit) *expression = std::exchange(cast->operand, nullptr);
+}
+
+// Whether a cast can name the type.
+bool HasName(const Type& type) {
+  if (type.id == TypeId::kRecord || type.id == TypeId::kEnum) return IdentityOf(type) != 0;
+  return type.id != TypeId::kUnknown;
+}
+
+// Returns the type as which a literal is read before it is converted to `target`. The modifier of
+// an interval stays, because it gives the unit of a bare number.
+Type LiteralTypeFor(const Type& target) {
+  Type type = PlainTypeOf(target);
+  if (type.id == TypeId::kInterval || IsVector(target)) type.modifier = target.modifier;
+  return type;
+}
+
+size_t PositionOfOutput(const syntax::Select& query, const std::string& name) {
+  if (query.left != nullptr) return PositionOfOutput(*query.left, name);
+  size_t position = 1;
+  if (query.values.empty())
+    return position +
+           (std::ranges::find(query.items, name, &syntax::SelectItem::alias) - query.items.begin());
+  while (position < query.values[0].size() && absl::StrCat("column", position) != name) ++position;
+  return position;
+}
+
+}  // namespace
+
+class Resolution::Rewriter final : public syntax::TreeVisitor {
+ public:
+  Rewriter(Resolution* notes, const DefinitionSource* source, Binding* binding)
+      : notes_(*notes), source_(*source), binding_(*binding) {}
+
+  const absl::Status& status() const { return status_; }
+
+  void Visit(syntax::ExpressionPtr* expression) override;
+  void Visit(syntax::FromItem* item) override;
+  void Visit(syntax::Select* query) override;
+  void Visit(syntax::TypeName* type) override {
+    const absl::StatusOr<Type> bound = BindType(binding_.catalog(), *type);
+    status_.Update(bound.status());
+    type->resolved = bound.value_or(kUnknownType);
+  }
+
+ private:
+  absl::StatusOr<syntax::ExpressionPtr> TypeLiteral(const syntax::Expression& literal,
+                                                    const ValueNote& note);
+  absl::StatusOr<Datum> ReadRegclass(const std::string& text);
+  absl::Status ResolveCall(syntax::FunctionCall* call);
+  void ResolveParts(syntax::Expression* expression);
+  // Appends the values that a star stands for, or else the item itself.
+  void Expand(syntax::SelectItem item, std::vector<syntax::SelectItem>* items);
+
+  Resolution& notes_;
+  const DefinitionSource& source_;
+  Binding& binding_;
+  absl::Status status_;
+};
+
+// The relation may be one that the same statement creates.
+absl::StatusOr<Datum> Resolution::Rewriter::ReadRegclass(const std::string& text) {
+  ASSIGN_OR_RETURN(const syntax::Name name, SplitIdentifiers(text));
+  ASSIGN_OR_RETURN(const CatalogObject found, source_.find_relation(name));
+  if (found.table->kind != Table::Kind::kSystemView) notes_.uses_.push_back({found.table->id});
+  return Datum(int64_t{found.index ? OidOf(*found.table, *found.index) : OidOf(*found.table)});
+}
+
+absl::StatusOr<syntax::ExpressionPtr> Resolution::Rewriter::TypeLiteral(
+    const syntax::Expression& literal, const ValueNote& note) {
+  const Scope nothing;
+  Found found;
+  ASSIGN_OR_RETURN(const ExpressionPtr written,
+                   ExpressionBinder(&binding_, &nothing, {.name = ""}, &found).Bind(literal));
+  const Datum& text = As<Constant>(written)->value;
+  if (written->type != kUnknownType || !note.cast || note.casts_differ || !HasName(*note.cast))
+    return TypedNode(syntax::TypedValue{written->type, text}, written->type);
+
+  const Type type = LiteralTypeFor(*note.cast);
+  ASSIGN_OR_RETURN(ExpressionPtr read,
+                   binding_.resolver().Cast(written, type, note.context, literal.position));
+  read = Fold(read);
+  absl::StatusOr<Datum> value;
+  if (const Constant* const constant = As<Constant>(read)) {
+    value = constant->value;
+  } else if (type == Type{TypeId::kRegclass}) {
+    value = ReadRegclass(text.text());
+  }
+  if (!value.ok() && source_.session == nullptr) {
+    // In the text of an earlier release, each session reads such a literal in its own way.
+    return CastNode(TypedNode(syntax::TypedValue{kTextType, text}, kTextType), type, false);
+  }
+  if (!value.ok()) value = Evaluate(*read, {.session = source_.session});
+  if (!value.ok()) return At(literal.position, value.status());
+  return TypedNode(syntax::TypedValue{type, *std::move(value)}, type);
+}
+
+absl::Status Resolution::Rewriter::ResolveCall(syntax::FunctionCall* call) {
+  // These arguments must stay alike to the keys of ORDER BY.
+  if (call->distinct && !call->order_by.empty()) {
+    for (syntax::ExpressionPtr& argument : call->arguments) RemoveImplicitCast(&argument);
+  }
+  if (call->over != nullptr) {
+    for (syntax::OrderBy& key : call->over->order_by) RemoveImplicitCast(&key.expression);
+  }
+  if (call->name.front() == "information_schema") return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Overloads found, binding_.resolver().FindFunctions(call->name, -1));
+  // A call of a type's name has no function.
+  if (!found.functions.empty())
+    call->name = {std::string(found.functions[0]->schema), call->name.back()};
+  return absl::OkStatus();
+}
+
+void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
+  syntax::Expression::Node& node = expression->node;
+  if (auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
+    status_.Update(ResolveCall(call));
+  } else if (auto* const field = std::get_if<syntax::Field>(&node)) {
+    const std::vector<RecordField>& fields = FieldsOf(field->row->type);
+    const auto found = std::ranges::find(fields, field->name, &RecordField::name);
+    if (found != fields.end() && HasName(field->row->type)) field->id = found->id;
+  } else if (auto* const row = std::get_if<syntax::RowOf>(&node)) {
+    std::vector<syntax::SelectItem> fields;
+    for (syntax::ExpressionPtr& element : std::exchange(row->elements, {}))
+      Expand({std::move(element)}, &fields);
+    for (syntax::SelectItem& each : fields) row->elements.push_back(std::move(each.expression));
+  } else if (auto* const choice = std::get_if<syntax::Case>(&node)) {
+    RemoveImplicitCast(&choice->operand);
+  } else if (auto* const special = std::get_if<syntax::Special>(&node)) {
+    if (special->kind == syntax::Special::Kind::kNullIf &&
+        !SameKind(special->arguments[0]->type, expression->type))
+      RemoveImplicitCast(special->arguments.data());
+  }
+}
+
+void Resolution::Rewriter::Visit(syntax::ExpressionPtr* expression) {
+  const uint32_t serial = (*expression)->serial;
+  const ValueNote& note = notes_.values_[serial];
+  (*expression)->type = note.type.value_or(kUnknownType);
+  ResolveParts(expression->get());
+  if (!note.type || !status_.ok()) return;
+
+  if (note.key) {
+    (*expression)->node = *note.key;
+  } else if (std::holds_alternative<syntax::Literal>((*expression)->node)) {
+    absl::StatusOr<syntax::ExpressionPtr> typed = TypeLiteral(**expression, note);
+    status_.Update(typed.status());
+    if (typed.ok()) *expression = *std::move(typed);
+  } else if (auto* const cast = std::get_if<syntax::Cast>(&(*expression)->node)) {
+    // The operand has usually been given this conversion already.
+    if (cast->operand->type == cast->type.resolved)
+      *expression = std::exchange(cast->operand, nullptr);
+  }
+  if (note.cast && !note.casts_differ && HasName(*note.cast)) {
+    const bool implicit = note.context != CastContext::kExplicit;
+    Type type = (*expression)->type;
+    if (implicit) type.modifier = note.cast->modifier;
+    if (type != *note.cast) *expression = CastNode(std::move(*expression), *note.cast, implicit);
+  }
+  (*expression)->serial = serial;
+}
+
+void Resolution::Rewriter::Expand(syntax::SelectItem item, std::vector<syntax::SelectItem>* items) {
+  const ValueNote& note = notes_.values_[item.expression->serial];
+  auto* const all = std::get_if<syntax::Field>(&item.expression->node);
+  if (note.star) {
+    for (const auto& [column, type] : *note.star)
+      items->push_back({TypedNode(column.key, type), column.name});
+  } else if (all != nullptr && all->name.empty()) {
+    const Type type = all->row->type;
+    syntax::Tree row{.expression = std::move(all->row)};
+    const Definition stored = StoreTree(binding_.catalog(), &row, nullptr);
+    for (const RecordField& field : FieldsOf(type)) {
+      absl::StatusOr<syntax::Tree> copy = OpenTree(binding_.catalog(), stored);
+      if (!copy.ok()) return status_.Update(copy.status());
+      syntax::Field one{std::move(copy->expression), field.name, HasName(type) ? field.id : 0};
+      items->push_back({TypedNode(std::move(one), field.type), field.name});
+    }
+  } else {
+    if (item.alias.empty()) item.alias = note.name;
+    items->push_back(std::move(item));
+  }
+}
+
+void Resolution::Rewriter::Visit(syntax::FromItem* item) {
+  RangeNote& note = notes_.ranges_[item->range];
+  item->columns = std::move(note.columns);
+  if (auto* const table = std::get_if<syntax::TableName>(&item->node); table && note.relation) {
+    table->id = note.relation->id.value();
+    table->name = {note.relation->schema, note.relation->name};
+    item->columns.resize(std::exchange(table->column_aliases, {}).size());
+  } else if (auto* const join = std::get_if<syntax::Join>(&item->node)) {
+    join->natural = false;
+    join->column_aliases.clear();
+    join->using_columns.clear();
+    RangeNote& input = notes_.ranges_[join->left->range];
+    for (syntax::RangeColumn& column : input.left_keys) {
+      join->using_columns.push_back(std::move(column.name));
+      join->left_keys.push_back(column.key);
+    }
+    join->right_keys = std::move(input.right_keys);
+  }
+}
+
+void Resolution::Rewriter::Visit(syntax::Select* query) {
+  // The binder skips an unused WITH query of a recursive query.
+  std::erase_if(query->with,
+                [this](const auto& with) { return !notes_.used_.contains(with.position); });
+  for (syntax::SelectItem& item : std::exchange(query->items, {})) {
+    const uint32_t serial = item.expression->serial;
+    RemoveImplicitCast(&item.expression);
+    item.expression->serial = serial;
+    Expand(std::move(item), &query->items);
+  }
+  // The binder has not bound the keys that name an output.
+  const auto number = [query](syntax::ExpressionPtr& key) {
+    const auto* const name = std::get_if<syntax::ColumnName>(&key->node);
+    if (name == nullptr) return;
+    key->node = syntax::Literal{syntax::Literal::Kind::kInteger,
+                                absl::StrCat(PositionOfOutput(*query, name->name.back()))};
+  };
+  for (syntax::OrderBy& key : query->order_by) number(key.expression);
+  std::ranges::for_each(query->group_by, number);
+  std::ranges::for_each(query->distinct_on, number);
+}
+
+Resolution::Resolution(syntax::Tree* tree) : tree_(*tree) {
+  NodeNumbering numbering;
+  syntax::Walk(tree, &numbering);
+  values_.resize(numbering.values + 1);
+  ranges_.resize(numbering.ranges + 1);
+}
+
+ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope& scope,
+                                    const ExpressionPtr& value) {
+  ValueNote& note = values_[node.serial];
+  note.type = value->type;
+  note.name = ColumnNameOf(node);
+  if (const auto* const name = std::get_if<syntax::ColumnName>(&node.node)) {
+    const absl::StatusOr<const Scope::Column*> column = scope.Find(name->name, -1);
+    note.key = column.ok() ? (*column)->key : syntax::ColumnKey{scope.FindRange(name->name)->range};
+  } else if (const auto* const star = std::get_if<syntax::Star>(&node.node)) {
+    note.key = {scope.FindRange(star->table)->range};
+  }
+  auto marked = std::make_shared<Expression>(*value);
+  marked->origin = node.serial;
+  return marked;
+}
+
+void Resolution::NoteCast(const Expression& operand, const Type& to, CastContext context) {
+  if (operand.origin == 0) return;
+  ValueNote& note = values_[operand.origin];
+  note.casts_differ |= note.cast.has_value() && *note.cast != to;
+  if (!std::exchange(note.cast, to)) note.context = context;
+}
+
+void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding,
+                          const std::vector<Scope::Column>& columns) {
+  std::vector<ExpandedColumn>& expanded = values_[star.serial].star.emplace();
+  for (const Scope::Column& column : columns) {
+    expanded.push_back(
+        {{column.key, std::string(column.name)}, binding.Info(column.attribute).type});
+  }
+}
+
+void Resolution::NoteRange(const syntax::FromItem& item, const Scope& scope) {
+  RangeNote& note = ranges_[item.range];
+  note.relation = scope.tables().front().relation;
+  note.columns.clear();
+  for (const Scope::Column& column : scope.columns()) {
+    if (column.in_star) note.columns.push_back({column.key, std::string(column.name)});
+  }
+}
+
+void Resolution::NoteJoinColumn(const syntax::FromItem& input, size_t place,
+                                const Scope::Column& left, const Scope::Column& right) {
+  RangeNote& note = ranges_[input.range];
+  if (place < note.left_keys.size()) return;
+  note.left_keys.push_back({left.key, std::string(left.name)});
+  note.right_keys.push_back(right.key);
+}
+
+absl::StatusOr<Definition> Resolution::Apply(const DefinitionSource& source, const Table* table,
+                                             Binding* binding) {
+  Rewriter rewriter(this, &source, binding);
+  syntax::Walk(&tree_, &rewriter);
+  RETURN_IF_ERROR(rewriter.status());
+  // Each use converts the result to the type that its column has then.
+  RemoveImplicitCast(&tree_.expression);
+  return StoreTree(binding->catalog(), &tree_, table, uses_);
+}
+
+}  // namespace sql

@@ -1,0 +1,85 @@
+// Resolution: turns a parsed tree into a resolved one (sql/syntax/resolved.h).
+//
+// The ordinary binder binds the parsed tree, and reports here what it decides. Apply() then writes
+// those decisions into the tree. A node may be bound several times, like a WITH query with two
+// uses.
+#ifndef SQL_PLAN_BIND_RESOLUTION_H_
+#define SQL_PLAN_BIND_RESOLUTION_H_
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/expression/function.h"
+#include "sql/plan/bind/scope.h"
+#include "sql/plan/definition_binder.h"
+#include "sql/syntax/resolved.h"
+
+namespace sql {
+
+class Binding;
+
+class Resolution {
+ public:
+  // Numbers the nodes of `tree`, which must outlive this object.
+  explicit Resolution(syntax::Tree* tree);
+
+  // Records that `node` was bound in `scope`. Returns `value`, marked so that NoteCast() knows it.
+  ExpressionPtr NoteValue(const syntax::Expression& node, const Scope& scope,
+                          const ExpressionPtr& value);
+  void NoteCast(const Expression& operand, const Type& to, CastContext context);
+  void NoteStar(const syntax::Expression& star, const Binding& binding,
+                const std::vector<Scope::Column>& columns);
+  // `scope` has the names that the item makes visible.
+  void NoteRange(const syntax::FromItem& item, const Scope& scope);
+  // Records a pair of USING columns of the join whose left input is `input`.
+  void NoteJoinColumn(const syntax::FromItem& input, size_t place, const Scope::Column& left,
+                      const Scope::Column& right);
+  // Records that a GROUP BY is valid only because the table has its primary key.
+  void NotePrimaryKey(const Table& table) { uses_.push_back({table.id, {}, true}); }
+
+  // Records the use of a WITH query, and returns whether it is the first.
+  bool NoteUse(const syntax::CommonTable& table) { return used_.insert(table.position).second; }
+
+  // Resolves the tree and encodes it. `table` is as for StoreTree().
+  absl::StatusOr<Definition> Apply(const DefinitionSource& source, const Table* table,
+                                   Binding* binding);
+
+ private:
+  class Rewriter;
+
+  struct ExpandedColumn {
+    syntax::RangeColumn column;
+    Type type;
+  };
+  struct ValueNote {
+    std::optional<Type> type = {};  // Unset unless the node was bound as a value.
+    std::string name = {};          // Its name as an output.
+    std::optional<syntax::ColumnKey> key = {};
+    std::optional<std::vector<ExpandedColumn>> star = {};
+    // The conversion that the parent applied. An operand of several comparisons may have several.
+    std::optional<Type> cast = {};
+    CastContext context = CastContext::kImplicit;
+    bool casts_differ = false;
+  };
+  struct RangeNote {
+    const Table* relation = nullptr;
+    std::vector<syntax::RangeColumn> columns = {};
+    // Those of the join that has this item as its left input.
+    std::vector<syntax::RangeColumn> left_keys = {};
+    std::vector<syntax::ColumnKey> right_keys = {};
+  };
+
+  syntax::Tree& tree_;
+  std::vector<ValueNote> values_;  // By Expression::serial.
+  std::vector<RangeNote> ranges_;  // By FromItem::range.
+  std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.
+  std::set<int> used_;             // The positions of WITH queries.
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_RESOLUTION_H_
