@@ -3,6 +3,7 @@ add_isochron_test(
   SOURCES
     ../../txn/transaction_cluster.cc
     change_test.cc
+    growth_test.cc
     join_test.cc
     memory_rows.cc
     query_test.cc
@@ -13,4 +14,5 @@ add_isochron_test(
     wide_rows_test.cc
     spill_test.cc
     long_scan_test.cc
+    work_meter.cc
   LINK sql_exec sql_plan sql_syntax runtime_simulated)
