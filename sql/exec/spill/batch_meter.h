@@ -29,14 +29,19 @@ class BatchMeter {
   }
 
  private:
-  // A value that is shared with the row before takes no more memory.
+  // Copies of an array count once. Those of a string count each, although they share it too,
+  // because a writer or a client gets the whole batch encoded.
   static size_t AddedBytes(const Row& previous, const Row& row) {
     size_t bytes = row.size() * sizeof(Datum);
     for (size_t i = 0; i < row.size(); ++i) {
       const Datum& value = row[i];
-      if (value.kind() < Datum::Kind::kText) continue;
-      if (i >= previous.size() || !value.Shares(previous[i]))
-        bytes += value.bytes() - sizeof(Datum);
+      if (value.kind() == Datum::Kind::kText) {
+        bytes += value.text().size();
+      } else if (value.kind() == Datum::Kind::kDecimal || value.kind() == Datum::Kind::kRecord) {
+        bytes += value.bytes();
+      } else if (value.kind() == Datum::Kind::kArray) {
+        if (i >= previous.size() || !value.Shares(previous[i])) bytes += value.bytes();
+      }
     }
     return bytes;
   }

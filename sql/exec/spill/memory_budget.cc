@@ -18,13 +18,18 @@ struct PinnedValues {
 namespace {
 
 constexpr size_t kPinnedBytesMin = 1 << 10;
-constexpr size_t kPinnedCopiesMin = 16;
 // Pinned values may fill this many times work_mem, and one more value.
 constexpr size_t kPinnedWorkMems = 16;
 
 // A statement reserves the node's memory in steps of this size. Its first step is not counted, so
 // small statements never touch the shared counter and still run when memory is exhausted.
 constexpr size_t kReservationBytes = 256 << 10;
+
+bool HasManyCopies(const Datum& value) {
+  // A batch holds only a few copies of a very large value.
+  constexpr size_t kVeryLargeBytes = 64 << 10;
+  return value.copies() >= (value.bytes() < kVeryLargeBytes ? 16 : 4);
+}
 
 absl::Status NoMemoryLeft(absl::string_view user, size_t limit) {
   return SqlError({.sqlstate = sqlstate::kOutOfMemory,
@@ -72,7 +77,7 @@ std::optional<size_t> MemoryBudget::Pin(const Datum& value) {
       limits_.workspace == nullptr
           ? pinned_bytes_ > limits_.bytes_max / 2
           : pinned_bytes_ / kPinnedWorkMems > limits_.work_mem || limits_.workspace->half_full();
-  if (full || value.copies() < kPinnedCopiesMin || !Take(value.bytes()).ok()) return std::nullopt;
+  if (full || !HasManyCopies(value) || !Take(value.bytes()).ok()) return std::nullopt;
   pinned_bytes_ += value.bytes();
   if (pinned_ == nullptr) pinned_ = std::make_unique<PinnedValues>();
   pinned_->values.push_back(value);
