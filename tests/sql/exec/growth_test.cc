@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <ostream>
 #include <set>
 #include <string>
 #include <type_traits>
@@ -40,6 +41,8 @@ struct GrowthCase {
   int size = 200;
 };
 
+void PrintTo(const GrowthCase& growth, std::ostream* out) { *out << growth.name; }
+
 constexpr GrowthCase kGrowthCases[] = {
     {KindOfStep<ValuesPlan>(), "Values", "select sum(a) from (values (0)<<, (#)>>) v (a)"},
     {KindOfStep<ScanPlan>(), "Scan", "select * from items"},
@@ -60,7 +63,7 @@ constexpr GrowthCase kGrowthCases[] = {
      "select d -> 0, e from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) e order by e"},
     {KindOfStep<LimitPlan>(), "Limit", "select * from items order by -n limit @ / 2 offset @ / 4"},
     {KindOfStep<LockRowsPlan>(), "LockRows", "select * from items for update skip locked"},
-    {KindOfStep<DistinctPlan>(), "Distinct", "select distinct n / 2 from items"},
+    {KindOfStep<DistinctPlan>(), "Distinct", "select distinct n from items", 300},
     {KindOfStep<AggregatePlan>(), "Groups", "select count(distinct id) from items group by n / 2"},
     {KindOfStep<AggregatePlan>(), "Collecting",
      "select string_agg(n::text, ',' order by n), array_agg(n), jsonb_agg(n) from items"},
