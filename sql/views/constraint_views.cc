@@ -66,9 +66,9 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
          {"conislocal", Datum(true)},
          {"connoinherit", Datum(check == nullptr || check->no_inherit)},
          {"conkey", listed.columns.empty() ? Datum() : AttributeNumbers(*table, listed.columns)},
-         {"conbin", check != nullptr
-                        ? Text(ShownText(session.catalog(), listed.object.table, check->condition))
-                        : Datum()}});
+         {"conbin", check != nullptr ? Text(ShownText(DisplayFor(session), listed.object.table,
+                                                      check->condition))
+                                     : Datum()}});
     if (foreign_key != nullptr) AmendWithReference(session, *table, *foreign_key, rows);
   }
 }
@@ -111,7 +111,7 @@ void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(session)) {
     if (listed.object.check == nullptr) continue;
     const std::string condition =
-        ShownText(session.catalog(), listed.object.table, listed.object.check->condition);
+        ShownText(DisplayFor(session), listed.object.table, listed.object.check->condition);
     AddNamed(session, listed, rows);
     rows->Amend({{"check_clause", Text(absl::StrCat("(", condition, ")"))}});
   }

@@ -86,7 +86,7 @@ void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
     if (!table.view) return;
     constexpr const char* kCheckOptions[] = {"NONE", "LOCAL", "CASCADED"};
     rows->Amend(
-        {{"view_definition", Text(ShownViewQuery(session.catalog(), table))},
+        {{"view_definition", Text(ShownViewQuery(DisplayFor(session), table))},
          {"check_option", Datum(kCheckOptions[static_cast<size_t>(table.view->check_option)])}});
   });
 }
@@ -182,7 +182,7 @@ Datum Digits(int64_t number) { return Datum(absl::StrCat(number)); }
 
 void AddColumn(const SessionFacts& session, const Table& table, const Column& column,
                ViewRows* rows) {
-  const Datum expression = TextOrNull(ShownDefault(session.catalog(), table, column));
+  const Datum expression = TextOrNull(ShownDefault(DisplayFor(session), table, column));
   const bool not_null =
       column.not_null || (IsDomain(column.type) && column.type.definition->not_null);
   rows->Add({{"table_catalog", Text(session.database())},
@@ -245,7 +245,7 @@ void FillDomains(const SessionFacts& session, ViewRows* rows) {
   for (const auto* object : session.catalog().database_objects()) {
     if (object->kind != Table::Kind::kDomain) continue;
     rows->Add({{"domain_default",
-                TextOrNull(ShownDefault(session.catalog(), *object, object->columns.front()))},
+                TextOrNull(ShownDefault(DisplayFor(session), *object, object->columns.front()))},
                {"dtd_identifier", Digits(1)}});
     AmendWithDomain(session, *object->type.definition, rows);
   }

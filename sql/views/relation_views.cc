@@ -169,7 +169,7 @@ void FillDefaults(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"oid", Number(oid)},
                {"adrelid", Number(OidOf(table))},
                {"adnum", Number(NumberOf(column))},
-               {"adbin", Text(ShownDefault(session.catalog(), table, column))}});
+               {"adbin", Text(ShownDefault(DisplayFor(session), table, column))}});
   });
 }
 
@@ -178,13 +178,9 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
   ForEachIndex(session, [&](const Table& table, const Index& index) {
     std::vector<size_t> keys;
     std::vector<int64_t> collations, classes, options;
-    std::vector<std::string> expressions;
     for (const IndexColumn& part : index.WrittenColumns()) {
       const Column& column = table.columns[part.column];
       keys.push_back(part.column);
-      if (column.is_index_expression()) {
-        expressions.push_back(ShownIndexColumn(session.catalog(), table, part.column));
-      }
       collations.push_back(CollationOf(column.type));
       classes.push_back(index.inverted ? InvertedClassOf(column.type, part.operator_class)
                                        : OperatorClassOf(column.type, part.operator_class));
@@ -206,9 +202,9 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
                {"indcollation", Numbers(collations)},
                {"indclass", Numbers(classes)},
                {"indoption", Numbers(options)},
-               {"indexprs", TextOrNull(absl::StrJoin(expressions, ", "))}});
+               {"indexprs", TextOrNull(ShownIndexExpressions(DisplayFor(session), table, index))}});
     if (!index.partial()) return;
-    rows->Amend({{"indpred", Text(ShownText(session.catalog(), &table, index.predicate))}});
+    rows->Amend({{"indpred", Text(ShownText(DisplayFor(session), &table, index.predicate))}});
   });
 }
 
@@ -230,7 +226,7 @@ void FillViews(const SessionFacts& session, ViewRows* rows) {
         {{"schemaname", Text(table.schema)},
          {"viewname", Text(table.name)},
          {"viewowner", OwnerNameOf(session, table)},
-         {"definition", table.view ? Text(ShownViewQuery(session.catalog(), table)) : Datum()}});
+         {"definition", table.view ? Text(ShownViewQuery(DisplayFor(session), table)) : Datum()}});
   });
 }
 
@@ -242,7 +238,7 @@ void FillMaterializedViews(const SessionFacts& session, ViewRows* rows) {
                {"matviewowner", OwnerNameOf(session, table)},
                {"hasindexes", Datum(table.indexes.size() > 1)},
                {"ispopulated", Datum(table.view->populated)},
-               {"definition", Text(ShownViewQuery(session.catalog(), table))}});
+               {"definition", Text(ShownViewQuery(DisplayFor(session), table))}});
   });
 }
 
@@ -256,7 +252,7 @@ void FillRewrite(const SessionFacts& session, ViewRows* rows) {
                {"ev_type", Datum("1")},
                {"ev_enabled", Datum("O")},
                {"is_instead", Datum(true)},
-               {"ev_action", Text(ShownText(session.catalog(), &table, table.view->query))}});
+               {"ev_action", Text(ShownText(DisplayFor(session), &table, table.view->query))}});
   });
 }
 
@@ -280,7 +276,7 @@ void FillIndexes(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
                {"indexname", Text(index.name)},
-               {"indexdef", Text(ShownIndex(session.catalog(), table, index, /*pretty=*/false))}});
+               {"indexdef", Text(ShownIndex(DisplayFor(session), table, index))}});
   });
 }
 

@@ -174,7 +174,7 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
     rows->Amend({{"typtype", Datum("e")}, {"typinput", Number(kEnumInput)}});
   } else {
     const Column& value = object.columns.front();
-    const Datum initial = TextOrNull(ShownDefault(session.catalog(), object, value));
+    const Datum initial = TextOrNull(ShownDefault(DisplayFor(session), object, value));
     rows->Amend({{"typtype", Datum("d")},
                  {"typinput", Number(kDomainInput)},
                  {"typnotnull", Datum(value.not_null)},

@@ -19,7 +19,6 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -194,13 +193,13 @@ std::optional<std::string> IndexColumnDefinition(const Evaluation& in, int64_t o
   const CatalogObject object = ObjectOf(in, oid);
   if (object.index == nullptr) return std::nullopt;
   const Index& index = *object.index;
-  if (number == 0) return ShownIndex(in.session->catalog(), *object.table, index, pretty);
+  if (number == 0) return ShownIndex(DisplayFor(*in.session, pretty), *object.table, index);
   std::vector<size_t> columns;
   for (const IndexColumn& key : index.WrittenColumns()) columns.push_back(key.column);
   for (const size_t column : index.WrittenInclude()) columns.push_back(column);
   if (number < 0 || number > std::ssize(columns)) return "";
   const size_t column = columns[static_cast<size_t>(number) - 1];
-  return ShownIndexColumn(in.session->catalog(), *object.table, column);
+  return ShownIndexColumn(DisplayFor(*in.session, pretty), *object.table, column);
 }
 std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
   return IndexColumnDefinition(in, oid, 0, /*pretty=*/false);
@@ -211,29 +210,47 @@ std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int6
   const CatalogObject object = ObjectOf(in, oid);
   const bool is_key = object.index != nullptr && object.index->constraint;
   if (!is_key && object.check == nullptr && object.foreign_key == nullptr) return std::nullopt;
-  return ShownConstraint(in.session->catalog(), object, pretty);
+  return ShownConstraint(DisplayFor(*in.session, pretty), object);
 }
 std::optional<std::string> ConstraintDefinition(const Evaluation& in, int64_t oid) {
   return ConstraintDefinitionPretty(in, oid, /*pretty=*/false);
 }
 
-std::optional<std::string> QueryOfView(const Evaluation& in, int64_t oid) {
-  const Table* const view = in.session->catalog().FindTable(TableId(static_cast<uint64_t>(oid)));
-  if (view == nullptr || !view->view) return std::nullopt;
-  return ShownViewQuery(in.session->catalog(), *view);
+// The second argument of pg_get_viewdef() and pg_get_ruledef() is `pretty`, or the wrap column of
+// the pretty form.
+Display DisplayOfCall(const Function& self, const Evaluation& in, Arguments arguments) {
+  const bool wraps = self.arguments.back() == kIntegerType;
+  Display display =
+      DisplayFor(*in.session, wraps || (arguments.size() > 1 && arguments[1].boolean()));
+  if (wraps) display.wrap_column = static_cast<int>(arguments[1].integer());
+  return display;
 }
-absl::StatusOr<std::optional<std::string>> QueryOfNamedView(const Evaluation& in,
-                                                            const std::string& name) {
-  ASSIGN_OR_RETURN(const int64_t oid, ReadRegistered(TypeId::kRegclass, name, in));
-  return QueryOfView(in, oid);
+
+const Table* ViewOf(const Evaluation& in, int64_t oid) {
+  const Table* const view = in.session->catalog().FindTable(TableId(static_cast<uint64_t>(oid)));
+  return view != nullptr && view->view ? view : nullptr;
+}
+
+absl::StatusOr<Datum> QueryOfView(const Function& self, const Evaluation& in, Arguments arguments) {
+  ASSIGN_OR_RETURN(const int64_t oid,
+                   self.arguments[0] == kTextType
+                       ? ReadRegistered(TypeId::kRegclass, arguments[0].text(), in)
+                       : arguments[0].integer());
+  const Table* const view = ViewOf(in, oid);
+  return view == nullptr ? Datum()
+                         : Datum(ShownViewQuery(DisplayOfCall(self, in, arguments), *view));
 }
 
 // The only rules are those of views, and they have their view's OID.
-std::optional<std::string> RuleDefinition(const Evaluation& in, int64_t oid) {
-  const std::optional<std::string> query = QueryOfView(in, oid);
-  if (!query) return std::nullopt;
+std::optional<std::string> RuleDefinition(const Function& self, const Evaluation& in,
+                                          Arguments arguments) {
+  const Table* const view = ViewOf(in, arguments[0].integer());
+  if (view == nullptr) return std::nullopt;
+  const Display display = DisplayOfCall(self, in, arguments);
   return absl::StrCat("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ",
-                      NameWithSchema(*ObjectOf(in, oid).table), " DO INSTEAD ", *query);
+                      display.pretty ? ShownName(*display.catalog, CatalogObject{.table = view})
+                                     : NameWithSchema(*view),
+                      " DO INSTEAD ", ShownViewQuery(display, *view));
 }
 
 absl::StatusOr<Datum> SerialSequence(const Evaluation& in, const std::string& relation,
@@ -254,12 +271,11 @@ absl::StatusOr<Datum> SerialSequence(const Evaluation& in, const std::string& re
 // The system views already hold expressions as text.
 std::string ExpressionText(const std::string& expression) { return expression; }
 
-// `pretty` omits the parentheses around the whole expression.
-std::string ExpressionTextPretty(const std::string& expression, int64_t, bool pretty) {
-  if (!pretty || !expression.starts_with('(') || !expression.ends_with(')')) return expression;
-  const std::string inner = expression.substr(1, expression.size() - 2);
-  // The parentheses of "(a) + (b)" and of "(a, b)" are needed.
-  return syntax::ParseExpression("CASE WHEN true THEN " + inner + " END").ok() ? inner : expression;
+std::string ExpressionTextPretty(const Evaluation& in, const std::string& expression,
+                                 int64_t relation, bool pretty) {
+  const Table* const table = pretty ? ObjectOf(in, relation).table : nullptr;
+  return table == nullptr ? expression
+                          : PrettyExpression(DisplayFor(*in.session), *table, expression);
 }
 
 // --- Kinds of objects that do not exist ---
@@ -350,8 +366,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_viewdef(oid) text", Wrap<QueryOfView>, kStable},
     {"pg_get_viewdef(oid, bool) text", Wrap<QueryOfView>, kStable},
     {"pg_get_viewdef(oid, int4) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_viewdef(text) text", Wrap<QueryOfNamedView>, kStable},
-    {"pg_get_viewdef(text, bool) text", Wrap<QueryOfNamedView>, kStable},
+    {"pg_get_viewdef(text) text", Wrap<QueryOfView>, kStable},
+    {"pg_get_viewdef(text, bool) text", Wrap<QueryOfView>, kStable},
     {"pg_get_ruledef(oid) text", Wrap<RuleDefinition>, kStable},
     {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
     {"pg_get_triggerdef(oid) text", Wrap<Unknown>, kStable},

@@ -1,13 +1,13 @@
 #include "sql/expression/functions/object_text.h"
 
 #include <algorithm>
-#include <variant>
+#include <functional>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/expression/evaluate.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/registered.h"
@@ -35,14 +35,6 @@ class NamesInCatalog final : public ObjectNames {
  private:
   const Catalog& catalog_;
 };
-
-// A key of an index needs parentheses unless it looks like a call.
-std::string KeyText(const Catalog& catalog, const Table& table, const Definition& key,
-                    bool pretty) {
-  const std::string text = ShownText(catalog, &table, key, pretty);
-  const absl::StatusOr<syntax::Tree> tree = OpenExpression(catalog, key);
-  return tree.ok() && PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
-}
 
 std::string ColumnListText(const Table& table, const std::vector<size_t>& positions) {
   std::vector<std::string> names;
@@ -122,59 +114,78 @@ std::string PortableText(const Catalog& catalog, const Table* owner, const synta
                                                                  .portable = true})));
 }
 
-std::string ShownText(const Catalog& catalog, const Table* owner, const Definition& definition,
-                      bool pretty, const Type* assigned_to) {
-  const absl::StatusOr<syntax::Tree> tree = OpenTree(catalog, definition);
+std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column) {
+  if (!table.columns[column].is_index_expression()) return table.columns[column].name;
+  return ShownIndexColumn({.catalog = &catalog, .pretty = true}, table, column);
+}
+
+Display DisplayFor(const SessionFacts& session, bool pretty) {
+  return {.catalog = &session.catalog(), .format = session.format(), .pretty = pretty};
+}
+
+std::string ShownText(const Display& display, const Table* owner, const Definition& definition,
+                      const Type* assigned_to) {
+  if (!definition.resolved()) return definition.text;
+  const absl::StatusOr<syntax::Tree> tree = OpenTree(*display.catalog, definition);
   if (!tree.ok()) return definition.text;
-  const NamesInCatalog names(&catalog);
-  return PrintTree(*tree, {.catalog = &catalog,
+  const NamesInCatalog names(display.catalog);
+  FormatOptions format = display.format;
+  format.names = &names;
+  return PrintTree(*tree, {.catalog = display.catalog,
                            .owner = owner,
-                           .format = {.names = &names},
-                           .pretty = pretty,
+                           .format = format,
+                           .pretty = display.pretty,
+                           .wrap_column = display.wrap_column,
                            .assigned_to = assigned_to});
 }
 
-std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column) {
-  const Column& shown = table.columns[column];
-  return shown.is_index_expression() ? KeyText(catalog, table, shown.generation, /*pretty=*/true)
-                                     : shown.name;
-}
-
-std::string ShownDefault(const Catalog& catalog, const Table& table, const Column& column) {
+std::string ShownDefault(const Display& display, const Table& table, const Column& column) {
   if (column.hidden || column.identity != Column::Identity::kNone) return "";
-  return ShownText(catalog, &table, column.generated() ? column.generation : column.default_value,
-                   /*pretty=*/false, &column.type);
+  return ShownText(display, &table, column.generated() ? column.generation : column.default_value,
+                   &column.type);
 }
 
-std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t column) {
+std::string ShownIndexColumn(const Display& display, const Table& table, size_t column) {
   const Column& shown = table.columns[column];
   if (!shown.is_index_expression()) return QuoteIdentifier(shown.name);
-  return KeyText(catalog, table, shown.generation, /*pretty=*/false);
+  const std::string text = ShownText(display, &table, shown.generation);
+  const absl::StatusOr<syntax::Tree> tree = OpenExpression(*display.catalog, shown.generation);
+  return tree.ok() && PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
 }
 
-std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index,
-                       bool pretty) {
+std::string ShownIndexExpressions(const Display& display, const Table& table, const Index& index) {
+  std::vector<std::string> texts;
+  for (const IndexColumn& part : index.columns) {
+    const Column& column = table.columns[part.column];
+    if (column.is_index_expression())
+      texts.push_back(ShownText(display, &table, column.generation));
+  }
+  return absl::StrJoin(texts, ", ");
+}
+
+std::string ShownIndex(const Display& display, const Table& table, const Index& index) {
   std::vector<std::string> parts;
   parts.reserve(index.columns.size());
   for (const IndexColumn& part : index.WrittenColumns()) {
-    parts.push_back(absl::StrCat(ShownIndexColumn(catalog, table, part.column),
+    parts.push_back(absl::StrCat(ShownIndexColumn(display, table, part.column),
                                  part.operator_class.empty() ? "" : " ", part.operator_class,
                                  OrderClause(part.order)));
   }
   return absl::StrCat(
       "CREATE ", index.unique || index.constraint ? "UNIQUE " : "", "INDEX ",
       QuoteIdentifier(index.name), " ON ",
-      pretty ? ShownName(catalog, CatalogObject{.table = &table}) : NameWithSchema(table),
+      display.pretty ? ShownName(*display.catalog, CatalogObject{.table = &table})
+                     : NameWithSchema(table),
       index.inverted ? " USING gin (" : " USING btree (", absl::StrJoin(parts, ", "), ")",
       IncludeClause(table, index),
-      index.partial() ? " WHERE " + ShownText(catalog, &table, index.predicate, pretty) : "");
+      index.partial() ? " WHERE " + ShownText(display, &table, index.predicate) : "");
 }
 
-std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constraint, bool pretty) {
+std::string ShownConstraint(const Display& display, const CatalogObject& constraint) {
   const auto [table, index, check, foreign_key] = constraint;
-  if (foreign_key != nullptr) return ForeignKeyText(catalog, *table, *foreign_key);
+  if (foreign_key != nullptr) return ForeignKeyText(*display.catalog, *table, *foreign_key);
   if (check != nullptr) {
-    return absl::StrCat("CHECK (", ShownText(catalog, table, check->condition, pretty), ")",
+    return absl::StrCat("CHECK (", ShownText(display, table, check->condition), ")",
                         check->no_inherit ? " NO INHERIT" : "",
                         check->validated ? "" : " NOT VALID");
   }
@@ -186,8 +197,32 @@ std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constra
                       DeferralClause(index->deferral));
 }
 
-std::string ShownViewQuery(const Catalog& catalog, const Table& view) {
-  return ShownText(catalog, &view, view.view->query) + ";";
+std::string ShownViewQuery(const Display& display, const Table& view) {
+  const Definition& query = view.view->query;
+  return absl::StrCat(query.resolved() ? "" : " ", ShownText(display, &view, query), ";");
+}
+
+std::string PrettyExpression(Display display, const Table& table, const std::string& plain) {
+  // The forms differ only in parentheses that are not those of a call.
+  const auto groups = [](char before, char c) {
+    return c == '(' && !absl::ascii_isalnum(static_cast<unsigned char>(before));
+  };
+  if (!plain.starts_with('(') && std::ranges::adjacent_find(plain, groups) == plain.end())
+    return plain;
+  std::vector<std::function<std::string()>> expressions;
+  for (const Column& column : table.columns)
+    expressions.emplace_back([&] { return ShownDefault(display, table, column); });
+  for (const Check& check : table.checks)
+    expressions.emplace_back([&] { return ShownText(display, &table, check.condition); });
+  for (const Index& index : table.indexes) {
+    expressions.emplace_back([&] { return ShownText(display, &table, index.predicate); });
+    expressions.emplace_back([&] { return ShownIndexExpressions(display, table, index); });
+  }
+  display.pretty = false;
+  const auto found =
+      std::ranges::find_if(expressions, [&](const auto& print) { return print() == plain; });
+  display.pretty = true;
+  return found == expressions.end() ? plain : (*found)();
 }
 
 const char* ShownAction(ForeignKey::Action action) {

@@ -9,8 +9,11 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/print/names.h"
+#include "sql/types/format.h"
 
 namespace sql {
+
+class SessionFacts;
 
 namespace syntax {
 struct Tree;
@@ -28,21 +31,34 @@ std::string NameWithSchema(const Table& object);
 // `owner` is as in PrintOptions.
 std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree);
 
-// Prints a definition. `owner` is as in PrintOptions.
-std::string ShownText(const Catalog& catalog, const Table* owner, const Definition& definition,
-                      bool pretty = false, const Type* assigned_to = nullptr);
 // Returns the name or the expression of an index's column, for an error message or a plan.
 std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column);
-// Returns a column's default or generation expression, or an empty string if clients see neither.
-std::string ShownDefault(const Catalog& catalog, const Table& table, const Column& column);
 
+// For whom a definition is printed, and how. The members are as in PrintOptions.
+struct Display {
+  const Catalog* catalog = nullptr;
+  FormatOptions format = {};
+  bool pretty = false;  // Also omits the schema of an index's table if it is visible.
+  int wrap_column = 0;
+};
+Display DisplayFor(const SessionFacts& session, bool pretty = false);
+
+// `owner` and `assigned_to` are as in PrintOptions.
+std::string ShownText(const Display& display, const Table* owner, const Definition& definition,
+                      const Type* assigned_to = nullptr);
+// Returns a column's default or generation expression, or an empty string if clients see neither.
+std::string ShownDefault(const Display& display, const Table& table, const Column& column);
 // Returns the name or the expression of an index's column, by its position in Table::columns.
-std::string ShownIndexColumn(const Catalog& catalog, const Table& table, size_t column);
-// `pretty` omits what is redundant: the schema of a visible table, and parentheses.
-std::string ShownIndex(const Catalog& catalog, const Table& table, const Index& index, bool pretty);
+std::string ShownIndexColumn(const Display& display, const Table& table, size_t column);
+// Lists the expressions among the columns of an index.
+std::string ShownIndexExpressions(const Display& display, const Table& table, const Index& index);
+std::string ShownIndex(const Display& display, const Table& table, const Index& index);
 // Requires that `constraint` has an index, a check or a foreign key.
-std::string ShownConstraint(const Catalog& catalog, const CatalogObject& constraint, bool pretty);
-std::string ShownViewQuery(const Catalog& catalog, const Table& view);
+std::string ShownConstraint(const Display& display, const CatalogObject& constraint);
+std::string ShownViewQuery(const Display& display, const Table& view);
+// The system views hold expressions as plain text. This finds the expression of `table` that has
+// this text, and prints it in the pretty form. Any other text is returned as it is.
+std::string PrettyExpression(Display display, const Table& table, const std::string& plain);
 const char* ShownAction(ForeignKey::Action action);
 
 }  // namespace sql

@@ -66,11 +66,11 @@ class OnlineBuildsTest : public testing::TestWithParam<const char*> {
     EXPECT_EQ(table.build_claim, 0u);
     size_t entries = kRows;
     for (const Index& index : table.indexes) {
-      entries +=
-          index.partial()
-              ? std::stoul(sql_.Run(3, "select count(*) from mirror where " +
-                                           ShownText(*lease.catalog, &table, index.predicate)))
-              : kRows;
+      entries += index.partial()
+                     ? std::stoul(sql_.Run(
+                           3, "select count(*) from mirror where " +
+                                  ShownText({.catalog = &*lease.catalog}, &table, index.predicate)))
+                     : kRows;
     }
     EXPECT_EQ(sql_.StoredRows(), entries);
     if (table.FindColumn("r")) {

@@ -14,6 +14,7 @@ add_isochron_test(
     logic_test.cc
     long_statements_test.cc
     portal_test.cc
+    printed_views_test.cc
     replay_test.cc
     retry_test.cc
     settings_test.cc

@@ -1,0 +1,78 @@
+// The printed text of a view must define the same view again: pg_dump restores from it, and below
+// level 2 the catalog stores it.
+#include <gtest/gtest.h>
+
+#include <istream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
+#include "runtime/cluster_level.h"
+#include "sql/types/error.h"
+#include "tests/sql/session/logic_story.h"
+#include "tests/sql/session/sql_cluster.h"
+#include "tests/told_file.h"
+
+namespace sql {
+namespace {
+
+class PrintedViewTest : public testing::Test {
+ protected:
+  // Runs the file that defines a view for each construct, and checks its results.
+  void Define() {
+    LogicStory story(&cluster_);
+    tests::TellAgain(std::string(ISOCHRON_LOGIC_FOLDER) + "/printed_definitions.slt",
+                     [&](std::istream& file) { return story.Retell(file); });
+  }
+
+  void StayAtLevel1() {
+    for (int node = 1; node <= txn::TransactionCluster::kNodes; ++node)
+      cluster_.cluster().world(node).level().Set(runtime::Level::k1);
+  }
+
+  std::vector<std::string> Rows(const std::string& text) {
+    Client& client = cluster_.Run("reader", text);
+    EXPECT_TRUE(client.status().ok()) << text << "\n" << client.status();
+    return client.TakeRows();
+  }
+
+  SqlCluster cluster_;
+};
+
+TEST_F(PrintedViewTest, TheTextDefinesTheSameView) {
+  Define();
+  const std::vector<std::string> views =
+      Rows("SELECT viewname FROM pg_views WHERE schemaname = 'public'");
+  ASSERT_GT(views.size(), 20U);
+  const auto contents = [this](const std::string& view) {
+    return Rows(
+        absl::Substitute("SELECT to_jsonb(whole)::text FROM \"$0\" whole ORDER BY 1", view));
+  };
+  for (const std::string& view : views) {
+    for (const char* const pretty : {"false", "true"}) {
+      const std::string text =
+          Rows(absl::Substitute("SELECT pg_get_viewdef('\"$0\"', $1)", view, pretty)).at(0);
+      Rows(absl::StrCat("CREATE VIEW again AS ", text));
+      EXPECT_EQ(contents("again"), contents(view)) << text;
+      Rows("DROP VIEW again");
+    }
+  }
+}
+
+TEST_F(PrintedViewTest, TheTextOfLevel1GivesTheSameDefinitions) {
+  StayAtLevel1();
+  Define();
+}
+
+TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
+  StayAtLevel1();
+  Rows("CREATE TABLE days (day date PRIMARY KEY)");
+  for (const char* const statement : {"CREATE TABLE t (at timestamp REFERENCES days)",
+                                      "CREATE TABLE t (b bytea CHECK (bit_count(b) > 0))"}) {
+    EXPECT_TRUE(HasState(cluster_.Run("reader", statement).status(), "55000")) << statement;
+  }
+}
+
+}  // namespace
+}  // namespace sql
