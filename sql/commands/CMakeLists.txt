@@ -6,5 +6,6 @@ add_floor(
     copy/copy_writer.cc
     cursors/portal_reader.cc
     table_lock.cc
+    transaction_control.cc
   FLOORS sql/frame
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

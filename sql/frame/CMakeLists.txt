@@ -5,7 +5,12 @@ add_floor(
     calls/relation_sizes.cc
     calls/waiting_calls.cc
     loop_access.cc
+    frame.cc
     query_run.cc
+    replayer.cc
+    run_statement.cc
+    session_state.cc
+    transact.cc
     results/held_results.cc
     results/traced_results.cc
     settings/exact_time.cc
@@ -27,7 +32,6 @@ add_floor(
     transaction/large_object.cc
     transaction/large_object_calls.cc
     transaction/lock_learner.cc
-    transaction/replayer.cc
     transaction/sql_transaction.cc
     transaction/step_inputs.cc
     transaction/transaction_block.cc

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/frame/transaction/large_object_calls.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -30,10 +29,9 @@ bool BoundStatement::IsQuery() const {
          std::holds_alternative<syntax::Delete>(statement->node);
 }
 
-bool BoundStatement::IsPlainRead() const {
+bool BoundStatement::IsPlainSelect() const {
   const auto* const select = std::get_if<syntax::Select>(&statement->node);
-  return select != nullptr && select->locking == syntax::Select::Locking::kNone &&
-         std::ranges::none_of(statement->functions, WritesLargeObjects);
+  return select != nullptr && select->locking == syntax::Select::Locking::kNone;
 }
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,

@@ -27,8 +27,8 @@ struct BoundStatement {
   BoundStatement Within(const syntax::Statement& inner) const;
   // Whether the statement is SELECT, INSERT, UPDATE or DELETE.
   bool IsQuery() const;
-  // Whether the statement is a SELECT that locks no rows and writes no large object.
-  bool IsPlainRead() const;
+  // Whether the statement is a SELECT without a locking clause. Only its plan says if it writes.
+  bool IsPlainSelect() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,

@@ -1,5 +1,6 @@
 #include "sql/frame/query_run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -7,37 +8,129 @@
 #include "runtime/pacer.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
-QueryRun::QueryRun(PlannedPtr plan, SqlTransaction* transaction,
-                   const QueryEnvironment& environment, Row parameters)
-    : plan_(std::move(plan)),
-      compute_time_(environment.compute_time),
-      transaction_(*transaction),
-      snapshot_(transaction->query_snapshot()),
-      rows_(transaction),
-      views_(environment.views),
-      memory_(environment.memory),
+namespace {
+
+absl::string_view CommandThatWrites(PlannedStatement::Kind kind) {
+  switch (kind) {
+    case PlannedStatement::Kind::kInsert:
+      return "INSERT";
+    case PlannedStatement::Kind::kUpdate:
+      return "UPDATE";
+    case PlannedStatement::Kind::kDelete:
+      return "DELETE";
+    default:
+      return "SELECT FOR UPDATE";
+  }
+}
+
+absl::Status CheckParameterCount(const BoundStatement* query, size_t needed) {
+  if (needed <= (query != nullptr ? query->parameters.size() : 0)) return absl::OkStatus();
+  return SqlError(sqlstate::kUndefinedParameter, absl::StrCat("there is no parameter $", needed));
+}
+
+// DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
+absl::Status CheckDatabaseExists(const Frame& frame) {
+  const SessionState& session = frame.session();
+  const TableId database = session.scope.database();
+  if (database.value() < kFirstTableId || frame.stored_catalog()->FindDatabase(database) != nullptr ||
+      session.ReadOptions().time.is_past()) {
+    return absl::OkStatus();
+  }
+  session.record.terminate();
+  return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
+}
+
+bool CallsAny(const BoundStatement* query, const PlannedStatement& plan, auto test) {
+  return (query != nullptr && std::ranges::any_of(query->statement->functions, test)) ||
+         std::ranges::any_of(plan.view_functions, test);
+}
+
+}  // namespace
+
+QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
+    : frame_(caller, query, caller->transaction()),
+      transaction_(*caller->transaction()),
+      rows_(&transaction_),
+      views_(caller->session().views),
+      memory_(caller->memory_limits()),
       context_{.rows = &rows_,
                .views = &views_,
-               .session = environment.facts,
-               .parameters = std::move(parameters),
+               .session = &frame_,
+               .parameters = query != nullptr ? query->parameters : Row(),
                .memory = &memory_} {}
 
-absl::Status QueryRun::Open(std::unique_ptr<Cursor> source) {
-  if (source != nullptr) {
-    ASSIGN_OR_RETURN(cursor_, OpenCopyFrom(*plan_, std::move(source), &context_));
-  } else {
-    ASSIGN_OR_RETURN(cursor_, sql::Open(*plan_, &context_));
+runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* caller,
+                                                                        const BoundStatement* query,
+                                                                        QueryOptions options) {
+  SessionState& session = caller->session();
+  SqlTransaction& transaction = *caller->transaction();
+  auto run = std::make_unique<QueryRun>(caller, query);
+  transaction.SetLockTimeout(session.settings.effects().lock_timeout);
+  CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
+  run->frame_.UseCatalog(std::move(catalog));
+  run->snapshot_ = transaction.query_snapshot();
+  CO_RETURN_IF_ERROR(run->MakePlan(options));
+
+  const PlannedStatement& plan = run->plan();
+  if (plan.writes && transaction.read_only()) {
+    co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
   }
+  CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
+  if (plan.changes_rows) session.commands->BeforeWrite(caller);
+  if (CallsAny(query, plan, NeedsRolesOrComments)) {
+    CO_RETURN_IF_ERROR(co_await run->frame_.LoadRolesAndComments());
+  }
+  if (plan.single_read && !session.block.open() && !CallsAny(query, plan, UsesLargeObjects)) {
+    transaction.ExpectOneRead();
+  }
+  session.replayer.NotePlan(plan);
+
+  if (options.measure) {
+    run->figures_.resize(plan.steps);
+    run->context_.figures = &run->figures_;
+  }
+  CO_ASSIGN_OR_RETURN(run->cursor_,
+                      options.source != nullptr
+                          ? OpenCopyFrom(plan, std::move(options.source), &run->context_)
+                          : sql::Open(plan, &run->context_));
+  co_return run;
+}
+
+absl::Status QueryRun::MakePlan(const QueryOptions& options) {
+  RETURN_IF_ERROR(CheckDatabaseExists(frame_));
+  const BoundStatement* const query = frame_.statement_;
+  if (options.planner) {
+    ASSIGN_OR_RETURN(PlannedStatement plan, options.planner(frame_));
+    RETURN_IF_ERROR(CheckParameterCount(query, plan.parameters.size()));
+    plan_ = std::make_shared<const PlannedStatement>(std::move(plan));
+  } else {
+    RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
+    ASSIGN_OR_RETURN(plan_,
+                     query->Plan(frame_.visible_catalog(), &frame_.session().database.sizes(),
+                                 transaction_.isolation()));
+  }
+  frame_.plan_ = plan_.get();
   return absl::OkStatus();
+}
+
+void QueryRun::Resume(Frame* caller) {
+  frame_.parent_ = caller;
+  frame_.depth_ = caller->depth_;
+  frame_.statement_ = caller->statement_;
+  frame_.catalog_ = caller->stored_catalog();
+  frame_.notices_ = caller->notices_;
 }
 
 runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   started_ = true;
-  if (compute_time_ != nullptr && *compute_time_) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor((*compute_time_)()));
+  if (const auto& compute_time = frame_.session().database.options().compute_time) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
   }
   const runtime::Timestamp outer = transaction_.ReadAt(snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
@@ -48,11 +141,6 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   // Interrupted code may have stopped early without an error.
   if (batch.ok()) CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   co_return batch;
-}
-
-void QueryRun::Measure() {
-  figures_.resize(plan_->steps);
-  context_.figures = &figures_;
 }
 
 std::string QueryRun::Tag(uint64_t rows_given) const {

@@ -1,7 +1,7 @@
 // QueryRun: one run of a planned SELECT, INSERT, UPDATE or DELETE.
 //
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
-//              transaction and the environment's objects must outlive it.
+//              transaction must outlive it.
 // Concurrency: the plan is self-contained, so a long Next() computes beside the session's loop.
 // Bounds:      see MemoryBudget.
 #ifndef SQL_FRAME_QUERY_RUN_H_
@@ -17,33 +17,34 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/frame/frame.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/shared/statement_cache.h"
 #include "sql/frame/transaction/sql_transaction.h"
 
 namespace sql {
 
-// The session's resources for running queries. They must outlive each run.
-struct QueryEnvironment {
-  SystemViews* views = nullptr;
-  const SessionFacts* facts = nullptr;
-  MemoryLimits memory = {};
-  const std::function<runtime::Duration()>* compute_time = nullptr;  // See DatabaseOptions.
+struct QueryOptions {
+  // If set, it makes the plan in place of the statement. It is called with the run's frame.
+  std::function<absl::StatusOr<PlannedStatement>(const Frame&)> planner = nullptr;
+  std::unique_ptr<Cursor> source = nullptr;  // The rows of COPY FROM.
+  bool measure = false;                      // Count the rows and the time of each step.
 };
 
 class QueryRun {
  public:
-  // The run keeps the snapshot of the transaction's last BeginQuery().
-  QueryRun(PlannedPtr plan, SqlTransaction* transaction, const QueryEnvironment& environment,
-           Row parameters);
+  // Plans `query` in a frame of its own, in the transaction that `caller` must have. With a
+  // planner, `query` only supplies the parameters, and may be null.
+  static runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> Open(Frame* caller,
+                                                                       const BoundStatement* query,
+                                                                       QueryOptions options = {});
+  // Only Open() calls this.
+  QueryRun(Frame* caller, const BoundStatement* query);
   QueryRun(const QueryRun&) = delete;
   QueryRun& operator=(const QueryRun&) = delete;
 
-  // Call before the first Next(). `source` supplies the rows of COPY FROM and is otherwise null.
-  absl::Status Open(std::unique_ptr<Cursor> source = nullptr);
-  // Enables row counts and timing for each step. Call before Open().
-  void Measure();
-
+  // A run that outlives its caller, as a cursor's does, needs a new one before it goes on.
+  void Resume(Frame* caller);
   // Limits how far the plan reads and locks ahead. It has no effect after the first Next().
   void Expect(size_t rows) {
     if (!started_) cursor_->Expect(rows);
@@ -63,10 +64,12 @@ class QueryRun {
   const std::vector<StepFigures>& figures() const { return figures_; }
 
  private:
-  const PlannedPtr plan_;
-  const std::function<runtime::Duration()>* const compute_time_;
+  absl::Status MakePlan(const QueryOptions& options);
+
+  Frame frame_;
   SqlTransaction& transaction_;
-  const runtime::Timestamp snapshot_;
+  PlannedPtr plan_;
+  runtime::Timestamp snapshot_ = runtime::Timestamp::Min();
   LoopRows rows_;
   LoopViews views_;
   MemoryBudget memory_;

@@ -117,8 +117,8 @@ class Session {
   void OnNotification(std::function<void()> wake);
 
  private:
-  class Core;
-  const std::unique_ptr<Core> core_;
+  struct Parts;
+  const std::unique_ptr<Parts> parts_;
 };
 
 }  // namespace sql

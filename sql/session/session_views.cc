@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
+#include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transaction/transaction_block.h"
@@ -282,15 +283,6 @@ std::vector<Row> SessionViews::Timeline() const {
   return rows;
 }
 
-Task<absl::Status> SessionViews::LoadRolesAndComments(const SessionFacts* session) {
-  const SqlTransaction* const transaction = block_.transaction();
-  const auto uncommitted =
-      transaction != nullptr && transaction->id() ? transaction->CopyWrites() : nullptr;
-  CO_ASSIGN_OR_RETURN(roles_and_comments_, co_await ReadRolesAndComments(
-                                               &database_.gateway(), session, uncommitted.get()));
-  co_return absl::OkStatus();
-}
-
 Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Table* view,
                                                                       const SessionFacts* session) {
   if (view->name == "pg_stat_activity")
@@ -306,14 +298,14 @@ Task<absl::StatusOr<std::vector<Row>>> SessionViews::ReadStandardView(const Tabl
     co_return ReadPgPreparedStatements(*view, statements_);
   if (view->name == "pg_cursors") co_return ReadPgCursors(*view, portals_);
   if (view->name == "pg_largeobject_metadata")
-    co_return co_await ReadLargeObjects(view, calls_.transaction(), session);
+    co_return co_await ReadLargeObjects(view, TransactionOf(session), session);
   if (view->FindColumn("n_live_tup"))
     co_return co_await ReadTableStatistics(view, database_.options().row_counter, session);
   if (view->name == "pg_locks") {
     co_return co_await ReadPgLocks(view, &database_.coordination().advisory_locks());
   }
   if (IsCommentView(*view) || ShowsOtherOwners(*view, *session)) {
-    CO_RETURN_IF_ERROR(co_await LoadRolesAndComments(session));
+    CO_RETURN_IF_ERROR(co_await static_cast<const Frame*>(session)->LoadRolesAndComments());
   }
   if (IsCommentView(*view)) co_return ReadCommentView(*view, roles_and_comments_);
   if (view->name == "pg_sequences") co_return co_await ReadPgSequences(view, &calls_, session);

@@ -11,6 +11,7 @@
 #include "sql/commands/cursors/portal.h"
 #include "sql/exec/execute.h"
 #include "sql/frame/calls/waiting_calls.h"
+#include "sql/frame/session_state.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "txn/gateway/timeline.h"
@@ -21,27 +22,20 @@ class SessionViews final : public SystemViews {
  public:
   // The arguments outlive it. `cluster_called` is set when a function of the cluster is called,
   // because no rollback undoes its effects.
-  SessionViews(LoopShared* database, const Settings* settings,
-               const std::vector<txn::TimelineStep>* timeline, const PreparedStatements* statements,
-               const Portals* portals, const TransactionBlock* block, WaitingCalls* calls,
-               RolesAndComments* roles_and_comments, bool* cluster_called)
-      : database_(*database),
-        settings_(*settings),
-        timeline_(*timeline),
+  SessionViews(SessionState* session, const PreparedStatements* statements, const Portals* portals)
+      : database_(session->database),
+        settings_(session->settings),
+        timeline_(session->timeline),
         statements_(*statements),
         portals_(*portals),
-        block_(*block),
-        calls_(*calls),
-        roles_and_comments_(*roles_and_comments),
-        cluster_called_(*cluster_called) {}
+        calls_(session->calls),
+        roles_and_comments_(session->roles_and_comments),
+        cluster_called_(session->request.lasting) {}
 
   runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
                                                        const SessionFacts* session) override;
   runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
                                                        const SessionFacts* session) override;
-
-  // Refreshes the session's roles and comments.
-  runtime::Task<absl::Status> LoadRolesAndComments(const SessionFacts* session);
 
  private:
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadStandardView(const Table* view,
@@ -55,7 +49,6 @@ class SessionViews final : public SystemViews {
   const std::vector<txn::TimelineStep>& timeline_;
   const PreparedStatements& statements_;
   const Portals& portals_;
-  const TransactionBlock& block_;
   WaitingCalls& calls_;
   RolesAndComments& roles_and_comments_;
   bool& cluster_called_;

@@ -12,6 +12,7 @@
 #include "sql/coordination/coordination.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/calls/relation_sizes.h"
+#include "sql/frame/frame.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/timeout_scope.h"
@@ -102,8 +103,8 @@ WaitingCalls::WaitingCalls(LoopShared* database, const Settings* settings, Trans
 Task<absl::StatusOr<Datum>> WaitingCalls::Call(std::string name, Row arguments,
                                                const SessionFacts* session) {
   // A call may have effects that no rollback undoes. A gap in a sequence does no harm.
-  if (lone_transaction_ != nullptr && name != "nextval")
-    CO_RETURN_IF_ERROR(co_await lone_transaction_->ConfirmReads());
+  if (TransactionOf(session) != nullptr && name != "nextval")
+    CO_RETURN_IF_ERROR(co_await TransactionOf(session)->ConfirmReads());
   if (name == "pg_notify" || UsesLargeObjects(name))
     co_return co_await CallInTransaction(std::move(name), std::move(arguments), session);
   if (name == "nextval" || name == "currval" || name == "setval" ||
@@ -135,13 +136,13 @@ Task<absl::StatusOr<Datum>> WaitingCalls::CallOutside(std::string name, Row argu
   co_return inputs_.Note(std::move(call));
 }
 
-SqlTransaction* WaitingCalls::transaction() {
-  return block_.open() ? block_.transaction() : lone_transaction_;
+SqlTransaction* TransactionOf(const SessionFacts* session) {
+  return static_cast<const Frame*>(session)->transaction();
 }
 
 Task<absl::StatusOr<Datum>> WaitingCalls::CallInTransaction(std::string name, Row arguments,
                                                             const SessionFacts* session) {
-  SqlTransaction* const running = transaction();
+  SqlTransaction* const running = TransactionOf(session);
   if (running == nullptr) co_return NotSupported(name + "() in this place");
   if (UsesLargeObjects(name)) {
     co_return co_await running->CallOnLargeObject(std::move(name), std::move(arguments), session);
@@ -246,7 +247,7 @@ Task<absl::StatusOr<Datum>> WaitingCalls::CallOnLock(std::string name, Row argum
                       .message = "canceling statement due to lock timeout"});
   runtime::TaskScope watcher(runtime::Executor::Current());
   const bool may_block_others =
-      !locks_.empty() || (transaction() != nullptr && transaction()->id());
+      !locks_.empty() || (TransactionOf(session) != nullptr && TransactionOf(session)->id());
   if (wanted.wait && may_block_others)
     watcher.Spawn(WatchForRowLockDeadlock(&database_, session, &scope));
   const absl::StatusOr<bool> granted =

@@ -25,8 +25,10 @@ namespace sql {
 
 class SessionChannels;
 class Settings;
-class SqlTransaction;
 class TransactionBlock;
+
+// Returns the transaction of the statement that calls a function, or null.
+SqlTransaction* TransactionOf(const SessionFacts* session);
 
 class WaitingCalls {
  public:
@@ -43,10 +45,6 @@ class WaitingCalls {
 
   // Calls that no rollback undoes are recorded here, and not made again by a replay.
   StepInputs& inputs() { return inputs_; }
-
-  // The transaction of the running statement, or null. Outside a block, the session must set it.
-  SqlTransaction* transaction();
-  void set_lone_transaction(SqlTransaction* transaction) { lone_transaction_ = transaction; }
 
   HeldLocks& locks() { return locks_; }
   // Releases the advisory locks whose scope has ended. Call it before the client is answered.
@@ -68,7 +66,6 @@ class WaitingCalls {
   LoopShared& database_;
   const Settings& settings_;
   TransactionBlock& block_;
-  SqlTransaction* lone_transaction_ = nullptr;
   SessionChannels& channels_;
   std::vector<ErrorReport>& notices_;
   StepInputs& inputs_;

@@ -26,6 +26,7 @@
 
 namespace sql {
 
+class Frame;
 class SqlTransaction;
 
 // A piece of work in a transaction: a statement, a read of a portal, or the commit.
@@ -37,8 +38,8 @@ struct BlockStep {
     kUnrepeatable,  // May be retried until it has finished, but not later.
     kCommit,
   };
-  using Work = std::function<runtime::Task<absl::Status>(const BoundStatement*, SqlTransaction*,
-                                                         ResultSink*)>;
+  // The frame has the transaction, and `statement` as its statement.
+  using Work = std::function<runtime::Task<absl::Status>(Frame*, ResultSink*)>;
 
   // The work of kStatement and kPortal may run again until the block ends. It must own what it
   // uses, except for the session and the statement. It tells the client things only through its

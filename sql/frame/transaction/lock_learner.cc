@@ -47,6 +47,8 @@ const Table* TargetTableOf(const Plan& plan) {
 }  // namespace
 
 void LockLearner::NoteTables(const PlannedStatement& plan, LoggedStep* step) {
+  // A step that runs several queries counts as its last write, if it has one.
+  if (step->writes && !plan.writes) return;
   step->writes = plan.writes;
   // The relations of a write include those that its foreign keys only refer to.
   if (const Table* const target = TargetTableOf(*plan.plan)) {
@@ -58,29 +60,30 @@ void LockLearner::NoteTables(const PlannedStatement& plan, LoggedStep* step) {
 
 bool LockLearner::IsCandidate(const LoggedStep& step) const {
   return settings_.effects().learn_locks && !step.read_only && step.step.statement != nullptr &&
-         step.step.statement->IsPlainRead();
+         step.step.statement->IsPlainSelect() && !step.writes;
 }
 
 StatementKind LockLearner::KindOf(const LoggedStep& step) const {
   return KindOfStatement(step.step.statement->statement->text, session_.database);
 }
 
-Task<absl::Status> LockLearner::Run(LoggedStep* step, SqlTransaction* transaction, ResultSink* sink,
-                                    const TracedResults* results) {
+Task<absl::Status> LockLearner::Run(LoggedStep* step, Frame* frame, SqlTransaction* transaction,
+                                    ResultSink* sink, const TracedResults* results) {
   step->locked_as.reset();
   const LearnedLocks& learned = node_.learned_locks();
   if (!learned.empty() && !waited_in_vain_ && IsCandidate(*step) &&
       transaction->isolation() == Isolation::kSerializable) {
     if (const StatementKind kind = KindOf(*step); learned.IsLearned(kind)) {
       step->locked_as = kind;
-      return RunForUpdate(step, transaction, sink, results);
+      return RunForUpdate(step, frame, transaction, sink, results);
     }
   }
-  return step->step.work(step->step.statement, transaction, sink);
+  return step->step.work(frame, sink);
 }
 
-Task<absl::Status> LockLearner::RunForUpdate(LoggedStep* step, SqlTransaction* transaction,
-                                             ResultSink* sink, const TracedResults* results) {
+Task<absl::Status> LockLearner::RunForUpdate(LoggedStep* step, Frame* frame,
+                                             SqlTransaction* transaction, ResultSink* sink,
+                                             const TracedResults* results) {
   // The client's own limits must not expire over a lock that it did not ask for.
   runtime::Duration patience = kLearnedWaitMax;
   const SettingEffects& effects = settings_.effects();
@@ -90,8 +93,7 @@ Task<absl::Status> LockLearner::RunForUpdate(LoggedStep* step, SqlTransaction* t
   PatienceScope scope(co_await runtime::CurrentCancelScope(), patience, results);
   locked_ = true;
   transaction->ReadForUpdate(true);
-  absl::Status status =
-      co_await runtime::Under(&scope, step->step.work(step->step.statement, transaction, sink));
+  absl::Status status = co_await runtime::Under(&scope, step->step.work(frame, sink));
   transaction->ReadForUpdate(false);
   if (status.ok() || !scope.expired()) co_return status;
   waited_in_vain_ = true;

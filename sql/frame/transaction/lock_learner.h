@@ -26,8 +26,8 @@ class LockLearner {
       : node_(*node), settings_(*settings), session_(*session) {}
 
   // Runs the step's work in a block that can be repeated. `sink` leads to `results`.
-  runtime::Task<absl::Status> Run(LoggedStep* step, SqlTransaction* transaction, ResultSink* sink,
-                                  const TracedResults* results);
+  runtime::Task<absl::Status> Run(LoggedStep* step, Frame* frame, SqlTransaction* transaction,
+                                  ResultSink* sink, const TracedResults* results);
   static void NoteTables(const PlannedStatement& plan, LoggedStep* step);
 
   // `failed` has lost a lock conflict. Blames the reads of the tables that it writes.
@@ -41,8 +41,9 @@ class LockLearner {
   bool IsCandidate(const LoggedStep& step) const;
   StatementKind KindOf(const LoggedStep& step) const;
   void Blame(LoggedStep* read);
-  runtime::Task<absl::Status> RunForUpdate(LoggedStep* step, SqlTransaction* transaction,
-                                           ResultSink* sink, const TracedResults* results);
+  runtime::Task<absl::Status> RunForUpdate(LoggedStep* step, Frame* frame,
+                                           SqlTransaction* transaction, ResultSink* sink,
+                                           const TracedResults* results);
 
   NodeShared& node_;
   const Settings& settings_;

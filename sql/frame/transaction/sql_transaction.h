@@ -122,7 +122,10 @@ class SqlTransaction final : public RowAccess {
 
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
-  void ExpectSeveral() { several_ = true; }
+  void ExpectSeveral() {
+    several_ = true;
+    one_read_ = false;
+  }
   // Lets the transaction's only statement read keys before it locks them (TX-READ-AHEAD), and build
   // on commits that are still being replicated (TX-FOLLOW). Has no effect after ExpectSeveral().
   // The caller must then call ConfirmReads() before anything leaves the transaction other than by

@@ -136,7 +136,7 @@ void TransactionBlock::Save(std::string name) {
   const auto writes = std::make_shared<SqlTransaction::Savepoint>();
   Apply({.apply = [writes](SqlTransaction* attempt) { *writes = attempt->Save(); }});
   savepoints_.push_back(
-      {std::move(name), writes, settings_.Save(), writes_refused_, ++last_savepoint_});
+      {std::move(name), writes, settings_.Save(), writes_refused_, NewSavepointNumber()});
 }
 
 absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {

@@ -76,6 +76,7 @@ class TransactionBlock {
   bool has_savepoints() const { return !savepoints_.empty(); }
   // Savepoints are numbered from 1 over the whole session.
   uint64_t last_savepoint() const { return last_savepoint_; }
+  uint64_t NewSavepointNumber() { return ++last_savepoint_; }
 
   // The transaction in which LOCK TABLE takes locks. A snapshot gets a second one for that.
   SqlTransaction& lock_holder();

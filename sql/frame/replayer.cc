@@ -1,4 +1,4 @@
-#include "sql/frame/transaction/replayer.h"
+#include "sql/frame/replayer.h"
 
 #include <algorithm>
 #include <array>
@@ -8,6 +8,7 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/frame.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/types/error.h"
 #include "txn/gateway/session_errors.h"
@@ -118,6 +119,7 @@ absl::Status WithReplayOutcome(absl::Status error, const absl::Status& original)
 
 // The step that the client waits for.
 struct Replayer::Current {
+  Frame* caller;
   LoggedStep step;
   size_t notices;  // The number of notices from before the step.
   bool begun;      // The block had begun before the step.
@@ -127,34 +129,38 @@ struct Replayer::Current {
   Digest effects = {};
 };
 
+SqlTransaction& Replayer::transaction() const { return *session_.block.transaction(); }
+
 void Replayer::NotePlan(const PlannedStatement& plan) {
   if (running_ != nullptr) LockLearner::NoteTables(plan, running_);
 }
 
 absl::Status Replayer::Stop(absl::Status cause, absl::string_view why) const {
-  return GiveUp(std::move(cause), session_.settings->effects().replay ? why : "",
+  return GiveUp(std::move(cause), session_.settings.effects().replay ? why : "",
                 transaction().isolation());
 }
 
-Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
-  TransactionBlock& block = *session_.block;
+Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink) {
+  TransactionBlock& block = session_.block;
   // No conflict aborts a snapshot once it has its timestamp.
   if (transaction().is_snapshot() && (transaction().begun() || step.kind == StepKind::kCommit)) {
-    co_return co_await step.work(step.statement, &transaction(), sink);
+    Frame frame(caller, step.statement, &transaction());
+    co_return co_await step.work(&frame, sink);
   }
-  const bool replays = session_.settings->effects().replay && !transaction().is_snapshot();
+  const bool replays = session_.settings.effects().replay && !transaction().is_snapshot();
   if (!replays && block.begun()) block.log().Drop("isochron.replay was off");
   const bool commits = step.kind == StepKind::kCommit;
   const bool traces = replays || step.kind == StepKind::kPortal;
-  Current current{.step = {.step = std::move(step),
-                           .settings = session_.settings->Save(),
-                           .statement_start = *session_.statement_start,
+  Current current{.caller = caller,
+                  .step = {.step = std::move(step),
+                           .settings = session_.settings.Save(),
+                           .statement_start = session_.request.statement_start,
                            .read_only = transaction().read_only()},
-                  .notices = session_.notices->size(),
+                  .notices = session_.notices.size(),
                   .begun = block.begun(),
                   .traced = TracedResults(sink, traces ? block.log().result_bytes_left() : 0),
-                  .attempts = Attempts(session_.database)};
-  session_.locks->BeginAttempt();
+                  .attempts = Attempts(&session_.database)};
+  session_.calls.locks().BeginAttempt();
   absl::Status cause = block.loss();
   absl::Status status = cause;
   do {
@@ -163,7 +169,7 @@ Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
       status = co_await Replay(&current, cause);
       if (!status.ok()) continue;
     }
-    status = co_await Try(&current.step, &current.held, &current.traced, /*finished=*/false,
+    status = co_await Try(caller, &current.step, &current.held, &current.traced, /*finished=*/false,
                           &current.effects);
     if (!absl::IsAborted(status) && !current.traced.caught_up()) {
       status = Stop(cause, kSentRowsChanged);
@@ -177,18 +183,19 @@ Task<absl::Status> Replayer::Run(BlockStep step, ResultSink* sink) {
   co_return status;
 }
 
-Task<absl::Status> Replayer::Try(LoggedStep* step, ResultSink* sink, const TracedResults* results,
-                                 bool finished, Digest* effects) {
-  TransactionBlock& block = *session_.block;
-  const std::vector<ErrorReport>& notices = *session_.notices;
+Task<absl::Status> Replayer::Try(Frame* caller, LoggedStep* step, ResultSink* sink,
+                                 const TracedResults* results, bool finished, Digest* effects) {
+  TransactionBlock& block = session_.block;
+  const std::vector<ErrorReport>& notices = session_.notices;
   const size_t old_notices = notices.size();
-  StepInputs& inputs = *session_.inputs;
+  StepInputs& inputs = session_.inputs;
   inputs.Begin(&step->inputs, finished);
   running_ = step;
-  const bool may_learn = session_.settings->effects().replay && !block.log().obstacle();
+  Frame frame(caller, step->step.statement, &transaction());
+  const bool may_learn = session_.settings.effects().replay && !block.log().obstacle();
   absl::Status status =
-      co_await (may_learn ? block.learner().Run(step, &transaction(), sink, results)
-                          : step->step.work(step->step.statement, &transaction(), sink));
+      co_await (may_learn ? block.learner().Run(step, &frame, &transaction(), sink, results)
+                          : step->step.work(&frame, sink));
   running_ = nullptr;
   *effects = inputs.End();
   for (size_t i = old_notices; i < notices.size(); ++i) effects->Add(notices[i]);
@@ -198,8 +205,8 @@ Task<absl::Status> Replayer::Try(LoggedStep* step, ResultSink* sink, const Trace
 }
 
 Task<absl::Status> Replayer::Replay(Current* current, absl::Status cause) {
-  TransactionBlock& block = *session_.block;
-  const ReplayCounters& counters = session_.database->shared().replay_counters();
+  TransactionBlock& block = session_.block;
+  const ReplayCounters& counters = session_.database.shared().replay_counters();
   std::optional<std::string> obstacle = block.log().obstacle();
   if (!obstacle) obstacle = current->attempts.Count(current->traced);
   if (obstacle) {
@@ -212,8 +219,8 @@ Task<absl::Status> Replayer::Replay(Current* current, absl::Status cause) {
   }
   current->held.Forget();
   current->traced.StartOver();
-  session_.notices->resize(std::min(current->notices, session_.notices->size()));
-  session_.locks->UndoAttempt();
+  session_.notices.resize(std::min(current->notices, session_.notices.size()));
+  session_.calls.locks().UndoAttempt();
   block.Restart(cause);
   absl::Status status = co_await current->attempts.Pause();
   if (status.ok()) status = co_await RepeatSteps(current, cause);
@@ -226,13 +233,13 @@ Task<absl::Status> Replayer::Replay(Current* current, absl::Status cause) {
   }
   block.Recovered();
   counters.same.Add();
-  ++session_.record->replays;
+  ++session_.record.replays;
   co_return absl::OkStatus();
 }
 
 Task<absl::Status> Replayer::RepeatSteps(const Current* current, absl::Status cause) {
-  TransactionBlock& block = *session_.block;
-  runtime::Experiments& experiments = session_.database->world().experiments();
+  TransactionBlock& block = session_.block;
+  runtime::Experiments& experiments = session_.database.world().experiments();
   // Nothing is logged during a replay, so the steps stay in place.
   for (LoggedStep& step : block.log().steps()) {
     if (step.action.apply) {
@@ -242,9 +249,9 @@ Task<absl::Status> Replayer::RepeatSteps(const Current* current, absl::Status ca
     Restore(step);
     TracedResults results(nullptr, BlockLog::kResultBytesMax);
     Digest effects;
-    const absl::Status status =
-        co_await Try(&step, &results, &results, /*finished=*/true, &effects);
-    session_.notices->resize(std::min(current->notices, session_.notices->size()));
+    const absl::Status status = co_await Try(&current->caller->base(), &step, &results, &results,
+                                             /*finished=*/true, &effects);
+    session_.notices.resize(std::min(current->notices, session_.notices.size()));
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
     if (absl::IsAborted(status)) co_return status;
     if (results.is_whole() && OutcomeOf(status, results, std::move(effects)) == step.outcome) {
@@ -252,7 +259,7 @@ Task<absl::Status> Replayer::RepeatSteps(const Current* current, absl::Status ca
       continue;
     }
     experiments.Probe("sql.replay.result_changed");
-    session_.database->shared().replay_counters().changed.Add();
+    session_.database.shared().replay_counters().changed.Add();
     if (transaction().isolation() == Isolation::kSerializable) {
       block.learner().BlameChange(&block.log(), step, current->step);
     }
@@ -263,15 +270,15 @@ Task<absl::Status> Replayer::RepeatSteps(const Current* current, absl::Status ca
 }
 
 void Replayer::Restore(const LoggedStep& step) const {
-  session_.settings->RollBackTo(step.settings);
-  session_.apply_settings();
-  *session_.statement_start = step.statement_start;
+  session_.settings.RollBackTo(step.settings);
+  session_.ApplySettings();
+  session_.request.statement_start = step.statement_start;
   transaction().RefuseWrites(step.read_only);
   transaction().RepeatStatementAt(step.snapshot);
 }
 
 void Replayer::Log(Current* current, const absl::Status& status) const {
-  TransactionBlock& block = *session_.block;
+  TransactionBlock& block = session_.block;
   BlockLog& log = block.log();
   LoggedStep& step = current->step;
   const StepKind kind = step.step.kind;
@@ -284,8 +291,8 @@ void Replayer::Log(Current* current, const absl::Status& status) const {
   } else if (!status.ok() && IsAccident(status)) {
     return;
   } else if (kind == StepKind::kUnrepeatable) {
-    log.Drop(absl::StrCat("it ran ", QuoteStatement(session_.record->query)));
-  } else if (!session_.settings->effects().replay && block.begun()) {
+    log.Drop(absl::StrCat("it ran ", QuoteStatement(session_.record.query)));
+  } else if (!session_.settings.effects().replay && block.begun()) {
     log.Drop("isochron.replay was off");
   } else {
     // A snapshot that follows a lock must show all that the lock's earlier holders have written.

@@ -8,8 +8,8 @@
 // Results:     up to kHeldBytesMax of a step's results wait for its end. Until then they may
 //              change.
 // Concurrency: the session's loop, one step at a time.
-#ifndef SQL_FRAME_TRANSACTION_REPLAYER_H_
-#define SQL_FRAME_TRANSACTION_REPLAYER_H_
+#ifndef SQL_FRAME_REPLAYER_H_
+#define SQL_FRAME_REPLAYER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -23,12 +23,13 @@
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/coordination/held_locks.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/block_log.h"
 #include "sql/frame/transaction/transaction_block.h"
 
 namespace sql {
+
+struct SessionState;
 
 inline constexpr size_t kHeldBytesMax = 1 << 20;
 inline constexpr char kSentRowsChanged[] =
@@ -58,22 +59,10 @@ absl::Status WithReplayOutcome(absl::Status error, const absl::Status& original)
 
 class Replayer {
  public:
-  // The parts of the session, which outlive this object.
-  struct Parts {
-    LoopShared* database;
-    TransactionBlock* block;
-    Settings* settings;
-    HeldLocks* locks;
-    StepInputs* inputs;
-    std::vector<ErrorReport>* notices;
-    SessionRecord* record;
-    int64_t* statement_start;
-    std::function<void()> apply_settings;
-  };
-  explicit Replayer(Parts session) : session_(std::move(session)) {}
+  explicit Replayer(SessionState* session) : session_(*session) {}
 
   // The block must be open and not failed. `sink` may be null if the step has no results.
-  runtime::Task<absl::Status> Run(BlockStep step, ResultSink* sink);
+  runtime::Task<absl::Status> Run(Frame* caller, BlockStep step, ResultSink* sink);
   // Tells which plan the running step uses. Does nothing outside a step.
   void NotePlan(const PlannedStatement& plan);
 
@@ -81,20 +70,20 @@ class Replayer {
   struct Current;
 
   // Runs a step once. `effects` receives the digest of all that it did besides results and writes.
-  runtime::Task<absl::Status> Try(LoggedStep* step, ResultSink* sink, const TracedResults* results,
-                                  bool finished, Digest* effects);
+  runtime::Task<absl::Status> Try(Frame* caller, LoggedStep* step, ResultSink* sink,
+                                  const TracedResults* results, bool finished, Digest* effects);
   // Replays the log. Fails with ABORTED, which is final if the outcomes differ.
   runtime::Task<absl::Status> Replay(Current* current, absl::Status cause);
   runtime::Task<absl::Status> RepeatSteps(const Current* current, absl::Status cause);
   void Restore(const LoggedStep& step) const;
   void Log(Current* current, const absl::Status& status) const;
   absl::Status Stop(absl::Status cause, absl::string_view why) const;
-  SqlTransaction& transaction() const { return *session_.block->transaction(); }
+  SqlTransaction& transaction() const;
 
-  const Parts session_;
+  SessionState& session_;
   LoggedStep* running_ = nullptr;
 };
 
 }  // namespace sql
 
-#endif  // SQL_FRAME_TRANSACTION_REPLAYER_H_
+#endif  // SQL_FRAME_REPLAYER_H_

@@ -1,0 +1,24 @@
+// BEGIN, COMMIT, ROLLBACK and savepoints, and the modes that SET TRANSACTION gives.
+#ifndef SQL_COMMANDS_TRANSACTION_CONTROL_H_
+#define SQL_COMMANDS_TRANSACTION_CONTROL_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+runtime::Task<absl::Status> RunTransactionControl(Frame* frame, ResultSink* sink);
+
+// Implements SET TRANSACTION and SET SESSION CHARACTERISTICS.
+absl::Status SetTransaction(Frame* frame, const syntax::Set& set);
+
+// Sets the level of the open block. Does nothing for nullopt, and outside a block.
+absl::Status SetIsolation(Frame* frame, const std::optional<std::string>& name);
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_TRANSACTION_CONTROL_H_

@@ -1,0 +1,39 @@
+// CommandRunner: how a frame reaches the statements that are not queries, and the objects that they
+// leave in a session, such as cursors. sql/commands implements it, once for each session.
+#ifndef SQL_FRAME_COMMAND_RUNNER_H_
+#define SQL_FRAME_COMMAND_RUNNER_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+
+namespace sql {
+
+class Frame;
+class ResultSink;
+
+class CommandRunner {
+ public:
+  virtual ~CommandRunner() = default;
+
+  // Runs the frame's statement, which is not a query.
+  virtual runtime::Task<absl::Status> Run(Frame* frame, ResultSink* sink) = 0;
+
+  // A query in `frame` is about to change rows. Open portals must not see that.
+  virtual void BeforeWrite(Frame* frame) = 0;
+  // The block is about to commit. Reads the rest of WITH HOLD cursors, and closes other portals.
+  virtual runtime::Task<absl::Status> BeforeBlockCommit(Frame* frame) = 0;
+  // Carries out the ON COMMIT clauses of temporary tables, in the frame's transaction. It is called
+  // only if the session has a temporary schema.
+  virtual runtime::Task<absl::Status> RunOnCommitActions(Frame* frame) = 0;
+  virtual void AfterBlockCommit() = 0;
+  // Closes the portals that no commit has kept.
+  virtual void ClosePortals() = 0;
+  // Closes the portals that were made since the savepoint with this number.
+  virtual void RollBackTo(uint64_t savepoint) = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_COMMAND_RUNNER_H_

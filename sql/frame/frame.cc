@@ -1,0 +1,103 @@
+#include "sql/frame/frame.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/views/comment_views.h"
+
+namespace sql {
+
+Frame::Frame(SessionState* session)
+    : session_(*session), base_(*this), user_(session->record.user), notices_(&session->notices) {}
+
+Frame::Frame(Frame* parent, const BoundStatement* statement)
+    : Frame(parent, statement, parent->transaction_) {
+  ++depth_;
+}
+
+Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* transaction)
+    : session_(parent->session_),
+      base_(parent->base_),
+      parent_(parent),
+      depth_(parent->depth_),
+      user_(parent->user_),
+      statement_(statement),
+      transaction_(transaction),
+      notices_(parent->notices_) {}
+
+absl::Status Frame::CheckWritable(absl::string_view command) const {
+  return session_.read_only() ? ReadOnlyViolation(command) : absl::OkStatus();
+}
+
+absl::Status Frame::RequireBlock(absl::string_view command) const {
+  if (block().open()) return absl::OkStatus();
+  return SqlError(sqlstate::kNoActiveTransaction,
+                  absl::StrCat(command, " can only be used in transaction blocks"));
+}
+
+void Frame::UseCatalog(std::shared_ptr<const Catalog> catalog) {
+  if (base_.catalog_ != catalog) base_.catalog_ = catalog;
+  catalog_ = std::move(catalog);
+}
+
+runtime::Task<absl::Status> Frame::UseCatalogOfTransaction() {
+  CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction_->Catalog());
+  UseCatalog(std::move(catalog));
+  co_return absl::OkStatus();
+}
+
+const std::shared_ptr<const Catalog>& Frame::stored_catalog() const {
+  const Frame* frame = this;
+  while (frame->catalog_ == nullptr && frame->parent_ != nullptr) frame = frame->parent_;
+  return frame->catalog_;
+}
+
+const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
+  const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
+  session_.scope.set_date_order(settings().effects().date_order);
+  return session_.scope.Apply(stored_catalog(), settings().effects().search_path);
+}
+
+bool Frame::IsUsedByCaller(TableId table) const {
+  for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
+    if (frame->plan_ != nullptr && std::ranges::count(frame->plan_->relations, table) > 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void Frame::Warn(absl::string_view sqlstate, absl::string_view message) const {
+  notices_->push_back({.sqlstate = std::string(sqlstate), .message = std::string(message)});
+}
+
+MemoryLimits Frame::memory_limits() const {
+  const DatabaseOptions& options = session_.database.options();
+  return {.bytes_max = options.statement_memory_max,
+          .workspace = options.workspace,
+          .work_mem = settings().effects().work_mem};
+}
+
+runtime::Task<absl::Status> Frame::LoadRolesAndComments() const {
+  const auto uncommitted =
+      transaction_ != nullptr && transaction_->id() ? transaction_->CopyWrites() : nullptr;
+  CO_ASSIGN_OR_RETURN(
+      session_.roles_and_comments,
+      co_await ReadRolesAndComments(&session_.database.gateway(), this, uncommitted.get()));
+  co_return absl::OkStatus();
+}
+
+int64_t Frame::clock() const {
+  return session_.inputs.Clock(ToTimestamptz(session_.database.Now()));
+}
+
+int64_t Frame::NewRowId() const {
+  LoopShared& shared = session_.database;
+  return session_.inputs.RowId(shared.row_ids().Next(ToTimestamptz(shared.Now())));
+}
+
+}  // namespace sql

@@ -1,0 +1,126 @@
+// Frame: one running statement, and all that it needs in order to run. Functions see it as their
+// SessionFacts.
+//
+// Frames form a stack. The session's base frame runs no statement. A client's statement runs in a
+// frame above it, and a statement that DO or a function runs lies above that of its caller. A frame
+// starts with what its parent has, and changes only its own, so a caller goes on as it left off.
+// Settings belong to the transaction, as in PostgreSQL: all frames see a SET.
+//
+// Lifetime:    a frame ends with its statement. The work of a BlockStep may be repeated later, so
+//              it receives its frame as an argument and must not capture another.
+// Concurrency: the session's loop. A plan that computes beside the loop may use the SessionFacts.
+#ifndef SQL_FRAME_FRAME_H_
+#define SQL_FRAME_FRAME_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "sql/exec/execute.h"
+#include "sql/expression/evaluate.h"
+#include "sql/frame/bound_statement.h"
+#include "sql/frame/session_state.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+class Frame final : public SessionFacts {
+ public:
+  // How many statements may run inside each other.
+  static constexpr int kDepthMax = 200;
+
+  // Makes the base frame of a session.
+  explicit Frame(SessionState* session);
+  // Makes a frame for `statement`, in the parent's transaction if it has one. RunStatement() is the
+  // way to run a statement (run_statement.h).
+  Frame(Frame* parent, const BoundStatement* statement);
+  // Makes a frame for one step of the parent's statement. `statement` may be null.
+  Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* transaction);
+  Frame(const Frame&) = delete;
+  Frame& operator=(const Frame&) = delete;
+
+  SessionState& session() const { return session_; }
+  Settings& settings() const { return session_.settings; }
+  TransactionBlock& block() const { return session_.block; }
+  Frame& base() const { return base_; }
+  // 1 for a client's statement.
+  int depth() const { return depth_; }
+
+  const BoundStatement& statement() const { return *statement_; }
+  // The statement's syntax, which must be of this kind.
+  template <typename Node>
+  const Node& node() const {
+    return std::get<Node>(statement_->statement->node);
+  }
+
+  // Null unless the frame runs in a step of Transact(), or inside a statement that does.
+  SqlTransaction* transaction() const { return transaction_; }
+  // Fails with 25006 in a read-only transaction. `command` is a name such as "COPY FROM".
+  absl::Status CheckWritable(absl::string_view command) const;
+  // Fails with 25P01 outside a transaction block.
+  absl::Status RequireBlock(absl::string_view command) const;
+
+  // Makes this the frame's catalog. The base frame gets it too, to name the objects in the results
+  // and errors that go to the client.
+  void UseCatalog(std::shared_ptr<const Catalog> catalog);
+  // Takes the catalog of transaction().
+  runtime::Task<absl::Status> UseCatalogOfTransaction();
+  // The catalog without a search path. Null until a statement of the session has used one.
+  const std::shared_ptr<const Catalog>& stored_catalog() const;
+  // The catalog with the session's database and search path.
+  const std::shared_ptr<const Catalog>& visible_catalog() const;
+  // Whether a query that this frame runs inside uses the table.
+  bool IsUsedByCaller(TableId table) const;
+
+  std::vector<ErrorReport>& notices() const { return *notices_; }
+  // Sends the notices of this frame and its inner frames to `notices` and not to the client.
+  void DivertNotices(std::vector<ErrorReport>* notices) { notices_ = notices; }
+  void Warn(absl::string_view sqlstate, absl::string_view message) const;
+
+  MemoryLimits memory_limits() const;
+  runtime::Task<absl::Status> LoadRolesAndComments() const;
+
+  // --- The SessionFacts interface ---
+
+  const FormatOptions& format() const override { return session_.format; }
+  int64_t transaction_start() const override { return session_.format.now; }
+  int64_t statement_start() const override { return session_.request.statement_start; }
+  int64_t clock() const override;
+  runtime::Random& random() const override { return session_.inputs.random(); }
+  const std::string& user() const override { return user_; }
+  const std::string& database() const override { return session_.record.database; }
+  int32_t process_id() const override { return session_.record.process_id; }
+  int64_t NewRowId() const override;
+  std::optional<std::string> Setting(absl::string_view name) const override {
+    return session_.Setting(name);
+  }
+  const Catalog& catalog() const override { return *visible_catalog(); }
+  const RolesAndComments* roles_and_comments() const override {
+    return &session_.roles_and_comments;
+  }
+  bool ignores_foreign_keys() const override { return settings().effects().replica; }
+  const SettingWriter* setting_writer() const override { return &session_.setting_writer; }
+
+ private:
+  friend class QueryRun;  // A cursor's frame moves from one FETCH to the next.
+
+  SessionState& session_;
+  Frame& base_;
+  Frame* parent_ = nullptr;
+  int depth_ = 0;
+  const std::string& user_;
+  const BoundStatement* statement_ = nullptr;
+  SqlTransaction* transaction_ = nullptr;
+  std::shared_ptr<const Catalog> catalog_;  // Null while the frame uses its parent's.
+  const PlannedStatement* plan_ = nullptr;  // Set in the frame of a QueryRun.
+  std::vector<ErrorReport>* notices_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_FRAME_H_

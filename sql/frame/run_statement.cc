@@ -1,0 +1,110 @@
+#include "sql/frame/run_statement.h"
+
+#include <cstdint>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/query_run.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/frame/transact.h"
+#include "sql/types/error.h"
+#include "sql/types/stack_depth.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+bool EndsFailure(const syntax::Statement& statement) {
+  using Kind = syntax::TransactionControl::Kind;
+  const auto* const control = std::get_if<syntax::TransactionControl>(&statement.node);
+  return control != nullptr &&
+         (control->kind == Kind::kCommit || control->kind == Kind::kRollback ||
+          control->kind == Kind::kRollbackTo);
+}
+
+absl::Status CheckDatabaseNames(const ParsedText& statements, const Frame& frame) {
+  for (const ParsedStatementPtr& parsed : statements) {
+    for (const syntax::Name& name : parsed->statement().names_with_database) {
+      RETURN_IF_ERROR(CheckQualifiedName(name, frame));
+    }
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, &frame->statement()));
+  SqlTransaction& transaction = *frame->transaction();
+  if (!frame->block().open() && run->plan().changes_rows) transaction.Speculate();
+  uint64_t given = 0;
+  for (bool first = true;; first = false) {
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
+    if (first) {
+      CO_RETURN_IF_ERROR(transaction.CheckSnapshot());
+      if (run->has_columns()) {
+        CO_RETURN_IF_ERROR(co_await sink->Columns(run->plan().plan->output));
+      }
+    }
+    if (batch.empty()) break;
+    given += batch.size();
+    CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(batch)));
+  }
+  co_return co_await sink->Complete(run->Tag(given));
+}
+
+}  // namespace
+
+Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement, ResultSink* sink) {
+  CO_RETURN_IF_ERROR(CheckAccepted(caller->block(), *statement->statement));
+  Frame frame(caller, statement);
+  if (frame.depth() > Frame::kDepthMax) {
+    co_return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
+  }
+  if (frame.depth() > 1) CO_RETURN_IF_ERROR(CheckStackDepth());
+  if (!statement->IsQuery()) co_return co_await frame.session().commands->Run(&frame, sink);
+  BlockStep step{.work = &SendRowsOfQuery, .statement = statement};
+  co_return co_await Transact(&frame, std::move(step), /*writes=*/!statement->IsPlainSelect(),
+                              sink);
+}
+
+Task<absl::Status> RunText(Frame* caller, std::string text, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const auto statements, co_await ParseText(caller, std::move(text)));
+  Frame frame(caller, /*statement=*/nullptr, caller->transaction());
+  FirstValue unread;
+  std::vector<ErrorReport> unsent;
+  if (sink == nullptr) frame.DivertNotices(&unsent);
+  for (const ParsedStatementPtr& parsed : *statements) {
+    const BoundStatement statement = BoundStatement::Of(parsed);
+    CO_RETURN_IF_ERROR(co_await RunStatement(&frame, &statement, sink != nullptr ? sink : &unread));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<std::shared_ptr<const ParsedText>> ParseShortText(const Frame& frame,
+                                                                 const std::string& text) {
+  ASSIGN_OR_RETURN(auto parsed, frame.session().database.statements().Parse(text));
+  RETURN_IF_ERROR(CheckDatabaseNames(*parsed, frame));
+  return parsed;
+}
+
+Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> ParseText(Frame* frame, std::string text) {
+  if (text.size() <= kLongText) co_return ParseShortText(*frame, text);
+  CO_ASSIGN_OR_RETURN(auto parsed,
+                      co_await frame->session().database.long_texts().Parse(std::move(text)));
+  CO_RETURN_IF_ERROR(CheckDatabaseNames(*parsed, *frame));
+  co_return parsed;
+}
+
+absl::Status CheckAccepted(const TransactionBlock& block, const syntax::Statement& statement) {
+  if (!block.failed() || EndsFailure(statement)) return absl::OkStatus();
+  return SqlError(
+      sqlstate::kFailedTransaction,
+      "current transaction is aborted, commands ignored until end of transaction block");
+}
+
+}  // namespace sql

@@ -1,0 +1,144 @@
+#include "sql/frame/session_state.h"
+
+#include <functional>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/executor.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/setting_table.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+namespace {
+
+// The calling query has fixed the level of its transaction, so set_config() can only confirm it.
+absl::Status ConfirmIsolation(const SessionState& session, const std::string& name) {
+  const SettingDefinition& setting = SettingDefinitions()[*FindSetting("transaction_isolation")];
+  ASSIGN_OR_RETURN(const std::string checked, setting.check(setting, {name}));
+  const Isolation named = FindIsolation(checked).value_or(Isolation::kSerializable);
+  if (session.IsolationFor(named) == session.isolation()) return absl::OkStatus();
+  return SqlError(sqlstate::kActiveTransaction,
+                  "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+}
+
+}  // namespace
+
+SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId database_id,
+                           std::vector<std::string> aliases)
+    : database(*shared),
+      database_aliases(std::move(aliases)),
+      record(std::move(identity)),
+      scope(database_id, record.user),
+      setting_writer(std::bind_front(&SessionState::SetConfig, this)) {
+  record.process_id = database.Register(&record);
+  settings.Fix("session_authorization", record.user);
+}
+
+SessionState::~SessionState() {
+  if (!scope.temporary_schema().empty() && !runtime::Executor::Current().crashing()) {
+    database.temporary_schemas().Release(scope.database(), scope.temporary_schema());
+  }
+  database.Unregister(record.process_id);
+}
+
+void SessionState::ApplySettings() {
+  const SettingEffects& effects = settings.effects();
+  time_zone = effects.time_zone;
+  record.application_name = effects.application_name;
+  format.time_zone = &time_zone;
+  format.interval_style = effects.interval_style;
+  format.date_order = effects.date_order;
+  format.bytea_escape = effects.bytea_escape;
+  format.extra_float_digits = effects.extra_float_digits;
+}
+
+std::optional<std::string> SessionState::Setting(absl::string_view name) const {
+  if (absl::EqualsIgnoreCase(name, "transaction_read_only")) return read_only() ? "on" : "off";
+  if (absl::EqualsIgnoreCase(name, "transaction_isolation")) {
+    return std::string(IsolationName(isolation()));
+  }
+  if (absl::EqualsIgnoreCase(name, "default_transaction_isolation")) {
+    return std::string(IsolationName(default_isolation()));
+  }
+  if (absl::EqualsIgnoreCase(name, "isochron.commit_timestamp")) {
+    return last_commit.has_value() ? ExactText(*last_commit) : "";
+  }
+  if (absl::EqualsIgnoreCase(name, "isochron.transaction_id")) {
+    std::optional<txn::TransactionId> id;
+    if (block.transaction() != nullptr) id = block.transaction()->id();
+    if (!id.has_value()) id = last_transaction;
+    return id.has_value() ? txn::ToText(*id) : "";
+  }
+  return settings.Get(name);
+}
+
+absl::Status SessionState::SetConfig(const std::string& name,
+                                     const std::optional<std::string>& value, bool local) {
+  const runtime::OnLoop on_loop;
+  // These settings would replace the transaction in which the calling query runs.
+  if (name == "transaction_read_only" ||
+      (absl::StartsWith(name, "isochron.read_") && block.is_explicit() && block.read_only())) {
+    return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
+  }
+  if (name == "transaction_isolation") {
+    return value.has_value() ? ConfirmIsolation(*this, *value) : absl::OkStatus();
+  }
+  std::optional<std::vector<std::string>> values;
+  if (value.has_value()) values.emplace(1, *value);
+  inputs.NoteEffect({Datum(name), value ? Datum(*value) : Datum(), Datum(local)});
+  RETURN_IF_ERROR(settings.Set(name, values, local));
+  ApplySettings();
+  return absl::OkStatus();
+}
+
+std::string SessionState::TemporarySchema() {
+  if (scope.temporary_schema().empty()) {
+    scope.set_temporary_schema(database.temporary_schemas().Acquire());
+  }
+  return scope.temporary_schema();
+}
+
+// --- The mode of transactions ---
+
+Isolation SessionState::IsolationFor(Isolation named) const {
+  const bool counts =
+      settings.effects().isolation_levels && database.world().level().Allows(runtime::Level::k2);
+  return counts ? named : Isolation::kSerializable;
+}
+
+SqlTransactionOptions SessionState::ReadOptions() const {
+  const SettingEffects& effects = settings.effects();
+  return {.read_only = true,
+          .time = {.at = effects.read_timestamp, .staleness = effects.read_staleness},
+          .isolation = default_isolation(),
+          .one_query = true};
+}
+
+SqlTransactionOptions SessionState::WriteOptions() {
+  const bool keeps_timeline = request.wants_timeline || settings.effects().keep_timeline;
+  return {.isolation = default_isolation(),
+          .lost_age = &lost_age,
+          .timeline = keeps_timeline ? &timeline : nullptr,
+          .session = &record,
+          .advisory_locks = &calls.locks(),
+          .lock_waited = &request.lock_waited};
+}
+
+SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation level) {
+  SqlTransactionOptions options = only_reads ? ReadOptions() : WriteOptions();
+  options.isolation = level;
+  options.one_query = false;
+  return options;
+}
+
+SqlTransactionOptions SessionState::DefaultOptions() {
+  return BlockOptions(settings.effects().read_only, default_isolation());
+}
+
+}  // namespace sql

@@ -1,0 +1,104 @@
+// SessionState: what a session keeps between its statements. All frames of the session share it.
+//
+// Owner:       a Session.
+// Concurrency: the session's loop.
+#ifndef SQL_FRAME_SESSION_STATE_H_
+#define SQL_FRAME_SESSION_STATE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "runtime/time.h"
+#include "sql/catalog/roles_and_comments.h"
+#include "sql/frame/calls/waiting_calls.h"
+#include "sql/frame/command_runner.h"
+#include "sql/frame/replayer.h"
+#include "sql/frame/settings/search_path.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/channels.h"
+#include "sql/frame/transaction/transaction_block.h"
+#include "txn/gateway/timeline.h"
+
+namespace sql {
+
+struct SessionState {
+  // Lists the session among those of the node, until it is destroyed.
+  SessionState(LoopShared* shared, SessionRecord identity, TableId database_id,
+               std::vector<std::string> aliases);
+  ~SessionState();
+  SessionState(const SessionState&) = delete;
+  SessionState& operator=(const SessionState&) = delete;
+
+  // Updates `format` and `record`. Call it after each change of the settings.
+  void ApplySettings();
+  // Returns a setting as SHOW prints it, or nullopt for an unknown one.
+  std::optional<std::string> Setting(absl::string_view name) const;
+  // Implements set_config(). Without a value, the setting is reset.
+  absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
+                         bool local);
+  // Returns the name of the session's temporary schema, which it chooses on the first call.
+  std::string TemporarySchema();
+
+  // --- The mode of transactions (TX-LEVELS) ---
+
+  // Returns the level that the session gets when it names one: SERIALIZABLE unless it has opted in.
+  Isolation IsolationFor(Isolation named) const;
+  Isolation default_isolation() const { return IsolationFor(settings.effects().isolation); }
+  // These two describe the open block, or else the next transaction.
+  Isolation isolation() const { return block.open() ? block.isolation() : default_isolation(); }
+  bool read_only() const { return block.open() ? block.read_only() : settings.effects().read_only; }
+  // The options for a single query that only reads.
+  SqlTransactionOptions ReadOptions() const;
+  SqlTransactionOptions WriteOptions();
+  SqlTransactionOptions BlockOptions(bool only_reads, Isolation level);
+  // Follows default_transaction_read_only and default_transaction_isolation.
+  SqlTransactionOptions DefaultOptions();
+
+  LoopShared& database;
+  const std::vector<std::string> database_aliases;  // See SessionOptions.
+  SessionRecord record;
+  SessionScope scope;
+  Settings settings;
+  TimeZone time_zone;  // `format` refers to it.
+  FormatOptions format;
+  std::vector<ErrorReport> notices;  // Those that the client has not taken yet.
+  // The session has its own random stream, because a statement may compute beside the loop.
+  StepInputs inputs{database.world().random().Fork()};
+  SessionChannels channels{&database.coordination().notifications(),
+                           database.world().node().value(), scope.database()};
+  RolesAndComments roles_and_comments;
+
+  // The client's current request. Inner statements add to it, and only the Session resets it.
+  struct Request {
+    int64_t statement_start = 0;      // As a timestamptz.
+    runtime::Duration lock_waited{};  // See SqlTransactionOptions.
+    bool lasting = false;             // It has done something that no error undoes, or may have.
+    bool wants_timeline = false;      // EXPLAIN ANALYZE needs the timeline of the next commit.
+  };
+  Request request;
+
+  // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
+  // so it eventually wins under wound-wait.
+  std::optional<txn::Age> lost_age;
+  std::optional<runtime::Timestamp> last_commit;
+  std::optional<txn::TransactionId> last_transaction;
+  std::vector<txn::TimelineStep> timeline;  // Of the last commit that recorded one.
+
+  TransactionBlock block{&database, &settings, &record};
+  WaitingCalls calls{&database, &settings, &block, &channels, &notices, &inputs};
+  Replayer replayer{this};
+  const SessionFacts::SettingWriter setting_writer;
+
+  // The Session sets these before the first statement.
+  CommandRunner* commands = nullptr;
+  SystemViews* views = nullptr;
+};
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SESSION_STATE_H_

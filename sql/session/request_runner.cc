@@ -1,0 +1,253 @@
+#include "sql/session/request_runner.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "runtime/status_macros.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/stored_defaults.h"
+#include "sql/frame/shared/error_names.h"
+#include "sql/frame/transact.h"
+#include "sql/frame/transaction/timeout_scope.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The number of bytes of the last statement that the session views show.
+constexpr size_t kShownBytes = 1000;
+
+// A text that consists of such statements can be retried as a whole.
+bool IsRepeatable(const ParsedStatementPtr& parsed) {
+  return BoundStatement::Of(parsed).IsQuery() ||
+         std::holds_alternative<syntax::SchemaChange>(parsed->statement().node);
+}
+
+Task<absl::Status> RunEachStatement(const ParsedText* statements, Frame* frame, ResultSink* sink) {
+  for (const ParsedStatementPtr& parsed : *statements) {
+    const BoundStatement statement = BoundStatement::Of(parsed);
+    CO_RETURN_IF_ERROR(co_await RunStatement(frame, &statement, sink));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ParseLongText(Frame* frame, std::string text,
+                                 std::shared_ptr<const ParsedText>* parsed) {
+  CO_ASSIGN_OR_RETURN(*parsed, co_await ParseText(frame, std::move(text)));
+  co_return absl::OkStatus();
+}
+
+// Adds a hint that says what a request has left behind when the cluster was out of reach.
+absl::Status WithProgress(absl::Status error, bool lasting) {
+  ErrorReport report = ReportOf(error);
+  if (report.sqlstate != sqlstate::kCannotConnectNow || !report.hint.empty()) return error;
+  report.hint =
+      lasting ? "The request may have taken effect in part or in full. Check before you repeat it."
+              : "Nothing was done. Try again later.";
+  return SqlError(std::move(report));
+}
+
+}  // namespace
+
+RequestRunner::RequestRunner(SessionState* session) : session_(*session), base_(session) {
+  session_.format.names = &names_;
+  session_.record.cancel = session_.record.terminate = [this] { Cancel(); };
+  ShowState("idle");
+}
+
+void RequestRunner::TakeDefaults(const Catalog* catalog) {
+  lacks_defaults_ = catalog == nullptr;
+  if (lacks_defaults_) return;
+  for (ErrorReport& warning :
+       ApplyStoredDefaults(*catalog, session_.scope.database(), base_.user(), &session_.settings)) {
+    session_.notices.push_back(std::move(warning));
+  }
+  session_.ApplySettings();
+}
+
+// SET, SHOW and reads of the past work without the newest catalog, so they do not wait for it.
+Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements) {
+  bool reads_past = session_.ReadOptions().time.is_past();
+  bool waits = false;
+  for (const ParsedStatementPtr& parsed : *statements) {
+    const syntax::Statement::Node& node = parsed->statement().node;
+    if (const auto* const set = std::get_if<syntax::Set>(&node)) {
+      reads_past |= set->name.starts_with("isochron.read_");
+    } else {
+      waits |= !std::holds_alternative<syntax::Show>(node);
+    }
+  }
+  if (!waits || reads_past || session_.block.open()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await session_.database.catalogs().Newest());
+  TakeDefaults(lease.catalog.get());
+  co_return absl::OkStatus();
+}
+
+// --- Texts ---
+
+Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
+  BeginStatement(text);
+  const absl::StatusOr<std::shared_ptr<const ParsedText>> parsed = co_await Parse(std::move(text));
+  absl::Status status = parsed.status();
+  if (status.ok()) {
+    status = co_await ((*parsed)->empty() ? sink->Complete("") : RunAll(parsed->get(), sink));
+  }
+  if (!status.ok()) Fail();
+  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  if (!session_.block.open()) session_.commands->ClosePortals();
+  session_.request.lasting = false;
+  EndStatement();
+  co_return status;
+}
+
+Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> RequestRunner::Parse(std::string text) {
+  std::shared_ptr<const ParsedText> parsed;
+  if (text.size() <= kLongText) {
+    CO_ASSIGN_OR_RETURN(parsed, ParseShortText(base_, text));
+  } else {
+    CO_RETURN_IF_ERROR(co_await Bounded(ParseLongText(&base_, std::move(text), &parsed)));
+  }
+  if (lacks_defaults_) CO_RETURN_IF_ERROR(co_await Bounded(CatchUpOnDefaults(parsed.get())));
+  co_return parsed;
+}
+
+Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSink* sink) {
+  TransactionBlock& block = session_.block;
+  const bool several = statements->size() > 1;
+  if (several && !block.open() && std::ranges::all_of(*statements, IsRepeatable)) {
+    co_return co_await Bounded(RunAsOneStep(statements, sink));
+  }
+  for (const ParsedStatementPtr& parsed : *statements) {
+    // Several statements in one text share an implicit block, unless BEGIN and COMMIT delimit them.
+    if (several && !block.open() &&
+        !std::holds_alternative<syntax::TransactionControl>(parsed->statement().node)) {
+      block.Open(/*is_explicit=*/false, session_.DefaultOptions());
+    }
+    const BoundStatement statement = BoundStatement::Of(parsed);
+    CO_RETURN_IF_ERROR(co_await Bounded(RunStatement(&base_, &statement, sink)));
+  }
+  if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> RequestRunner::RunAsOneStep(const ParsedText* statements, ResultSink* sink) {
+  // At READ COMMITTED, queries cannot share a snapshot even if they only read.
+  bool writes = Served(session_.default_isolation()) == Isolation::kReadCommitted &&
+                !session_.ReadOptions().time.is_past();
+  writes |= std::ranges::any_of(*statements, [](const ParsedStatementPtr& parsed) {
+    return !BoundStatement::Of(parsed).IsPlainSelect();
+  });
+  for (size_t i = 0; !writes && i < statements->size(); ++i) {
+    const BoundStatement query = BoundStatement::Of((*statements)[i]);
+    CO_ASSIGN_OR_RETURN(writes, co_await NeedsToWrite(&base_, &query));
+  }
+  BlockStep step{.work = std::bind_front(&RunEachStatement, statements)};
+  co_return co_await Transact(&base_, std::move(step), writes, sink);
+}
+
+Task<absl::Status> RequestRunner::CommitImplicitBlock() {
+  const absl::Status committed = co_await Bounded(CommitBlock(&base_));
+  EndStatement();
+  co_return committed;
+}
+
+Task<absl::Status> RequestRunner::Sync() {
+  absl::Status status;
+  if (!session_.block.open()) {
+    session_.commands->ClosePortals();
+  } else if (!session_.block.is_explicit()) {
+    status = co_await CommitImplicitBlock();
+  }
+  if (!status.ok()) Fail();
+  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  session_.request.lasting = false;
+  if (session_.record.state == "active") EndStatement();  // The batch only prepared statements.
+  co_return status;
+}
+
+// --- Cancellation and errors ---
+
+Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
+  const SettingEffects& effects = session_.settings.effects();
+  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
+                     {.after = effects.statement_timeout,
+                      .sqlstate = sqlstate::kQueryCancelled,
+                      .message = "canceling statement due to statement timeout"});
+  session_.request.lock_waited = {};
+  const std::shared_ptr<const Catalog>& catalog = base_.stored_catalog();
+  const FailingSession failing{&session_.database, &base_, &session_.record, &catalog};
+  if (const std::optional<runtime::Duration> timeout = effects.lock_timeout) {
+    work = ExplainingLockTimeout(std::move(work), *timeout, failing);
+  }
+  running_ = &scope;
+  absl::Status status = co_await runtime::Under(&scope, std::move(work));
+  running_ = nullptr;
+  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  if (status.ok()) co_return status;
+  // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
+  // unknown commit outcome must still be reported as unknown.
+  if (scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
+  absl::Status explained = status;
+  if (catalog != nullptr) {
+    explained = WithTableNames(status, *catalog, session_.database.gateway().map());
+  }
+  explained = co_await WithBlocker(std::move(explained), failing);
+  co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
+}
+
+void RequestRunner::Cancel() {
+  if (running_ == nullptr) return;
+  running_->Cancel(SqlError(sqlstate::kQueryCancelled, "canceling statement due to user request"));
+}
+
+void RequestRunner::Fail() {
+  TransactionBlock& block = session_.block;
+  if (block.failed()) return;
+  if (block.is_explicit()) {
+    // Cursors from before a savepoint work again after ROLLBACK TO.
+    if (!block.has_savepoints()) session_.commands->ClosePortals();
+    block.Fail();
+  } else {
+    RollBackBlock(&base_);
+  }
+  EndStatement();
+}
+
+// --- The session's record ---
+
+void RequestRunner::ShowState(absl::string_view state) {
+  session_.record.state = std::string(state);
+  session_.record.since = session_.database.Now();
+}
+
+void RequestRunner::BeginStatement(absl::string_view text) {
+  ShowState("active");
+  session_.record.query.assign(text.data(), std::min(text.size(), kShownBytes));
+  session_.request.statement_start = ToTimestamptz(session_.record.since);
+  if (!session_.block.open()) session_.format.now = session_.request.statement_start;
+  session_.ApplySettings();
+}
+
+void RequestRunner::EndStatement() {
+  session_.ApplySettings();
+  const SessionRecord& record = session_.record;
+  const bool was_active = record.state == "active";
+  const runtime::Timestamp started = record.since;
+  ShowState(!session_.block.open()    ? "idle"
+            : session_.block.failed() ? "idle in transaction (aborted)"
+                                      : "idle in transaction");
+  const DatabaseOptions& options = session_.database.options();
+  const runtime::Duration duration = record.since - started;
+  if (was_active && duration >= options.slow_after && options.on_slow_statement) {
+    options.on_slow_statement(
+        {record.user, record.application_name, started, duration, record.query});
+  }
+}
+
+}  // namespace sql

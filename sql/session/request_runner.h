@@ -1,0 +1,62 @@
+// RequestRunner: runs a client's requests in the session's base frame. It shows them in the session
+// views, ends them on a cancellation or a timeout, and makes their errors readable.
+//
+// Owner:       a Session.
+// Concurrency: the session's loop; one call at a time, except for Cancel().
+#ifndef SQL_SESSION_REQUEST_RUNNER_H_
+#define SQL_SESSION_REQUEST_RUNNER_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/cancel_scope.h"
+#include "runtime/task.h"
+#include "sql/frame/catalog_names.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+class RequestRunner {
+ public:
+  explicit RequestRunner(SessionState* session);
+  RequestRunner(const RequestRunner&) = delete;
+  RequestRunner& operator=(const RequestRunner&) = delete;
+
+  Frame* frame() { return &base_; }
+  // Applies the stored defaults of the settings. See SessionOptions::defaults for a null `catalog`.
+  void TakeDefaults(const Catalog* catalog);
+
+  // These implement the methods of Session with the same names.
+  runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
+  runtime::Task<absl::Status> Sync();
+  void Cancel();
+
+  // The parts of a request, which the extended protocol puts together itself.
+  void BeginStatement(absl::string_view text);
+  runtime::Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Parse(std::string text);
+  // Runs `work` so that Cancel() and statement_timeout end it.
+  runtime::Task<absl::Status> Bounded(runtime::Task<absl::Status> work);
+  // Fails an explicit block and rolls back an implicit one.
+  void Fail();
+  void EndStatement();
+
+ private:
+  runtime::Task<absl::Status> RunAll(const ParsedText* statements, ResultSink* sink);
+  runtime::Task<absl::Status> RunAsOneStep(const ParsedText* statements, ResultSink* sink);
+  runtime::Task<absl::Status> CommitImplicitBlock();
+  runtime::Task<absl::Status> CatchUpOnDefaults(const ParsedText* statements);
+  void ShowState(absl::string_view state);
+
+  SessionState& session_;
+  Frame base_;
+  const CatalogNames names_{&base_};
+  bool lacks_defaults_ = false;
+  runtime::CancelScope* running_ = nullptr;
+};
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_REQUEST_RUNNER_H_

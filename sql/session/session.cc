@@ -1,0 +1,140 @@
+#include "sql/session/session.h"
+
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/commands.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/transact.h"
+#include "sql/session/database.h"
+#include "sql/session/request_runner.h"
+#include "sql/session/session_views.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+struct Session::Parts {
+  Parts(LoopShared* database, const SessionOptions& options)
+      : state(database,
+              {.user = options.user,
+               .application_name = options.application_name,
+               .client_address = options.client_address,
+               .connected = database->Now(),
+               .database = options.database},
+              options.database_id, options.database_aliases) {
+    state.commands = &commands;
+    state.views = &views;
+  }
+
+  SessionState state;
+  RequestRunner requests{&state};
+  SessionCommands commands{&state};
+  SessionViews views{&state, &commands.statements(), &commands.portals()};
+  absl::Status opened;
+};
+
+Session::Session(Database* database, SessionOptions options)
+    : parts_(std::make_unique<Parts>(&database->core(), options)) {
+  if (!options.application_name.empty()) {
+    options.settings.emplace(options.settings.begin(), "application_name",
+                             options.application_name);
+  }
+  for (const auto& [name, value] : options.settings) {
+    parts_->opened.Update(parts_->state.settings.SetInitial(name, value, SettingSource::kClient));
+  }
+  if (options.defaults.has_value()) parts_->requests.TakeDefaults(options.defaults->get());
+  parts_->state.ApplySettings();
+}
+
+Session::~Session() = default;
+
+const absl::Status& Session::opened() const { return parts_->opened; }
+
+Task<absl::Status> Session::Run(std::string text, ResultSink* sink) {
+  return parts_->requests.Run(std::move(text), sink);
+}
+
+// --- The extended protocol ---
+
+Task<absl::StatusOr<Type>> Session::FindType(uint32_t oid) {
+  Frame* const frame = parts_->requests.frame();
+  CO_RETURN_IF_ERROR(co_await parts_->requests.Bounded(LoadCatalog(frame)));
+  if (std::optional<Type> type = TypeOfOid(frame->catalog(), oid)) co_return *std::move(type);
+  co_return SqlError(sqlstate::kUndefinedObject,
+                     absl::StrCat("type with OID ", oid, " does not exist"));
+}
+
+// commands: Prepare, Revalidate, DescribeStatement, Bind, DescribePortal, Execute, CloseStatement
+// and ClosePortal go here, made of parts_->requests (BeginStatement, Parse, Bounded, Fail,
+// EndStatement, frame()). In Execute, IsPlainRead() becomes co_await NeedsToWrite(frame, &bound).
+
+Task<absl::Status> Session::Sync() { return parts_->requests.Sync(); }
+
+Task<void> Session::Failed() {
+  parts_->requests.Fail();
+  co_await parts_->state.calls.ReleaseLocks();
+}
+
+// --- Between statements ---
+
+void Session::RecordError(const ErrorReport& report) {
+  if (report.sqlstate == sqlstate::kInternalError)
+    parts_->state.database.RecordInternalError(report);
+}
+
+void Session::Cancel() { parts_->requests.Cancel(); }
+
+void Session::OnTerminate(std::function<void()> terminate) {
+  parts_->state.record.terminate = std::move(terminate);
+}
+
+TransactionState Session::state() const {
+  const TransactionBlock& block = parts_->state.block;
+  if (!block.is_explicit()) return TransactionState::kIdle;
+  return block.failed() ? TransactionState::kFailed : TransactionState::kInBlock;
+}
+
+Timeout Session::idle_limit() const {
+  const SettingEffects& effects = parts_->state.settings.effects();
+  if (state() == TransactionState::kIdle) {
+    return {.after = effects.idle_session_timeout,
+            .sqlstate = "57P05",
+            .message = "terminating connection due to idle-session timeout"};
+  }
+  return {.after = effects.idle_in_transaction_timeout,
+          .sqlstate = "25P03",
+          .message = "terminating connection due to idle-in-transaction timeout"};
+}
+
+const FormatOptions& Session::format() const { return parts_->state.format; }
+
+int32_t Session::process_id() const { return parts_->state.record.process_id; }
+
+std::vector<std::pair<std::string, std::string>> Session::TakeParameterStatus() {
+  return parts_->state.settings.TakeChanges();
+}
+
+std::vector<ErrorReport> Session::TakeNotices() {
+  const SettingEffects& effects = parts_->state.settings.effects();
+  std::erase_if(parts_->state.notices, [&](const ErrorReport& notice) {
+    if (!notice.severity.empty()) return false;
+    return !(IsWarning(notice.sqlstate) ? effects.send_warnings : effects.send_notices);
+  });
+  return std::exchange(parts_->state.notices, {});
+}
+
+absl::StatusOr<std::vector<ChannelMessage>> Session::TakeNotifications() {
+  if (parts_->state.block.open()) return std::vector<ChannelMessage>();
+  return parts_->state.channels.Take();
+}
+
+void Session::OnNotification(std::function<void()> wake) {
+  parts_->state.channels.OnMessage(std::move(wake));
+}
+
+}  // namespace sql
