@@ -25,6 +25,7 @@ namespace sql {
 
 class SessionChannels;
 class Settings;
+class SqlTransaction;
 class TransactionBlock;
 
 // Returns the transaction of the statement that calls a function, or null.
