@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
