@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -36,34 +38,50 @@ bool BoundStatement::IsPlainSelect() const {
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                 TableSizes* sizes, Isolation isolation) const {
-  const auto plan_with = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
+  const auto plan_exactly = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
     if (statement == &parsed->statement()) return parsed->Plan(catalog, given, sizes, isolation);
     ASSIGN_OR_RETURN(PlannedStatement planned,
                      PlanStatement(*statement, catalog, given, sizes, isolation));
     return std::make_shared<const PlannedStatement>(std::move(planned));
   };
+  const auto plan_with = [&](const std::vector<Type>& given) {
+    return HasDefinedType(given) ? plan_exactly(PresentTypes(*catalog, given))
+                                 : plan_exactly(given);
+  };
   absl::StatusOr<PlannedPtr> plan = plan_with(types);
   if (described == nullptr) return plan;
   // A new schema may suggest other parameter types, but the client sends the described ones.
-  if (!plan.ok() || (*plan)->parameters != described->parameters) {
+  if (!plan.ok() || !std::ranges::equal((*plan)->parameters, described->parameters, SameType)) {
     plan = plan_with(described->parameters);
   }
-  if (plan.ok() && !nested) RETURN_IF_ERROR(CheckResultType(*described, (*plan)->plan->output));
+  if (plan.ok()) RETURN_IF_ERROR(CheckColumns((*plan)->plan->output));
   return plan;
 }
 
-absl::Status CheckResultType(const StatementDescription& described,
-                             const std::vector<OutputColumn>& columns) {
+absl::Status BoundStatement::CheckColumns(const std::vector<OutputColumn>& columns) const {
+  if (described == nullptr || nested) return absl::OkStatus();
   const auto same = [](const OutputColumn& a, const OutputColumn& b) {
-    return a.type == b.type && a.name == b.name;
+    return SameType(a.type, b.type) && a.name == b.name;
   };
-  if (described.columns ? std::ranges::equal(*described.columns, columns, same) : columns.empty()) {
+  if (described->columns ? std::ranges::equal(*described->columns, columns, same)
+                         : columns.empty()) {
     return absl::OkStatus();
   }
   // Drivers recognize the routine's name and prepare the statement again.
   return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                    .message = "cached plan must not change result type",
                    .routine = "RevalidateCachedQuery"});
+}
+
+bool HasDefinedType(const std::vector<Type>& types) {
+  return std::ranges::any_of(types,
+                             [](const Type& type) { return static_cast<bool>(type.definition); });
+}
+
+std::vector<Type> PresentTypes(const Catalog& catalog, std::vector<Type> types) {
+  const TypeFinder find = [&catalog](uint32_t oid) { return TypeOfOid(catalog, oid); };
+  for (Type& type : types) type = PresentType(type, find);
+  return types;
 }
 
 }  // namespace sql

@@ -33,11 +33,14 @@ struct BoundStatement {
   // happened to the schema since. Where no such plan exists, this fails.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
                                   Isolation isolation) const;
+  // Fails with 0A000 if the statement was described with other names or types than `columns`.
+  absl::Status CheckColumns(const std::vector<OutputColumn>& columns) const;
 };
 
-// Fails with 0A000 unless `columns` have the names and types in `described`.
-absl::Status CheckResultType(const StatementDescription& described,
-                             const std::vector<OutputColumn>& columns);
+// Whether any of the types has a definition, which ALTER may change.
+bool HasDefinedType(const std::vector<Type>& types);
+// Returns the types with their definitions in `catalog`.
+std::vector<Type> PresentTypes(const Catalog& catalog, std::vector<Type> types);
 
 }  // namespace sql
 

@@ -6,19 +6,21 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/frame/results/result_sink.h"
 
 namespace sql {
 
 class Frame;
-class ResultSink;
 
 class CommandRunner {
  public:
   virtual ~CommandRunner() = default;
 
-  // Runs the frame's statement, which is not a query.
+  // These run and describe the frame's statement, which is not a query.
   virtual runtime::Task<absl::Status> Run(Frame* frame, ResultSink* sink) = 0;
+  virtual runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) = 0;
 
   // A query in `frame` is about to change rows. Open portals must not see that.
   virtual void BeforeWrite(Frame* frame) = 0;

@@ -30,7 +30,8 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       notices_(parent->notices_) {}
 
 absl::Status Frame::CheckWritable(absl::string_view command) const {
-  return session_.read_only() ? ReadOnlyViolation(command) : absl::OkStatus();
+  const bool read_only = transaction_ != nullptr ? transaction_->read_only() : session_.read_only();
+  return read_only ? ReadOnlyViolation(command) : absl::OkStatus();
 }
 
 absl::Status Frame::RequireBlock(absl::string_view command) const {

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -38,7 +39,8 @@ absl::Status CheckParameterCount(const BoundStatement* query, size_t needed) {
 absl::Status CheckDatabaseExists(const Frame& frame) {
   const SessionState& session = frame.session();
   const TableId database = session.scope.database();
-  if (database.value() < kFirstTableId || frame.stored_catalog()->FindDatabase(database) != nullptr ||
+  if (database.value() < kFirstTableId ||
+      frame.stored_catalog()->FindDatabase(database) != nullptr ||
       session.ReadOptions().time.is_past()) {
     return absl::OkStatus();
   }
@@ -116,7 +118,8 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
                                  transaction_.isolation()));
   }
   frame_.plan_ = plan_.get();
-  return absl::OkStatus();
+  // A type may have been altered since the parameters were read.
+  return UpdateValues(plan_->parameters, &context_.parameters);
 }
 
 void QueryRun::Resume(Frame* caller) {

@@ -72,6 +72,20 @@ Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement, 
                               sink);
 }
 
+Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,
+                                                             const BoundStatement* statement) {
+  SessionState& session = caller->session();
+  Frame frame(caller, statement);
+  if (!statement->IsQuery()) co_return co_await session.commands->Describe(&frame);
+  CO_RETURN_IF_ERROR(co_await LoadCatalog(&frame, statement));
+  CO_ASSIGN_OR_RETURN(const PlannedPtr plan,
+                      statement->Plan(frame.visible_catalog(), &session.database.sizes(),
+                                      Served(session.isolation())));
+  StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
+  if (QueryRun::HasColumns(*plan)) description.columns = plan->plan->output;
+  co_return description;
+}
+
 Task<absl::Status> RunText(Frame* caller, std::string text, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const auto statements, co_await ParseText(caller, std::move(text)));
   Frame frame(caller, /*statement=*/nullptr, caller->transaction());

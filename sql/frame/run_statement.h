@@ -23,6 +23,10 @@ namespace sql {
 runtime::Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement,
                                          ResultSink* sink);
 
+// Returns the statement's parameter types and result columns, without running it.
+runtime::Task<absl::StatusOr<StatementDescription>> DescribeStatement(
+    Frame* caller, const BoundStatement* statement);
+
 // Parses `text` and runs each of its statements with RunStatement(). With a null `sink`, their
 // results and notices are discarded.
 runtime::Task<absl::Status> RunText(Frame* caller, std::string text, ResultSink* sink);

@@ -33,7 +33,7 @@ struct Session::Parts {
 
   SessionState state;
   RequestRunner requests{&state};
-  SessionCommands commands{&state};
+  SessionCommands commands;
   SessionViews views{&state, &commands.statements(), &commands.portals()};
   absl::Status opened;
 };
@@ -69,9 +69,69 @@ Task<absl::StatusOr<Type>> Session::FindType(uint32_t oid) {
                      absl::StrCat("type with OID ", oid, " does not exist"));
 }
 
-// commands: Prepare, Revalidate, DescribeStatement, Bind, DescribePortal, Execute, CloseStatement
-// and ClosePortal go here, made of parts_->requests (BeginStatement, Parse, Bounded, Fail,
-// EndStatement, frame()). In Execute, IsPlainRead() becomes co_await NeedsToWrite(frame, &bound).
+Task<absl::Status> Session::Prepare(std::string name, std::string text,
+                                    std::vector<Type> parameters) {
+  RequestRunner& requests = parts_->requests;
+  PreparedStatements& statements = parts_->commands.statements();
+  requests.BeginStatement(text);
+  if (name.empty()) statements.Close(name);
+  CO_RETURN_IF_ERROR(statements.CheckNameFree(name));
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const ParsedText> parsed,
+                      co_await requests.Parse(text));
+  co_return co_await requests.Bounded(statements.Prepare(
+      requests.frame(), std::move(name), std::move(text), parsed.get(), std::move(parameters)));
+}
+
+Task<absl::Status> Session::Revalidate(std::string name) {
+  RequestRunner& requests = parts_->requests;
+  CO_ASSIGN_OR_RETURN(PreparedPtr statement, parts_->commands.statements().Find(name));
+  co_return co_await requests.Bounded(RevalidatePrepared(requests.frame(), std::move(statement)));
+}
+
+absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(const std::string& name) const {
+  ASSIGN_OR_RETURN(const PreparedPtr statement, parts_->commands.statements().Find(name));
+  return statement->bound.described;
+}
+
+Task<absl::Status> Session::Bind(std::string portal, std::string statement, Row parameters) {
+  Portals& portals = parts_->commands.portals();
+  CO_ASSIGN_OR_RETURN(PreparedPtr prepared, parts_->commands.statements().Find(statement));
+  CO_RETURN_IF_ERROR(portals.CheckNameFree(portal));
+  ++prepared->uses;
+  portals.Add(std::move(portal),
+              Portal(*parts_->requests.frame(), std::move(prepared), std::move(parameters)));
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<StatementDescriptionPtr> Session::DescribePortal(const std::string& portal) const {
+  ASSIGN_OR_RETURN(const Portal* const found, parts_->commands.portals().Find(portal));
+  return found->description();
+}
+
+Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_max, ResultSink* sink,
+                                            bool last) {
+  RequestRunner& requests = parts_->requests;
+  CO_ASSIGN_OR_RETURN(Portal* const found, parts_->commands.portals().Find(portal));
+  const PreparedStatement& statement = *found->statement();
+  if (statement.bound.parsed == nullptr) {
+    CO_RETURN_IF_ERROR(co_await sink->Complete(""));
+    co_return false;
+  }
+  requests.BeginStatement(statement.text);
+  CO_RETURN_IF_ERROR(CheckAccepted(parts_->state.block, *statement.bound.statement));
+  CO_RETURN_IF_ERROR(found->CheckRunnable(portal));
+  bool suspended = false;
+  const absl::Status status =
+      co_await requests.Bounded(found->Execute(requests.frame(), rows_max, last, &suspended, sink));
+  if (!status.ok()) requests.Fail();
+  requests.EndStatement();
+  CO_RETURN_IF_ERROR(status);
+  co_return suspended;
+}
+
+void Session::CloseStatement(const std::string& name) { parts_->commands.statements().Close(name); }
+
+void Session::ClosePortal(const std::string& portal) { parts_->commands.portals().Close(portal); }
 
 Task<absl::Status> Session::Sync() { return parts_->requests.Sync(); }
 

@@ -62,7 +62,7 @@ std::vector<Row> ReadPgSettings(const Table& view, const Settings& settings,
 
 std::vector<Row> ReadPgPreparedStatements(const Table& view, const PreparedStatements& statements) {
   ViewRows rows(view);
-  for (const auto& [name, statement] : statements) {
+  for (const auto& [name, statement] : statements.all()) {
     if (name.empty()) continue;
     std::vector<int64_t> types;
     for (const Type& type : statement->bound.described->parameters) types.push_back(OidOf(type));
@@ -78,12 +78,12 @@ std::vector<Row> ReadPgPreparedStatements(const Table& view, const PreparedState
 
 std::vector<Row> ReadPgCursors(const Table& view, const Portals& portals) {
   ViewRows rows(view);
-  for (const auto& [name, portal] : portals) {
+  for (const auto& [name, portal] : portals.all()) {
     rows.Add({{"name", Text(name)},
-              {"statement", Text(portal.statement->text)},
-              {"is_holdable", Datum(portal.hold)},
-              {"is_scrollable", Datum(portal.scroll)},
-              {"creation_time", Datum(portal.created_at)}});
+              {"statement", Text(portal.statement()->text)},
+              {"is_holdable", Datum(portal.hold())},
+              {"is_scrollable", Datum(portal.scroll())},
+              {"creation_time", Datum(portal.created_at())}});
   }
   return rows.Take();
 }

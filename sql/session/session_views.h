@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "sql/catalog/roles_and_comments.h"
-#include "sql/commands/cursors/portal.h"
+#include "sql/commands/cursors/portals.h"
 #include "sql/exec/execute.h"
 #include "sql/frame/calls/waiting_calls.h"
 #include "sql/frame/session_state.h"

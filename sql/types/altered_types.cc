@@ -65,6 +65,7 @@ absl::StatusOr<Datum> PresentValue(const Type& type, const Datum& value) {
 }  // namespace
 
 bool SameType(const Type& a, const Type& b) {
+  if (!a.definition && !b.definition) return a == b;
   return OidOf(a) == OidOf(b) && a.modifier == b.modifier;
 }
 

@@ -1,65 +1,97 @@
-// Prepared statements and portals: the named objects of a session, whether the extended protocol or
-// SQL (PREPARE, DECLARE) made them. The session owns them and uses them on its loop.
+// Portal: a statement with its parameters, as the protocol's Bind makes it, or a cursor. Its rows
+// can be fetched in parts, while other statements run in between.
+//
+// Rows:        they are those of the time when the portal was made. Their enums and composite types
+//              have the definitions of the time when they are fetched.
+// Errors:      a portal that has failed cannot run again.
+// Owner:       the session's Portals, on its loop.
 #ifndef SQL_COMMANDS_CURSORS_PORTAL_H_
 #define SQL_COMMANDS_CURSORS_PORTAL_H_
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
+#include "sql/commands/cursors/portal_reader.h"
+#include "sql/commands/cursors/prepared_statements.h"
 #include "sql/commands/cursors/row_queue.h"
-#include "sql/frame/bound_statement.h"
-#include "sql/frame/query_run.h"
-#include "sql/frame/results/result_sink.h"
+#include "sql/frame/frame.h"
 
 namespace sql {
 
-class PortalReader;  // Defined in portal_reader.h.
+class Portal {
+ public:
+  // Makes a portal of the protocol.
+  Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement, Row parameters);
+  // Makes a cursor and opens it. Outside a block, it reads all rows at once.
+  static runtime::Task<absl::StatusOr<Portal>> Declare(Frame* frame);
 
-struct PreparedStatement {
-  BoundStatement bound;  // The statement and its description, without parameter values.
-  std::string text;
-  int64_t prepared_at = 0;  // When the statement was prepared, as a timestamptz.
-  bool from_sql = false;
-  int64_t uses = 0;
-  // The last catalog for which the description was found valid.
-  std::weak_ptr<const Catalog> checked_with = {};
-};
-using PreparedStatements = std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>>;
+  const std::shared_ptr<const PreparedStatement>& statement() const { return statement_; }
+  // Unlike that of the statement, it never changes.
+  const StatementDescriptionPtr& description() const { return bound_.described; }
+  int64_t created_at() const { return created_at_; }  // As a timestamptz.
+  bool hold() const { return hold_; }
+  bool scroll() const { return scroll_; }
+  // Fails with 55000 if the portal cannot run again.
+  absl::Status CheckRunnable(absl::string_view name) const;
+  // Whether it is a query with rows, which can be fetched in parts.
+  bool has_rows() const { return bound_.IsQuery() && description()->columns.has_value(); }
 
-// A bound statement of the extended protocol, or a cursor.
-struct Portal {
+  // Implements Session::Execute(). The statement may end the transaction and destroy the portal.
+  runtime::Task<absl::Status> Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
+                                      ResultSink* sink);
+  // Implements FETCH, or with a null `sink` MOVE. Returns the count for the command tag.
+  runtime::Task<absl::StatusOr<uint64_t>> Fetch(Frame* frame, const syntax::Fetch* fetch,
+                                                ResultSink* sink);
+
+ private:
+  friend class Portals;
+  class Filler;
+  class Output;
+
   enum class State : uint8_t {
     kNew,
-    kOpen,    // Its rows are in `read`, followed by those of `reader`.
+    kOpen,    // Its rows are in `read_`, followed by those of `reader_`.
     kAtEnd,   // All rows were fetched.
     kClosed,  // It cannot run again: it has failed, or it was a command without rows.
   };
 
-  std::shared_ptr<const PreparedStatement> statement;
-  BoundStatement bound = {};
-  int64_t created_at = 0;  // The creation time, as a timestamptz.
-  uint64_t savepoint = 0;  // TransactionBlock::last_savepoint() at creation.
-  bool hold = false;       // The cursor was declared WITH HOLD.
-  bool scroll = false;     // The cursor was declared SCROLL. `read` keeps all of its rows.
-  bool committed = false;  // The cursor has outlived its transaction.
+  PortalReader& reader();
+  runtime::Task<absl::Status> Start(Frame* frame, PortalReader::Extent extent);
+  // Appends a batch to `read_`, or clears `has_more_`. `rows_wanted` is 0 for all rows.
+  runtime::Task<absl::Status> ReadBatch(Frame* frame, uint64_t rows_wanted);
+  // Returns the position that FETCH is to reach, which may be outside the rows.
+  int64_t TargetOf(const syntax::Fetch& fetch) const;
+  // These move a forward-only and a scrollable portal. A null `output` discards the rows.
+  runtime::Task<absl::StatusOr<uint64_t>> Advance(Frame* frame, const syntax::Fetch* fetch,
+                                                  Output* output);
+  runtime::Task<absl::StatusOr<uint64_t>> Scroll(Frame* frame, const syntax::Fetch* fetch,
+                                                 Output* output);
+  // Passes up to `rows_max` rows of a forward-only portal, and returns their number.
+  runtime::Task<absl::StatusOr<uint64_t>> PassRows(Frame* frame, uint64_t rows_max, Output* output);
 
-  State state = State::kNew;
+  std::shared_ptr<const PreparedStatement> statement_;
+  BoundStatement bound_;
+  int64_t created_at_;
+  uint64_t savepoint_;      // TransactionBlock::last_savepoint() at creation.
+  bool hold_ = false;       // The cursor was declared WITH HOLD.
+  bool scroll_ = false;     // The cursor was declared SCROLL. `read_` keeps all of its rows.
+  bool committed_ = false;  // The cursor has outlived its transaction.
+
+  State state_ = State::kNew;
   // Null until the portal starts, or until the transaction writes something that it must not see.
-  std::shared_ptr<PortalReader> reader = {};
-  bool has_more = false;  // `reader` has started, and has not reached the end.
-  RowQueue read = {};
-  int64_t position = 0;             // Rows count from 1. It may be just before or just after them.
-  std::optional<Row> current = {};  // The row that FETCH 0 returns.
-  std::string tag = {};             // The command tag of INSERT, UPDATE and DELETE.
+  std::unique_ptr<PortalReader> reader_;
+  bool has_more_ = false;  // `reader_` has started, and has not reached the end.
+  RowQueue read_;
+  int64_t position_ = 0;        // Rows count from 1. It may be just before or just after them.
+  std::optional<Row> current_;  // The row that FETCH 0 returns.
+  std::string tag_;             // The command tag of INSERT, UPDATE and DELETE.
 };
-using Portals = std::map<std::string, Portal, std::less<>>;
 
 }  // namespace sql
 

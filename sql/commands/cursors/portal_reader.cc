@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/query_run.h"
 #include "sql/frame/transaction/sql_transaction.h"
 #include "txn/gateway/write_buffer.h"
 
@@ -16,25 +17,27 @@ using runtime::Task;
 struct PortalReader::State {
   struct Step {
     uint64_t number;
-    Opener open;  // Null if the step goes on with an open run.
+    bool opens;  // False if the step goes on with an open run.
     Extent extent;
     uint64_t rows_wanted;
     std::optional<size_t> rows = {};  // The number of rows that it passed at first.
   };
 
-  Task<absl::Status> Run(Step* step, const BoundStatement* query, SqlTransaction* transaction,
-                         ResultSink* sink) {
-    if (step->open) {
+  Task<absl::Status> Run(Step* step, Frame* frame, ResultSink* sink) {
+    SqlTransaction* const transaction = frame->transaction();
+    if (step->opens) {
       run.reset();
       ahead.clear();
-      CO_ASSIGN_OR_RETURN(run, co_await step->open(query, transaction));
+      CO_ASSIGN_OR_RETURN(run, co_await QueryRun::Open(frame, &frame->statement()));
+    } else if (run != nullptr) {
+      run->Resume(frame);
     }
     if (run != nullptr && step->rows_wanted > 0 && step->rows_wanted < kBatchRows) {
       run->Expect(step->rows_wanted);
     }
     if (step->extent == Extent::kNothing) {
       CO_RETURN_IF_ERROR(co_await transaction->FixSnapshot());
-    } else if (step->extent == Extent::kAll || (step->open && run->plan().changes_rows)) {
+    } else if (step->extent == Extent::kAll || (step->opens && run->plan().changes_rows)) {
       for (std::optional<size_t> rows; rows != 0;) {
         rows.reset();
         CO_RETURN_IF_ERROR(co_await Pass(&rows, transaction, sink));
@@ -101,29 +104,25 @@ PortalReader::~PortalReader() {
   state_->Rewind();
 }
 
-BlockStep PortalReader::MakeStep(const BoundStatement* query, Opener open, Extent extent,
+BlockStep PortalReader::MakeStep(const BoundStatement* query, bool opens, Extent extent,
                                  uint64_t rows_wanted) {
-  State::Step step{.number = ++state_->steps,
-                   .open = std::move(open),
-                   .extent = extent,
-                   .rows_wanted = rows_wanted};
-  return {
-      .work =
-          [state = state_, step = std::move(step)](
-              const BoundStatement* statement, SqlTransaction* transaction,
-              ResultSink* sink) mutable { return state->Run(&step, statement, transaction, sink); },
-      .statement = query,
-      .kind = BlockStep::Kind::kPortal,
-      .bytes = sizeof(State) + sizeof(State::Step),
-      .rewind = [state = state_] { state->Rewind(); }};
+  State::Step step{
+      .number = ++state_->steps, .opens = opens, .extent = extent, .rows_wanted = rows_wanted};
+  return {.work = [state = state_, step](
+                      Frame* frame,
+                      ResultSink* sink) mutable { return state->Run(&step, frame, sink); },
+          .statement = query,
+          .kind = BlockStep::Kind::kPortal,
+          .bytes = sizeof(State) + sizeof(State::Step),
+          .rewind = [state = state_] { state->Rewind(); }};
 }
 
-BlockStep PortalReader::Open(const BoundStatement* query, Opener open, Extent extent) {
-  return MakeStep(query, std::move(open), extent, 0);
+BlockStep PortalReader::Open(const BoundStatement* query, Extent extent) {
+  return MakeStep(query, /*opens=*/true, extent, 0);
 }
 
 BlockStep PortalReader::Read(const BoundStatement* query, uint64_t rows_wanted) {
-  return MakeStep(query, nullptr, Extent::kFirstRows, rows_wanted);
+  return MakeStep(query, /*opens=*/false, Extent::kFirstRows, rows_wanted);
 }
 
 const PlannedStatement* PortalReader::plan() const {
@@ -143,20 +142,6 @@ BlockAction PortalReader::HideWrites(const std::vector<PortalReader*>& readers,
   show(transaction.CopyWrites());
   return {.apply = [show](const SqlTransaction* attempt) { show(attempt->CopyWrites()); },
           .rewind = [show] { show(nullptr); }};
-}
-
-// --- PortalFiller ---
-
-Task<absl::Status> PortalFiller::Columns(std::vector<OutputColumn>) { co_return absl::OkStatus(); }
-
-Task<absl::Status> PortalFiller::Rows(std::vector<Row> rows) {
-  co_return portal_.read.Add(std::move(rows), limits_);
-}
-
-Task<absl::Status> PortalFiller::Complete(std::string tag) {
-  portal_.tag = std::move(tag);
-  portal_.has_more = false;
-  co_return absl::OkStatus();
 }
 
 }  // namespace sql

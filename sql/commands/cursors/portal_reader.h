@@ -9,26 +9,17 @@
 #ifndef SQL_COMMANDS_CURSORS_PORTAL_READER_H_
 #define SQL_COMMANDS_CURSORS_PORTAL_READER_H_
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "sql/commands/cursors/portal.h"
-#include "sql/frame/results/first_value.h"
+#include "sql/frame/frame.h"
 #include "sql/frame/transaction/block_log.h"
 
 namespace sql {
 
 class PortalReader {
  public:
-  using Opener = std::function<runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>>(
-      const BoundStatement*, SqlTransaction*)>;
   // How far the opening step reads. With kFirstRows, a write runs to completion.
   enum class Extent : uint8_t { kNothing, kFirstRows, kAll };
 
@@ -37,7 +28,7 @@ class PortalReader {
   PortalReader(const PortalReader&) = delete;
   PortalReader& operator=(const PortalReader&) = delete;
 
-  BlockStep Open(const BoundStatement* query, Opener open, Extent extent);
+  BlockStep Open(const BoundStatement* query, Extent extent);
   // `rows_wanted` limits how far a run that has not started reads and locks ahead. 0 means all.
   BlockStep Read(const BoundStatement* query, uint64_t rows_wanted);
   // Returns the plan while the query runs, and otherwise null.
@@ -50,23 +41,9 @@ class PortalReader {
 
  private:
   struct State;
-  BlockStep MakeStep(const BoundStatement* query, Opener open, Extent extent, uint64_t rows_wanted);
+  BlockStep MakeStep(const BoundStatement* query, bool opens, Extent extent, uint64_t rows_wanted);
 
   const std::shared_ptr<State> state_;
-};
-
-// The sink for the steps of a portal's reader.
-class PortalFiller final : public SinkWithoutCopy {
- public:
-  PortalFiller(Portal* portal, const MemoryLimits& limits) : portal_(*portal), limits_(limits) {}
-
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
-  runtime::Task<absl::Status> Rows(std::vector<Row> rows) override;
-  runtime::Task<absl::Status> Complete(std::string tag) override;
-
- private:
-  Portal& portal_;
-  const MemoryLimits limits_;
 };
 
 }  // namespace sql

@@ -1,18 +1,24 @@
-// Runs DO blocks (sql/syntax/do_block.h).
+#include "sql/commands/do_block.h"
+
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <string>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/results/first_value.h"
-#include "sql/session/session_core.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/transact.h"
 #include "sql/syntax/do_block.h"
 #include "sql/types/error.h"
 
 namespace sql {
 
 using runtime::Task;
+
 using syntax::DoStep;
 
 namespace {
@@ -63,12 +69,10 @@ bool ReachesClient(const std::string& severity, const std::string& lowest) {
   return true;
 }
 
-}  // namespace
-
-// One run of a DO block, in the session's open transaction block.
-class Session::Core::DoRun {
+// One run of a DO block. Its frame has a transaction, or the session has an open block.
+class DoRun {
  public:
-  explicit DoRun(Core* session) : session_(*session) {}
+  explicit DoRun(Frame* frame) : frame_(*frame) {}
 
   Task<absl::Status> Run(const DoStep* step) {
     switch (step->kind) {
@@ -100,12 +104,10 @@ class Session::Core::DoRun {
   }
 
   Task<absl::Status> RunWithHandlers(const DoStep* block) {
-    const std::string savepoint;  // No client can use the empty name.
-    session_.block_.Save(savepoint);
+    Subtransaction subtransaction(&frame_);
     absl::Status status = co_await RunSteps(block);
     const DoStep* const handler = status.ok() ? nullptr : HandlerFor(*block, status);
-    if (handler != nullptr) CO_RETURN_IF_ERROR(session_.RollBackTo(savepoint));
-    CO_RETURN_IF_ERROR(session_.block_.Release(savepoint));
+    CO_RETURN_IF_ERROR(handler != nullptr ? subtransaction.RollBack() : subtransaction.Release());
     if (handler == nullptr) co_return status;
     const absl::Status outer = std::exchange(handled_, status);
     status = co_await RunSteps(handler);
@@ -126,45 +128,45 @@ class Session::Core::DoRun {
     CO_ASSIGN_OR_RETURN(ErrorReport report, RaisedReport(*step, value->array()));
     if (step->severity == "EXCEPTION") co_return SqlError(std::move(report));
     report.severity = step->severity;
-    if (ReachesClient(report.severity, session_.Setting("client_min_messages").value_or(""))) {
-      session_.notices_.push_back(std::move(report));
+    if (ReachesClient(report.severity, frame_.Setting("client_min_messages").value_or(""))) {
+      frame_.notices().push_back(std::move(report));
     }
     co_return absl::OkStatus();
   }
 
   Task<absl::StatusOr<std::optional<Datum>>> RunSql(std::string text) {
-    CO_ASSIGN_OR_RETURN(const auto statements, co_await session_.Parse(std::move(text)));
+    CO_ASSIGN_OR_RETURN(const auto statements, co_await ParseText(&frame_, std::move(text)));
     FirstValue result;
     for (const ParsedStatementPtr& parsed : *statements) {
       const BoundStatement bound = BoundStatement::Of(parsed);
       if (std::holds_alternative<syntax::TransactionControl>(bound.statement->node)) {
         co_return NotSupported("transaction control in a DO block");
       }
-      if (std::holds_alternative<syntax::Do>(bound.statement->node))
-        co_return NotSupported("DO in a DO block");
-      CO_RETURN_IF_ERROR(co_await session_.RunStatement(&bound, &result));
+      CO_RETURN_IF_ERROR(co_await RunStatement(&frame_, &bound, &result));
     }
     co_return result.value();
   }
 
-  Core& session_;
+  Frame& frame_;
   bool returned_ = false;
   // What RAISE without arguments reports.
   absl::Status handled_ =
       SqlError("0Z002", "RAISE without parameters cannot be used outside an exception handler");
 };
 
-Task<absl::Status> Session::Core::Do(const syntax::Do* statement, ResultSink* sink) {
-  CO_ASSIGN_OR_RETURN(const DoStep block, syntax::ParseDoBlock(statement->body));
-  const bool alone = !block_.open();
-  if (alone) block_.Open(/*is_explicit=*/false, DefaultOptions());
-  DoRun run(this);
+}  // namespace
+
+Task<absl::Status> RunDo(Frame* frame, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const DoStep block, syntax::ParseDoBlock(frame->node<syntax::Do>().body));
+  const bool alone = frame->transaction() == nullptr && !frame->block().open();
+  if (alone) frame->block().Open(/*is_explicit=*/false, frame->session().DefaultOptions());
+  DoRun run(frame);
   if (const absl::Status status = co_await run.Run(&block); !status.ok()) {
     // A position would refer to an inner statement, and not to the text that the client sent.
     ErrorReport report = ReportOf(status);
     co_return std::exchange(report.position, -1) < 0 ? status : SqlError(std::move(report));
   }
-  if (alone) CO_RETURN_IF_ERROR(co_await CommitBlock());
+  if (alone) CO_RETURN_IF_ERROR(co_await CommitBlock(frame));
   co_return co_await sink->Complete("DO");
 }
 

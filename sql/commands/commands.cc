@@ -1,0 +1,158 @@
+#include "sql/commands/commands.h"
+
+#include <functional>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/copy/copy.h"
+#include "sql/commands/cursors/cursor_commands.h"
+#include "sql/commands/cursors/prepare_commands.h"
+#include "sql/commands/discard.h"
+#include "sql/commands/do_block.h"
+#include "sql/commands/explain.h"
+#include "sql/commands/listen_notify.h"
+#include "sql/commands/schema/comment.h"
+#include "sql/commands/schema/maintenance.h"
+#include "sql/commands/schema/on_commit.h"
+#include "sql/commands/schema/roles.h"
+#include "sql/commands/schema/schema_change.h"
+#include "sql/commands/schema/table_lock.h"
+#include "sql/commands/set_constraints.h"
+#include "sql/commands/set_show.h"
+#include "sql/commands/transaction_control.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// How to run and describe one statement, and what must hold before it runs.
+struct Command {
+  std::function<Task<absl::Status>(Frame*, ResultSink*)> run;
+  // Null if the statement takes no parameters and returns no rows.
+  std::function<Task<absl::StatusOr<StatementDescription>>(Frame*)> describe = nullptr;
+
+  // Each of these is the command's name in the error message, or empty if the rule does not apply.
+  absl::string_view writes = {};            // It fails in a read-only transaction.
+  absl::string_view needs_block = {};       // It fails outside a transaction block.
+  absl::string_view refused_in_block = {};  // It fails after BEGIN.
+};
+
+// Has one overload for each kind of statement, so a kind without a command does not compile.
+class CommandTable {
+ public:
+  CommandTable(PreparedStatements* statements, Portals* portals)
+      : statements_(statements), portals_(portals) {}
+
+  Command operator()(const syntax::TransactionControl&) const { return {&RunTransactionControl}; }
+  Command operator()(const syntax::Set&) const { return {&RunSet}; }
+  Command operator()(const syntax::Show&) const { return {&RunShow, &DescribeShow}; }
+  Command operator()(const syntax::Explain&) const { return {&RunExplain, &DescribeExplain}; }
+  Command operator()(const syntax::Do&) const { return {&RunDo}; }
+  Command operator()(const syntax::ChannelCommand&) const { return {&RunChannelCommand}; }
+  Command operator()(const syntax::SetConstraints&) const { return {&RunSetConstraints}; }
+  Command operator()(const syntax::Copy& copy) const {
+    return {.run = copy.from ? &RunCopyFrom : &RunCopyTo, .writes = copy.from ? "COPY FROM" : ""};
+  }
+  Command operator()(const syntax::Discard&) const {
+    return {std::bind_front(&RunDiscard, statements_, portals_)};
+  }
+
+  Command operator()(const syntax::SchemaChange& change) const {
+    return {.run = std::bind_front(&RunSchemaChange, portals_),
+            .describe = &DescribeSchemaChange,
+            .writes = change.tag,
+            .refused_in_block = change.refused_in_block ? change.tag : absl::string_view()};
+  }
+  Command operator()(const syntax::Comment&) const {
+    return {.run = &RunComment, .writes = "COMMENT"};
+  }
+  Command operator()(const syntax::ChangeRole& change) const {
+    return {.run = &RunChangeRole,
+            .writes = change.create ? syntax::kCreateRole : syntax::kAlterRole};
+  }
+  Command operator()(const syntax::DropRole&) const {
+    return {.run = &RunDropRole, .writes = syntax::kDropRole};
+  }
+  Command operator()(const syntax::Maintenance& command) const {
+    return {.run = &RunMaintenance, .refused_in_block = command.refused_in_block};
+  }
+  Command operator()(const syntax::LockTable&) const {
+    return {.run = &RunLockTable, .needs_block = "LOCK TABLE"};
+  }
+
+  Command operator()(const syntax::Prepare&) const {
+    return {std::bind_front(&RunPrepare, statements_)};
+  }
+  Command operator()(const syntax::Execute&) const {
+    return {std::bind_front(&RunExecute, statements_),
+            std::bind_front(&DescribeExecute, statements_)};
+  }
+  Command operator()(const syntax::Deallocate&) const {
+    return {std::bind_front(&RunDeallocate, statements_)};
+  }
+  Command operator()(const syntax::DeclareCursor& declare) const {
+    return {.run = std::bind_front(&RunDeclare, portals_),
+            .describe = &DescribeDeclare,
+            .needs_block = declare.hold ? "" : "DECLARE CURSOR"};
+  }
+  Command operator()(const syntax::Fetch&) const {
+    return {std::bind_front(&RunFetch, portals_), std::bind_front(&DescribeFetch, portals_)};
+  }
+  Command operator()(const syntax::CloseCursor&) const {
+    return {std::bind_front(&RunClose, portals_)};
+  }
+
+  // The frame runs queries itself.
+  Command operator()(const syntax::Select&) const { return {}; }
+  Command operator()(const syntax::Insert&) const { return {}; }
+  Command operator()(const syntax::Update&) const { return {}; }
+  Command operator()(const syntax::Delete&) const { return {}; }
+
+ private:
+  PreparedStatements* const statements_;
+  Portals* const portals_;
+};
+
+absl::Status CheckNeeds(const Command& command, const Frame& frame) {
+  if (!command.refused_in_block.empty() && frame.block().is_explicit()) {
+    return SqlError(
+        sqlstate::kActiveTransaction,
+        absl::StrCat(command.refused_in_block, " cannot run inside a transaction block"));
+  }
+  if (!command.needs_block.empty()) RETURN_IF_ERROR(frame.RequireBlock(command.needs_block));
+  return command.writes.empty() ? absl::OkStatus() : frame.CheckWritable(command.writes);
+}
+
+}  // namespace
+
+Task<absl::Status> SessionCommands::Run(Frame* frame, ResultSink* sink) {
+  const Command command =
+      std::visit(CommandTable(&statements_, &portals_), frame->statement().statement->node);
+  CO_RETURN_IF_ERROR(CheckNeeds(command, *frame));
+  co_return co_await command.run(frame, sink);
+}
+
+Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* frame) {
+  const syntax::Statement& statement = *frame->statement().statement;
+  const Command command = std::visit(CommandTable(&statements_, &portals_), statement.node);
+  StatementDescription description;
+  if (command.describe) {
+    CO_ASSIGN_OR_RETURN(description, co_await command.describe(frame));
+  }
+  // The parameters in PREPARE belong to the statement that it prepares.
+  if (statement.parameters > 0 && description.parameters.empty() &&
+      !std::holds_alternative<syntax::Prepare>(statement.node)) {
+    co_return NotSupported("a parameter in a statement of this kind");
+  }
+  co_return description;
+}
+
+Task<absl::Status> SessionCommands::RunOnCommitActions(Frame* frame) {
+  return RunOnCommitClauses(frame);
+}
+
+}  // namespace sql

@@ -1,0 +1,44 @@
+// SessionCommands: finds the unit for a statement that is not a query, and runs it. It owns the
+// session's prepared statements and portals.
+//
+// Owner:       a Session.
+// Concurrency: the session's loop.
+#ifndef SQL_COMMANDS_COMMANDS_H_
+#define SQL_COMMANDS_COMMANDS_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/commands/cursors/portals.h"
+#include "sql/commands/cursors/prepared_statements.h"
+#include "sql/frame/command_runner.h"
+
+namespace sql {
+
+class SessionCommands final : public CommandRunner {
+ public:
+  PreparedStatements& statements() { return statements_; }
+  Portals& portals() { return portals_; }
+
+  runtime::Task<absl::Status> Run(Frame* frame, ResultSink* sink) override;
+  runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) override;
+
+  void BeforeWrite(Frame* frame) override { portals_.HideWrites(frame); }
+  runtime::Task<absl::Status> BeforeBlockCommit(Frame* frame) override {
+    return portals_.KeepHeldCursors(frame);
+  }
+  runtime::Task<absl::Status> RunOnCommitActions(Frame* frame) override;
+  void AfterBlockCommit() override { portals_.MarkCommitted(); }
+  void ClosePortals() override { portals_.CloseUncommitted(); }
+  void RollBackTo(uint64_t savepoint) override { portals_.CloseSince(savepoint); }
+
+ private:
+  PreparedStatements statements_;
+  Portals portals_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_COMMANDS_H_

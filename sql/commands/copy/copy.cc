@@ -1,0 +1,287 @@
+#include "sql/commands/copy/copy.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/copy/copy_format.h"
+#include "sql/exec/spill/row_store.h"
+#include "sql/frame/query_run.h"
+#include "sql/frame/settings/search_path.h"
+#include "sql/frame/transact.h"
+#include "sql/plan/planner.h"
+#include "sql/types/altered_types.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+bool IsCopiedByDefault(const Column& column) { return !column.hidden && !column.generated(); }
+
+absl::StatusOr<std::vector<Column>> FindCopyColumns(const Table& table,
+                                                    const std::vector<std::string>& names) {
+  std::vector<Column> columns;
+  for (const std::string& name : names) {
+    const std::optional<size_t> index = table.FindColumn(name);
+    if (!index.has_value()) {
+      return SqlError(
+          sqlstate::kUndefinedColumn,
+          absl::StrCat("column \"", name, "\" of relation \"", table.name, "\" does not exist"));
+    }
+    if (table.columns[*index].generated()) {
+      return SqlError({.sqlstate = sqlstate::kInvalidColumnReference,
+                       .message = absl::StrCat("column \"", name, "\" is a generated column"),
+                       .detail = "Generated columns cannot be used in COPY."});
+    }
+    if (std::ranges::count(columns, name, &Column::name) > 0) {
+      return SqlError(sqlstate::kDuplicateColumn,
+                      absl::StrCat("column \"", name, "\" specified more than once"));
+    }
+    columns.push_back(table.columns[*index]);
+  }
+  if (names.empty()) {
+    std::ranges::copy_if(table.columns, std::back_inserter(columns), IsCopiedByDefault);
+  }
+  return columns;
+}
+
+// The table and the columns that a COPY named when it began.
+struct CopyTarget {
+  TableId table;
+  std::string name;
+  std::vector<Column> columns = {};
+};
+
+absl::StatusOr<CopyTarget> FindCopyTarget(const syntax::Copy& copy, const Catalog& catalog) {
+  ASSIGN_OR_RETURN(const Table* const table, ResolveTable(catalog, copy.table.name, copy.position));
+  CopyTarget target{.table = table->id, .name = table->name};
+  ASSIGN_OR_RETURN(target.columns, FindCopyColumns(*table, copy.columns));
+  for (const auto& [option, names] : copy.column_options) {
+    RETURN_IF_ERROR(FindCopyColumns(*table, names).status());
+  }
+  return target;
+}
+
+// --- COPY FROM ---
+
+// The rows of a COPY FROM. They stay in place for another attempt.
+struct ReceivedCopy {
+  ReceivedCopy(CopyTarget into, const MemoryLimits& limits)
+      : target(std::move(into)), memory(limits) {}
+
+  CopyTarget target;
+  MemoryBudget memory;
+  RowStore rows{&memory};
+};
+
+class ReceivedRows final : public Cursor {
+ public:
+  // `types` are the present types of the columns.
+  ReceivedRows(const RowStore* rows, const std::vector<Type>* types, CopyProgress* progress)
+      : rows_(*rows), types_(*types), progress_(*progress) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    ShowProgress();
+    co_return CollectBatch(rows_.size() - next_, [this]() -> absl::StatusOr<Row> {
+      ASSIGN_OR_RETURN(const Row* const stored, reader_.Get(next_++));
+      Row row = *stored;
+      RETURN_IF_ERROR(UpdateValues(types_, &row));
+      return row;
+    });
+  }
+
+ private:
+  void ShowProgress() {
+    const runtime::OnLoop on_loop;
+    progress_.rows = static_cast<int64_t>(next_);
+  }
+
+  const RowStore& rows_;
+  const std::vector<Type>& types_;
+  RowStore::Reader reader_{&rows_};
+  CopyProgress& progress_;
+  size_t next_ = 0;
+};
+
+Task<absl::Status> ReceiveRows(ResultSink* sink, CopyReader* reader, RowStore* rows,
+                               CopyProgress* progress) {
+  constexpr size_t kSliceBytes = 16 << 10;  // A client may send all its data in one message.
+  std::vector<Row> parsed;
+  const auto store = [&]() -> absl::Status {
+    for (Row& row : parsed) RETURN_IF_ERROR(rows->Add(std::move(row)));
+    parsed.clear();
+    return runtime::CheckInterrupt();
+  };
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const std::optional<std::string> piece, co_await sink->CopyData());
+    if (!piece.has_value()) break;
+    for (size_t at = 0; at < piece->size(); at += kSliceBytes) {
+      CO_RETURN_IF_ERROR(reader->Add(absl::string_view(*piece).substr(at, kSliceBytes), &parsed));
+      CO_RETURN_IF_ERROR(store());
+    }
+    progress->bytes += std::ssize(*piece);
+  }
+  CO_RETURN_IF_ERROR(reader->Finish(&parsed));
+  co_return store();
+}
+
+// The schema may change while the client sends. Columns are followed by id, so values reach the
+// columns that they were sent for, whatever has been added, dropped or renamed around them.
+// `types` receives their present types.
+absl::StatusOr<PlannedStatement> PlanCopyInto(const CopyTarget& target,
+                                              const std::shared_ptr<const Catalog>& catalog,
+                                              std::vector<Type>* types) {
+  const Table* const table = catalog->FindTable(target.table);
+  if (table == nullptr) {
+    return SqlError(sqlstate::kUndefinedTable,
+                    absl::StrCat("relation \"", target.name, "\" was dropped during COPY"));
+  }
+  syntax::Copy copy{.table = {.name = {table->schema, table->name}}, .from = true};
+  for (const Column& column : target.columns) {
+    const auto now = std::ranges::find(table->columns, column.id, &Column::id);
+    if (now == table->columns.end() || !SameType(now->type, column.type)) {
+      return SqlError(sqlstate::kUndefinedColumn,
+                      absl::StrCat("column \"", column.name, "\" of relation \"", target.name,
+                                   "\" was dropped or changed during COPY"));
+    }
+    copy.columns.push_back(now->name);
+    types->push_back(now->type);
+  }
+  // To the planner, an empty list means all columns.
+  if (copy.columns.empty() && std::ranges::any_of(table->columns, IsCopiedByDefault)) {
+    return SqlError(sqlstate::kBadCopyFormat,
+                    "missing data for a column that was added during COPY");
+  }
+  return PlanCopyFrom(copy, catalog);
+}
+
+Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, Frame* frame,
+                                  ResultSink*) {
+  std::vector<Type> types;
+  QueryOptions options;
+  options.planner = [&](const Frame& planning) {
+    return PlanCopyInto(received->target, planning.visible_catalog(), &types);
+  };
+  options.source =
+      std::make_unique<ReceivedRows>(&received->rows, &types, &frame->session().record.copy);
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, /*query=*/nullptr, std::move(options)));
+  // Without RETURNING, the first batch is the last.
+  co_return (co_await run->Next()).status();
+}
+
+// --- COPY TO ---
+
+// COPY table TO is COPY (SELECT columns FROM table) TO.
+absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
+  const auto& copy = frame.node<syntax::Copy>();
+  ASSIGN_OR_RETURN(const CopyTarget source, FindCopyTarget(copy, frame.catalog()));
+  frame.session().record.copy.relation = static_cast<int64_t>(source.table.value());
+  syntax::Select select{.position = copy.position};
+  for (const Column& column : source.columns) {
+    select.items.push_back(
+        {std::make_unique<syntax::Expression>(syntax::ColumnName{{column.name}}, copy.position)});
+  }
+  auto from = std::make_unique<syntax::FromItem>();
+  from->node = syntax::TableName{.name = copy.table.name};
+  from->position = copy.position;
+  select.from.push_back(std::move(from));
+  return PlanStatement({.node = std::move(select)}, frame.visible_catalog(), /*parameters=*/{});
+}
+
+Task<absl::Status> SendCopyData(Frame* frame, ResultSink* sink) {
+  const auto& copy = frame->node<syntax::Copy>();
+  CopyProgress& progress = frame->session().record.copy;
+  CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(copy));
+  const BoundStatement query =
+      copy.query != nullptr ? frame->statement().Within(*copy.query) : frame->statement();
+  QueryOptions planning;
+  if (copy.query == nullptr) planning.planner = &PlanCopyOfTable;
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, &query, std::move(planning)));
+  std::vector<CopyColumn> columns;
+  for (const OutputColumn& column : run->plan().plan->output) {
+    columns.push_back({column.name, column.type});
+  }
+  CO_RETURN_IF_ERROR(ApplyColumnOptions(copy, &columns));
+  const ResultSink::CopyFormat format{.binary = options.format == CopyOptions::Format::kBinary,
+                                      .columns = columns.size()};
+  const CopyWriter writer(options, std::move(columns), &frame->format());
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
+  CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
+  CO_RETURN_IF_ERROR(co_await sink->BeginCopyOut(format));
+  // The binary header shares a message with what follows it: drivers expect one message per row.
+  std::string header = writer.Header();
+  if (!format.binary && !header.empty()) {
+    CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::exchange(header, {})));
+  }
+  progress.rows = progress.bytes = 0;  // An earlier attempt may have counted some.
+  while (!batch.empty()) {
+    for (const Row& row : batch) {
+      std::string data = std::exchange(header, {}) + writer.Write(row);
+      progress.bytes += std::ssize(data);
+      CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::move(data)));
+    }
+    progress.rows += std::ssize(batch);
+    CO_ASSIGN_OR_RETURN(batch, co_await run->Next());
+  }
+  if (std::string trailer = header + writer.Trailer(); !trailer.empty()) {
+    CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::move(trailer)));
+  }
+  CO_RETURN_IF_ERROR(co_await sink->EndCopyOut());
+  co_return co_await sink->Complete(absl::StrCat("COPY ", progress.rows));
+}
+
+}  // namespace
+
+Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
+  const auto& copy = frame->node<syntax::Copy>();
+  CopyProgress& progress = frame->session().record.copy;
+  progress = {.running = true, .from = true};
+  const absl::Cleanup ended = [&progress] { progress = {}; };
+  CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(copy));
+  CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+  // The planner checks the table before the client is asked for data.
+  CO_RETURN_IF_ERROR(PlanCopyFrom(copy, frame->visible_catalog()).status());
+  CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(copy, frame->catalog()));
+  std::vector<CopyColumn> columns;
+  columns.reserve(target.columns.size());
+  for (const Column& column : target.columns) columns.push_back({column.name, column.type});
+  CO_RETURN_IF_ERROR(ApplyColumnOptions(copy, &columns));
+  progress.relation = static_cast<int64_t>(target.table.value());
+  CO_RETURN_IF_ERROR(co_await sink->BeginCopyIn(
+      {.binary = options.format == CopyOptions::Format::kBinary, .columns = columns.size()}));
+
+  CopyReader reader(options, std::move(columns), &frame->format());
+  const auto received = std::make_shared<ReceivedCopy>(std::move(target), frame->memory_limits());
+  CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &received->rows, &progress));
+  if (!received->rows.empty()) {
+    BlockStep step{.work = std::bind_front(&InsertReceived, received),
+                   .bytes = received->rows.bytes() + received->memory.file_bytes()};
+    CO_RETURN_IF_ERROR(
+        co_await Transact(frame, std::move(step), /*writes=*/true, /*sink=*/nullptr));
+  }
+  co_return co_await sink->Complete(absl::StrCat("COPY ", received->rows.size()));
+}
+
+Task<absl::Status> RunCopyTo(Frame* frame, ResultSink* sink) {
+  CopyProgress& progress = frame->session().record.copy;
+  progress = {.running = true, .from = false};
+  const absl::Cleanup ended = [&progress] { progress = {}; };
+  BlockStep step{.work = &SendCopyData, .statement = &frame->statement()};
+  co_return co_await Transact(frame, std::move(step), /*writes=*/false, sink);
+}
+
+}  // namespace sql

@@ -1,0 +1,250 @@
+#include "sql/commands/cursors/portal.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transact.h"
+#include "sql/types/altered_types.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+// The sink for the steps of the portal's reader.
+class Portal::Filler final : public SinkWithoutCopy {
+ public:
+  Filler(Portal* portal, const Frame& frame) : portal_(*portal), limits_(frame.memory_limits()) {}
+
+  Task<absl::Status> Columns(std::vector<OutputColumn>) override { co_return absl::OkStatus(); }
+  Task<absl::Status> Rows(std::vector<Row> rows) override {
+    co_return portal_.read_.Add(std::move(rows), limits_);
+  }
+  Task<absl::Status> Complete(std::string tag) override {
+    portal_.tag_ = std::move(tag);
+    portal_.has_more_ = false;
+    co_return absl::OkStatus();
+  }
+
+ private:
+  Portal& portal_;
+  const MemoryLimits limits_;
+};
+
+// Sends the result of one fetch. Its values get the present definitions of their types.
+class Portal::Output {
+ public:
+  Output(const BoundStatement* query, ResultSink* sink) : query_(*query), sink_(*sink) {}
+
+  Task<absl::Status> Columns(Frame* frame) {
+    const std::vector<OutputColumn>& columns = *query_.described->columns;
+    for (const OutputColumn& column : columns) types_.push_back(column.type);
+    if (HasDefinedType(types_)) {
+      CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, &query_));
+      types_ = PresentTypes(frame->catalog(), std::move(types_));
+    }
+    co_return co_await sink_.Columns(columns);
+  }
+
+  Task<absl::Status> Rows(Batch rows) {
+    // A value that does not fit its type any more is printed as it was read.
+    for (Row& row : rows) UpdateValues(types_, &row).IgnoreError();
+    return sink_.Rows(std::move(rows));
+  }
+
+ private:
+  const BoundStatement& query_;
+  ResultSink& sink_;
+  std::vector<Type> types_;
+};
+
+Portal::Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement,
+               Row parameters)
+    : statement_(std::move(statement)),
+      bound_(statement_->bound),
+      created_at_(ToTimestamptz(frame.session().database.Now())),
+      savepoint_(frame.block().last_savepoint()) {
+  bound_.parameters = std::move(parameters);
+}
+
+Task<absl::StatusOr<Portal>> Portal::Declare(Frame* frame) {
+  const auto& declare = frame->node<syntax::DeclareCursor>();
+  const BoundStatement& outer = frame->statement();
+  CO_ASSIGN_OR_RETURN(PreparedPtr query, co_await MakePrepared(frame, outer.Within(*declare.query),
+                                                               declare.query->text));
+  Portal cursor(*frame, std::move(query), outer.parameters);
+  cursor.hold_ = declare.hold;
+  cursor.scroll_ = declare.scroll;
+  cursor.committed_ = !frame->block().open();
+  cursor.state_ = State::kOpen;
+  using Extent = PortalReader::Extent;
+  CO_RETURN_IF_ERROR(
+      co_await cursor.Start(frame, cursor.committed_ ? Extent::kAll : Extent::kNothing));
+  co_return cursor;
+}
+
+absl::Status Portal::CheckRunnable(absl::string_view name) const {
+  if (state_ != State::kClosed) return absl::OkStatus();
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  absl::StrCat("portal \"", name, "\" cannot be run"));
+}
+
+Task<absl::Status> Portal::Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
+                                   ResultSink* sink) {
+  SessionState& session = frame->session();
+  const syntax::Statement::Node& node = bound_.statement->node;
+  // A result that is fetched in parts needs a transaction that outlasts this call.
+  const bool in_parts = has_rows() && (rows_max > 0 || state_ != State::kNew || reader_ != nullptr);
+  if (!session.block.open() && (!last || in_parts) &&
+      !std::holds_alternative<syntax::TransactionControl>(node)) {
+    bool writes = !last;
+    if (last) {
+      CO_ASSIGN_OR_RETURN(writes, co_await NeedsToWrite(frame, &bound_));
+    }
+    session.block.Open(/*is_explicit=*/false,
+                       writes ? session.DefaultOptions() : session.ReadOptions());
+  }
+  if (!in_parts) {
+    state_ = std::holds_alternative<syntax::Select>(node) ? State::kAtEnd : State::kClosed;
+    Row parameters = std::move(bound_.parameters);
+    BoundStatement whole = bound_;
+    whole.parameters = std::move(parameters);
+    co_return co_await RunStatement(frame, &whole, sink);
+  }
+  const syntax::Fetch forward{.cursor = {},
+                              .count = rows_max == 0 ? INT64_MAX : static_cast<int64_t>(rows_max)};
+  CO_ASSIGN_OR_RETURN(const uint64_t given, co_await Fetch(frame, &forward, sink));
+  *suspended = rows_max > 0 && given == rows_max;
+  if (*suspended) co_return absl::OkStatus();
+  co_return co_await sink->Complete(tag_.empty() ? absl::StrCat("SELECT ", given) : tag_);
+}
+
+// --- Reading ---
+
+PortalReader& Portal::reader() {
+  if (reader_ == nullptr) reader_ = std::make_unique<PortalReader>();
+  return *reader_;
+}
+
+Task<absl::Status> Portal::Start(Frame* frame, PortalReader::Extent extent) {
+  has_more_ = true;
+  Filler filler(this, *frame);
+  co_return co_await Transact(frame, reader().Open(&bound_, extent), /*writes=*/false, &filler);
+}
+
+Task<absl::Status> Portal::ReadBatch(Frame* frame, uint64_t rows_wanted) {
+  Filler filler(this, *frame);
+  co_return co_await Transact(frame, reader().Read(&bound_, rows_wanted), /*writes=*/false,
+                              &filler);
+}
+
+// --- Moving ---
+
+Task<absl::StatusOr<uint64_t>> Portal::Fetch(Frame* frame, const syntax::Fetch* fetch,
+                                             ResultSink* sink) {
+  std::optional<Output> output;
+  if (sink != nullptr) output.emplace(&bound_, sink);
+  Output* const target = output ? &*output : nullptr;
+  co_return co_await (scroll_ ? Scroll(frame, fetch, target) : Advance(frame, fetch, target));
+}
+
+int64_t Portal::TargetOf(const syntax::Fetch& fetch) const {
+  if (fetch.kind == syntax::Fetch::Kind::kAbsolute) return fetch.count;
+  return position_ + std::min(fetch.count, INT64_MAX - position_);
+}
+
+Task<absl::StatusOr<uint64_t>> Portal::Advance(Frame* frame, const syntax::Fetch* fetch,
+                                               Output* output) {
+  const int64_t target = TargetOf(*fetch);
+  if (target < position_) {
+    co_return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                        .message = "cursor can only scan forward",
+                        .hint = "Declare it with SCROLL option to enable backward scan."});
+  }
+  if (const auto distance = static_cast<uint64_t>(target - position_); distance > 0) {
+    const bool returns_each = fetch->kind == syntax::Fetch::Kind::kRows;
+    CO_ASSIGN_OR_RETURN(const uint64_t passed,
+                        co_await PassRows(frame, distance, returns_each ? output : nullptr));
+    if (returns_each) co_return passed;
+  }
+  if (output != nullptr) {
+    CO_RETURN_IF_ERROR(co_await output->Columns(frame));
+    if (current_) CO_RETURN_IF_ERROR(co_await output->Rows(Batch(1, *current_)));
+  }
+  co_return current_ ? 1 : 0;
+}
+
+Task<absl::StatusOr<uint64_t>> Portal::PassRows(Frame* frame, uint64_t rows_max, Output* output) {
+  // After an error below, the portal stays closed.
+  const State before = std::exchange(state_, State::kClosed);
+  if (before == State::kNew) {
+    frame->block().Open(/*is_explicit=*/false, frame->session().DefaultOptions());
+    CO_RETURN_IF_ERROR(co_await Start(frame, PortalReader::Extent::kFirstRows));
+  }
+  if (output != nullptr) CO_RETURN_IF_ERROR(co_await output->Columns(frame));
+  uint64_t given = 0;
+  while (given < rows_max) {
+    if (read_.empty() && has_more_) CO_RETURN_IF_ERROR(co_await ReadBatch(frame, rows_max));
+    if (read_.empty()) {
+      state_ = State::kAtEnd;
+      current_.reset();
+      if (before != State::kAtEnd) ++position_;
+      co_return given;
+    }
+    CO_ASSIGN_OR_RETURN(Batch rows, read_.Take(rows_max - given));
+    given += rows.size();
+    position_ += std::ssize(rows);
+    if (given == rows_max) current_ = rows.back();
+    if (output != nullptr) CO_RETURN_IF_ERROR(co_await output->Rows(std::move(rows)));
+  }
+  state_ = State::kOpen;
+  co_return given;
+}
+
+Task<absl::StatusOr<uint64_t>> Portal::Scroll(Frame* frame, const syntax::Fetch* fetch,
+                                              Output* output) {
+  using Kind = syntax::Fetch::Kind;
+  const bool from_end = fetch->kind == Kind::kAbsolute && fetch->count < 0;
+  int64_t target = TargetOf(*fetch);
+  state_ = State::kClosed;  // After an error, it stays so.
+  while (has_more_ && (from_end || std::ssize(read_) < target)) {
+    CO_RETURN_IF_ERROR(co_await ReadBatch(frame, /*rows_wanted=*/0));
+  }
+  state_ = State::kOpen;
+  const int64_t rows = std::ssize(read_);
+  target = std::clamp<int64_t>(from_end ? rows + 1 + target : target, 0, rows + 1);
+  const int64_t origin = std::exchange(position_, target);
+
+  const int64_t step = target < origin ? -1 : 1;
+  const bool only_target = fetch->kind != Kind::kRows || target == origin;
+  int64_t next = only_target ? target : origin + step;
+  const bool on_row = target >= 1 && target <= rows;
+  const auto count = static_cast<uint64_t>(std::abs(target - next) + (on_row ? 1 : 0));
+  if (output == nullptr) co_return count;
+  CO_RETURN_IF_ERROR(co_await output->Columns(frame));
+  const auto take = [&] {
+    return read_.CopyOf(static_cast<size_t>(std::exchange(next, next + step) - 1));
+  };
+  for (uint64_t left = count; left > 0;) {
+    CO_ASSIGN_OR_RETURN(Batch batch, CollectBatch(left, take));
+    left -= batch.size();
+    CO_RETURN_IF_ERROR(co_await output->Rows(std::move(batch)));
+    CO_RETURN_IF_ERROR(co_await runtime::Yield());
+  }
+  co_return count;
+}
+
+}  // namespace sql

@@ -1,0 +1,148 @@
+#include "sql/commands/cursors/prepare_commands.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/function.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/transact.h"
+#include "sql/plan/bind/type_name.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Receives the result of the query that computes the arguments of EXECUTE.
+struct ArgumentRow final : SinkWithoutCopy {
+  Task<absl::Status> Columns(std::vector<OutputColumn> given) override {
+    columns = std::move(given);
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Rows(std::vector<Row> rows) override {
+    if (row.has_value() || rows.size() != 1) co_return NotOneRow();
+    row = std::move(rows.front());
+    co_return absl::OkStatus();
+  }
+  Task<absl::Status> Complete(std::string) override {
+    co_return row.has_value() ? absl::OkStatus() : NotOneRow();
+  }
+  static absl::Status NotOneRow() {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    "set-returning functions are not allowed in EXECUTE parameters");
+  }
+
+  std::vector<OutputColumn> columns;
+  std::optional<Row> row;
+};
+
+// Converts an EXECUTE argument to type `to`. Text is parsed, as it may be an untyped literal.
+absl::StatusOr<Datum> ToParameter(Type from, Datum value, const Type& to, const Frame& frame) {
+  if (value.is_null()) {
+    from = PlainTypeOf(to);
+  } else if (from == kTextType && (to.array || !IsText(to.id))) {
+    ASSIGN_OR_RETURN(value, FromText(to, value.text(), frame.format()));
+    from = PlainTypeOf(to);
+  }
+  if (SameKind(from, to) && !HasDomainChecks(to)) return value;
+  ParameterTypes none;
+  Resolver resolver(&none, &frame.catalog());
+  ASSIGN_OR_RETURN(const ExpressionPtr cast, resolver.Cast(MakeConstant(from, std::move(value)), to,
+                                                           CastContext::kAssignment, -1));
+  return Evaluate(*cast, {.session = &frame});
+}
+
+// Evaluates the arguments of the frame's EXECUTE, and makes them the parameters of `prepared`.
+Task<absl::Status> BindArguments(Frame* frame, BoundStatement* prepared) {
+  const auto& execute = frame->node<syntax::Execute>();
+  std::vector<Type> types = prepared->described->parameters;
+  const size_t count = execute.arguments == nullptr
+                           ? 0
+                           : std::get<syntax::Select>(execute.arguments->node).items.size();
+  if (count != types.size()) {
+    co_return SqlError(
+        {.sqlstate = sqlstate::kSyntaxError,
+         .message = absl::StrCat("wrong number of parameters for prepared statement \"",
+                                 execute.name, "\""),
+         .detail = absl::StrCat("Expected ", types.size(), " parameters but got ", count, ".")});
+  }
+  if (count == 0) co_return absl::OkStatus();
+  const BoundStatement query = frame->statement().Within(*execute.arguments);
+  ArgumentRow arguments;
+  CO_RETURN_IF_ERROR(co_await RunStatement(frame, &query, &arguments));
+  if (HasDefinedType(types)) {
+    CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, prepared));
+    types = PresentTypes(frame->catalog(), std::move(types));
+  }
+  for (size_t i = 0; i < count; ++i) {
+    CO_ASSIGN_OR_RETURN(Datum value, ToParameter(arguments.columns[i].type,
+                                                 std::move((*arguments.row)[i]), types[i], *frame));
+    prepared->parameters.push_back(std::move(value));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
+  const auto& prepare = frame->node<syntax::Prepare>();
+  CO_RETURN_IF_ERROR(statements->CheckNameFree(prepare.name));
+  BoundStatement inner{.parsed = frame->statement().parsed, .statement = prepare.statement.get()};
+  if (!prepare.types.empty()) CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+  for (const syntax::TypeName& written : prepare.types) {
+    CO_ASSIGN_OR_RETURN(Type type, BindType(frame->catalog(), written));
+    if (!IsVector(type)) type.modifier = -1;  // Parameters have no length or precision.
+    inner.types.push_back(type);
+  }
+  CO_ASSIGN_OR_RETURN(PreparedPtr statement,
+                      co_await MakePrepared(frame, std::move(inner), prepare.statement->text));
+  statement->from_sql = true;
+  statements->Add(prepare.name, std::move(statement));
+  co_return co_await sink->Complete("PREPARE");
+}
+
+Task<absl::Status> RunExecute(const PreparedStatements* statements, Frame* frame,
+                              ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const PreparedPtr statement,
+                      statements->Find(frame->node<syntax::Execute>().name));
+  BoundStatement inner = statement->bound;
+  CO_RETURN_IF_ERROR(frame->statement().CheckColumns(
+      inner.described->columns.value_or(std::vector<OutputColumn>())));
+  // The protocol can prepare an empty text, or an EXECUTE that names itself.
+  if (inner.parsed == nullptr) co_return co_await sink->Complete("EXECUTE");
+  if (std::holds_alternative<syntax::Execute>(inner.statement->node)) {
+    co_return NotSupported("EXECUTE of a prepared EXECUTE");
+  }
+  ++statement->uses;
+  CO_RETURN_IF_ERROR(co_await BindArguments(frame, &inner));
+  co_return co_await RunStatement(frame, &inner, sink);
+}
+
+Task<absl::StatusOr<StatementDescription>> DescribeExecute(const PreparedStatements* statements,
+                                                           Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const PreparedPtr statement,
+                      statements->Find(frame->node<syntax::Execute>().name));
+  co_return StatementDescription{.parameters = {}, .columns = statement->bound.described->columns};
+}
+
+Task<absl::Status> RunDeallocate(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
+  const std::string& name = frame->node<syntax::Deallocate>().name;
+  if (name.empty()) {
+    statements->CloseAll();
+    co_return co_await sink->Complete("DEALLOCATE ALL");
+  }
+  CO_RETURN_IF_ERROR(statements->Find(name).status());
+  statements->Close(name);
+  co_return co_await sink->Complete("DEALLOCATE");
+}
+
+}  // namespace sql

@@ -1,0 +1,26 @@
+// PREPARE, EXECUTE and DEALLOCATE.
+#ifndef SQL_COMMANDS_CURSORS_PREPARE_COMMANDS_H_
+#define SQL_COMMANDS_CURSORS_PREPARE_COMMANDS_H_
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/commands/cursors/prepared_statements.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+runtime::Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame,
+                                       ResultSink* sink);
+
+runtime::Task<absl::Status> RunExecute(const PreparedStatements* statements, Frame* frame,
+                                       ResultSink* sink);
+runtime::Task<absl::StatusOr<StatementDescription>> DescribeExecute(
+    const PreparedStatements* statements, Frame* frame);
+
+runtime::Task<absl::Status> RunDeallocate(PreparedStatements* statements, Frame* frame,
+                                          ResultSink* sink);
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_CURSORS_PREPARE_COMMANDS_H_

@@ -1,0 +1,71 @@
+// PreparedStatements: a session's prepared statements, whether the extended protocol or PREPARE
+// made them. The unnamed statement has the empty name.
+//
+// A statement keeps the parameter types and result columns that it was described with. Those types
+// may be altered meanwhile, and parameters are read with their present definitions.
+//
+// Concurrency: the session's loop.
+#ifndef SQL_COMMANDS_CURSORS_PREPARED_STATEMENTS_H_
+#define SQL_COMMANDS_CURSORS_PREPARED_STATEMENTS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+struct PreparedStatement {
+  BoundStatement bound;  // The statement and its description, without parameter values.
+  std::string text;
+  int64_t prepared_at = 0;  // When the statement was prepared, as a timestamptz.
+  bool from_sql = false;
+  int64_t uses = 0;
+  // The last catalog for which the description was found valid.
+  std::weak_ptr<const Catalog> checked_with = {};
+};
+using PreparedPtr = std::shared_ptr<PreparedStatement>;
+
+// Describes `bound` and fixes its parameter types and result columns for later runs.
+runtime::Task<absl::StatusOr<PreparedPtr>> MakePrepared(Frame* frame, BoundStatement bound,
+                                                        std::string text);
+
+// Brings the description up to date, before the client gets it or sends parameters for it. Fails
+// with 0A000 if the result columns of a query have changed. Running the query checks that again.
+runtime::Task<absl::Status> RevalidatePrepared(Frame* frame, PreparedPtr statement);
+
+class PreparedStatements {
+ public:
+  using ByName = std::map<std::string, PreparedPtr, std::less<>>;
+  const ByName& all() const { return statements_; }
+
+  // Fails with 26000 if the statement does not exist.
+  absl::StatusOr<PreparedPtr> Find(absl::string_view name) const;
+  // Fails with 42P05 if it does.
+  absl::Status CheckNameFree(absl::string_view name) const;
+
+  // Implements the protocol's Parse. `parsed` is the result of parsing `text`.
+  runtime::Task<absl::Status> Prepare(Frame* frame, std::string name, std::string text,
+                                      const ParsedText* parsed, std::vector<Type> types);
+  void Add(const std::string& name, PreparedPtr statement) {
+    statements_[name] = std::move(statement);
+  }
+  void Close(const std::string& name) { statements_.erase(name); }
+  void CloseAll() { statements_.clear(); }
+
+ private:
+  ByName statements_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_CURSORS_PREPARED_STATEMENTS_H_

@@ -1,0 +1,129 @@
+#include "sql/commands/explain.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "runtime/executor.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/query_run.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transact.h"
+#include "sql/plan/planner.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+std::vector<OutputColumn> ExplainColumns() { return {{.name = "QUERY PLAN", .type = kTextType}}; }
+
+std::string Milliseconds(runtime::Duration duration) {
+  return absl::StrFormat("%.3f ms", static_cast<double>(duration.count()) / 1e6);
+}
+
+// The plan's lines and the execution time that EXPLAIN ANALYZE measured.
+struct Explanation {
+  std::vector<std::string> lines;
+  runtime::Duration execution{};
+};
+
+Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
+  const auto& explain = frame->node<syntax::Explain>();
+  const BoundStatement query = frame->statement().Within(*explain.statement);
+  CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
+  CO_ASSIGN_OR_RETURN(const PlannedPtr plan,
+                      query.Plan(frame->visible_catalog(), &frame->session().database.sizes(),
+                                 frame->transaction()->isolation()));
+  const StepNote no_estimate = [](const Plan&) { return std::string(); };
+  result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
+  const auto& explain = frame->node<syntax::Explain>();
+  const BoundStatement query = frame->statement().Within(*explain.statement);
+  const runtime::MonotonicTime begun = runtime::Now();
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, &query, {.measure = true}));
+  for (bool more = true; more;) {
+    CO_ASSIGN_OR_RETURN(const Batch batch, co_await run->Next());
+    more = !batch.empty();
+  }
+  CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
+  result->execution = runtime::Now() - begun;
+  result->lines = Explain(run->plan(), [&](const Plan& step) {
+    const StepFigures& figures = run->figures().at(step.step);
+    if (!explain.timing) return absl::StrCat(" (actual rows=", figures.rows, ")");
+    return absl::StrCat(" (actual rows=", figures.rows, " time=", Milliseconds(figures.time), ")");
+  });
+  co_return absl::OkStatus();
+}
+
+// Adds the lines about the session's last commit, which took `length`.
+void ExplainCommit(const SessionState& session, runtime::Duration length,
+                   std::vector<std::string>* lines) {
+  if (!session.last_commit.has_value()) return;
+  lines->push_back(
+      absl::StrCat("Commit Time: ", Milliseconds(length), " at ", ExactText(*session.last_commit)));
+  for (const txn::TimelineStep& step : session.timeline) {
+    lines->push_back(absl::StrCat("  ", txn::StepName(step.kind), ": ", Milliseconds(step.length),
+                                  step.beside() ? " (beside these)" : ""));
+  }
+}
+
+}  // namespace
+
+Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
+  SessionState& session = frame->session();
+  const auto& explain = frame->node<syntax::Explain>();
+  if (explain.format != "text") {
+    co_return NotSupported(absl::StrCat("EXPLAIN in the format ", explain.format));
+  }
+  const BoundStatement query = frame->statement().Within(*explain.statement);
+  if (!query.IsQuery()) {
+    co_return NotSupported("EXPLAIN of other statements than SELECT, INSERT, UPDATE and DELETE");
+  }
+  const bool writes = explain.analyze && !query.IsPlainSelect();
+  Explanation result;
+  using Kind = BlockStep::Kind;
+  BlockStep step{.work = std::bind_front(explain.analyze ? &ExplainRun : &ExplainPlan, &result),
+                 .statement = &frame->statement(),
+                 .kind = explain.analyze ? Kind::kUnrepeatable : Kind::kLookup};
+  const runtime::MonotonicTime begun = runtime::Now();
+  const bool wanted = std::exchange(session.request.wants_timeline, explain.analyze);
+  const absl::Status done = co_await Transact(frame, std::move(step), writes, /*sink=*/nullptr);
+  session.request.wants_timeline = wanted;
+  CO_RETURN_IF_ERROR(done);
+  if (explain.analyze && explain.summary) {
+    result.lines.push_back(absl::StrCat("Execution Time: ", Milliseconds(result.execution)));
+    if (writes && !session.block.open() && frame->transaction() == nullptr) {
+      ExplainCommit(session, runtime::Now() - begun - result.execution, &result.lines);
+    }
+  }
+  std::vector<Row> rows;
+  rows.reserve(result.lines.size());
+  for (std::string& line : result.lines) rows.push_back({Datum(std::move(line))});
+  CO_RETURN_IF_ERROR(co_await sink->Columns(ExplainColumns()));
+  CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
+  co_return co_await sink->Complete("EXPLAIN");
+}
+
+Task<absl::StatusOr<StatementDescription>> DescribeExplain(Frame* frame) {
+  const BoundStatement query = frame->statement().Within(*frame->node<syntax::Explain>().statement);
+  StatementDescription description;
+  if (query.IsQuery()) {
+    CO_ASSIGN_OR_RETURN(description, co_await DescribeStatement(frame, &query));
+  }
+  description.columns = ExplainColumns();
+  co_return description;
+}
+
+}  // namespace sql

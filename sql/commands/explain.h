@@ -1,0 +1,17 @@
+// EXPLAIN and EXPLAIN ANALYZE.
+#ifndef SQL_COMMANDS_EXPLAIN_H_
+#define SQL_COMMANDS_EXPLAIN_H_
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+runtime::Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink);
+runtime::Task<absl::StatusOr<StatementDescription>> DescribeExplain(Frame* frame);
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_EXPLAIN_H_

@@ -1,0 +1,22 @@
+#include "sql/commands/schema/maintenance.h"
+
+#include "runtime/status_macros.h"
+#include "sql/define/named_objects.h"
+#include "sql/frame/transact.h"
+
+namespace sql {
+
+using runtime::Task;
+
+Task<absl::Status> RunMaintenance(Frame* frame, ResultSink* sink) {
+  const auto& command = frame->node<syntax::Maintenance>();
+  CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+  for (const syntax::Maintenance::Target& target : command.targets) {
+    CO_RETURN_IF_ERROR(CheckMaintenanceTarget(target, *frame));
+  }
+  if (command.analyze)
+    CO_RETURN_IF_ERROR(co_await frame->session().database.shared().CountAllTables());
+  co_return co_await sink->Complete(command.tag);
+}
+
+}  // namespace sql

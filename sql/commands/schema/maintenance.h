@@ -1,0 +1,16 @@
+// VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT. The store compacts itself, so only ANALYZE has
+// work to do after the names are checked.
+#ifndef SQL_COMMANDS_SCHEMA_MAINTENANCE_H_
+#define SQL_COMMANDS_SCHEMA_MAINTENANCE_H_
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+runtime::Task<absl::Status> RunMaintenance(Frame* frame, ResultSink* sink);
+
+}  // namespace sql
+
+#endif  // SQL_COMMANDS_SCHEMA_MAINTENANCE_H_

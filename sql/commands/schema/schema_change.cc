@@ -1,0 +1,229 @@
+#include "sql/commands/schema/schema_change.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/schema/roles.h"
+#include "sql/commands/schema/table_lock.h"
+#include "sql/frame/query_run.h"
+#include "sql/frame/run_statement.h"
+#include "sql/frame/settings/stored_defaults.h"
+#include "sql/frame/shared/cluster_sessions.h"
+#include "sql/frame/transact.h"
+#include "sql/plan/planner.h"
+#include "sql/syntax/schema_statement.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kBusyTablePoll = std::chrono::milliseconds(50);
+// A transaction with locks waits only this long for another's build, which may be waiting for it.
+constexpr runtime::Duration kBusyTableWaitMax = std::chrono::seconds(5);
+
+// As in PostgreSQL, a table cannot change under the session's queries or deferred checks.
+absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Portals& portals) {
+  // ALTER TYPE changes the tables that use the type, but none of their rows.
+  const auto* const alter = syntax::CommandAs<syntax::AlterTable>(*frame.statement().statement);
+  if (alter != nullptr &&
+      (alter->kind == syntax::ObjectKind::kType || alter->kind == syntax::ObjectKind::kDomain)) {
+    return absl::OkStatus();
+  }
+  for (const auto& [id, object] : step.changes) {
+    const Table* const table = step.before->FindTable(id);
+    if (table == nullptr) continue;
+    const bool is_read = portals.IsReading(id) || frame.IsUsedByCaller(id);
+    if (!is_read && !frame.transaction()->pending_checks()->Concerns(id)) continue;
+    return SqlError(sqlstate::kObjectInUse,
+                    absl::StrCat("cannot ", frame.node<syntax::SchemaChange>().tag, " \"",
+                                 table->name, "\" because it ",
+                                 is_read ? "is being used by active queries in this session"
+                                         : "has pending trigger events"));
+  }
+  return absl::OkStatus();
+}
+
+// Whether the step changes something, but only objects that the transaction has created.
+bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
+  const auto is_new = [&committed](TableId id) { return committed.Find(id) == nullptr; };
+  return !step.changes.empty() && step.edit.notices.empty() &&
+         std::ranges::all_of(step.affected, is_new) &&
+         std::ranges::all_of(step.changes, is_new, &CatalogChanges::value_type::first);
+}
+
+// Makes later changes of the same tables wait, instead of failing at their commit.
+Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
+  bool locked = false;
+  for (const auto& change : step->changes) {
+    const TableId id = change.first;
+    const Table* const table = transaction->migration().catalog().committed()->FindTable(id);
+    if (table == nullptr || !table->is_relation()) continue;
+    CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
+    locked = true;
+  }
+  // The previous holder may have changed a table. This statement can still be retried for that.
+  if (locked) co_return (co_await transaction->Catalog()).status();
+  co_return absl::OkStatus();
+}
+
+// A database cannot be dropped or renamed under its sessions.
+Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Statement* statement,
+                                   LoopShared* database, const SessionFacts* session) {
+  const auto* const drop = syntax::CommandAs<syntax::Drop>(*statement);
+  for (const auto& change : step->changes) {
+    const Object* const old = step->before->FindDatabase(change.first);
+    if (old == nullptr) continue;
+    if (drop != nullptr && drop->force) {
+      co_await TerminateSessionsIn(old->name, database);
+    } else if (change.second == nullptr || change.second->name != old->name) {
+      CO_RETURN_IF_ERROR(co_await AwaitNoSessionsIn(old->name, database, session));
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+// Waits while another transaction runs an online build on one of the statement's tables.
+Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame) {
+  SessionState& session = frame->session();
+  SqlTransaction* const transaction = frame->transaction();
+  const BoundStatement& bound = frame->statement();
+  const auto define = [&] {
+    return transaction->migration().Define(
+        bound.statement, {.catalog = &frame->catalog(),
+                          .session = frame,
+                          .parameter_types = PresentTypes(frame->catalog(), bound.types),
+                          .temporary_schema = [&session] { return session.TemporarySchema(); },
+                          .database_aliases = session.database_aliases,
+                          .check_setting = std::bind_front(CheckStoredDefault, frame)});
+  };
+  // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
+  if (transaction->begun() && !transaction->migration().catalog().changes().empty()) {
+    const TransactionCatalog& known = transaction->migration().catalog();
+    frame->UseCatalog(known.current());
+    absl::StatusOr<SchemaStep> step = co_await define();
+    if (step.ok() && ChangesOnlyNewObjects(*step, *known.committed())) co_return step;
+    if (step.ok()) transaction->migration().Discard(*step);
+  }
+  const std::optional<runtime::Duration> timeout = session.settings.effects().lock_timeout;
+  for (runtime::Duration waited{};; waited += kBusyTablePoll) {
+    CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
+    Migration& migration = transaction->migration();
+    CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());
+    const Table* const busy = migration.FindBusyTable(step);
+    if (busy == nullptr) co_return step;
+    migration.Discard(step);
+    if (timeout.has_value() && waited >= *timeout) {
+      co_return SqlError(sqlstate::kLockNotAvailable, "canceling statement due to lock timeout");
+    }
+    if ((transaction->begun() || migration.builds().claim() != 0) && waited >= kBusyTableWaitMax) {
+      co_return absl::AbortedError(
+          absl::StrCat("another transaction is changing table \"", busy->name, "\""));
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kBusyTablePoll));
+  }
+}
+
+// Makes the step a part of the transaction's catalog, and checks or converts the rows.
+Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
+  SessionState& session = frame->session();
+  Migration& migration = frame->transaction()->migration();
+  RowJobContext context{.before = frame->visible_catalog(),
+                        .after = nullptr,
+                        .session = frame,
+                        .views = session.views,
+                        .memory = frame->memory_limits(),
+                        .progress = &session.record.index};
+  migration.Apply(*step);
+  frame->UseCatalog(migration.catalog().current());
+  context.after = frame->visible_catalog();
+  size_t online_rows = 0;
+  std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
+  CO_RETURN_IF_ERROR(co_await migration.Execute(step, std::move(context), online_rows));
+  frame->transaction()->Begin();
+  co_return co_await LockChangedTables(step, frame->transaction());
+}
+
+// Runs the INSERT of CREATE TABLE AS or REFRESH, and returns its number of rows.
+Task<absl::StatusOr<uint64_t>> Populate(Frame* frame, const syntax::Statement* statement) {
+  const BoundStatement insert = frame->statement().Within(*statement);
+  QueryOptions options;
+  options.planner = [&insert](const Frame& planning) {
+    return PlanPopulation(*insert.statement, planning.visible_catalog(),
+                          PresentTypes(planning.catalog(), insert.types),
+                          planning.transaction()->isolation());
+  };
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, &insert, std::move(options)));
+  // Without RETURNING, the first batch is the last.
+  CO_RETURN_IF_ERROR((co_await run->Next()).status());
+  co_return run->rows_changed();
+}
+
+Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink* sink) {
+  SessionState& session = frame->session();
+  const syntax::Statement* const statement = frame->statement().statement;
+  // The claim of an online build must differ from an earlier attempt's.
+  session.inputs.UseFreshRandom();
+  frame->transaction()->SetLockTimeout(session.settings.effects().lock_timeout);
+  CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(frame));
+  CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
+  CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
+  if (const std::string& feature = step.edit.feature_of_level_2; !feature.empty()) {
+    CO_RETURN_IF_ERROR(
+        co_await session.database.world().level().Require(runtime::Level::k2, feature));
+  }
+  CO_RETURN_IF_ERROR(co_await UpdateRoles(frame));
+  for (const std::string& role : step.edit.required_roles) {
+    CO_RETURN_IF_ERROR(co_await RequireRole(frame, role));
+  }
+  std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
+
+  std::string tag = frame->node<syntax::SchemaChange>().tag;
+  if (!step.changes.empty() || !step.affected.empty() || step.edit.placement) {
+    CO_RETURN_IF_ERROR(co_await ExecuteStep(frame, &step));
+    if (const auto& population = step.edit.population) {
+      CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await Populate(frame, population->insert.get()));
+      if (population->reports_rows) tag = absl::StrCat("SELECT ", rows);
+    }
+  }
+  co_return co_await sink->Complete(std::move(tag));
+}
+
+}  // namespace
+
+Task<absl::Status> RunSchemaChange(const Portals* portals, Frame* frame, ResultSink* sink) {
+  BlockStep step{.work = std::bind_front(&ChangeSchema, portals), .statement = &frame->statement()};
+  return Transact(frame, std::move(step), /*writes=*/true, sink);
+}
+
+// Only CREATE TABLE AS can have parameters.
+Task<absl::StatusOr<StatementDescription>> DescribeSchemaChange(Frame* frame) {
+  const BoundStatement& bound = frame->statement();
+  const auto* const create = syntax::CommandAs<syntax::CreateTableAs>(*bound.statement);
+  if (create == nullptr || create->materialized_view || bound.statement->parameters == 0) {
+    co_return StatementDescription();
+  }
+  CO_ASSIGN_OR_RETURN(const auto parsed, co_await ParseText(frame, create->query.text));
+  BoundStatement query = BoundStatement::Of(parsed->front());
+  query.types = bound.types;
+  CO_ASSIGN_OR_RETURN(StatementDescription description, co_await DescribeStatement(frame, &query));
+  description.columns.reset();
+  co_return description;
+}
+
+}  // namespace sql

@@ -1,0 +1,143 @@
+#include "sql/commands/schema/table_lock.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/frame/settings/search_path.h"
+#include "sql/frame/transact.h"
+#include "sql/rows/row_codec.h"
+#include "sql/types/error.h"
+#include "storage/key_encoding.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+using TableLockMode = syntax::LockTable::Mode;
+
+// Shards do not report that a request waits for a lock, so NOWAIT gives up after this time.
+constexpr runtime::Duration kNowaitTimeout = std::chrono::milliseconds(500);
+
+struct TableLock {
+  TableId table;
+  TableLockMode mode;
+};
+
+// A marker key, with the weakest table lock modes that lock it shared and exclusively.
+struct LockMarker {
+  const char* name;
+  TableLockMode shared_from;
+  TableLockMode exclusive_from;
+};
+constexpr LockMarker kLockMarkers[] = {
+    {"a", TableLockMode::kAccessShare, TableLockMode::kAccessExclusive},
+    {"b", TableLockMode::kRowShare, TableLockMode::kExclusive},
+    {"c", TableLockMode::kRowExclusive, TableLockMode::kShareRowExclusive},
+};
+
+txn::KeyRange MarkerRange(TableId table, const std::string& name) {
+  return storage::PrefixRange(IndexPrefix(table, IndexId(0)) + name);
+}
+
+// `catalog` has the table, and `transaction` is not a snapshot.
+Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
+                                 SqlTransaction* transaction) {
+  const auto exclusive_from = [&](TableLockMode mode) {
+    return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
+  };
+  const auto mark = [&](const std::string& name, RowLock how) {
+    return transaction->Lock(MarkerRange(lock.table, name), how);
+  };
+  const Table& table = *catalog->FindTable(lock.table);
+  if (table.kind == Table::Kind::kView) {
+    for (const Dependency& used : table.view->query.uses) {
+      const Table* const inner = catalog->FindTable(used.object);
+      if (inner == nullptr || inner == &table || inner->is_type()) continue;
+      CO_RETURN_IF_ERROR(co_await TakeTableLock({used.object, lock.mode}, catalog, transaction));
+    }
+  }
+  for (const LockMarker& marker : kLockMarkers) {
+    if (lock.mode < marker.shared_from) break;
+    CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
+  }
+  // SHARE excludes the two modes below it by locking the range that holds their keys. ROW EXCLUSIVE
+  // does not exclude itself, so each transaction has its own key there.
+  if (lock.mode == TableLockMode::kRowExclusive) {
+    CO_RETURN_IF_ERROR(
+        co_await mark("dr" + txn::ToText(*transaction->id()) + ";", RowLock::kExclusive));
+  } else if (lock.mode == TableLockMode::kShareUpdateExclusive) {
+    CO_RETURN_IF_ERROR(co_await mark("du", RowLock::kExclusive));
+  } else if (lock.mode == TableLockMode::kShare) {
+    CO_RETURN_IF_ERROR(co_await mark("d", RowLock::kShared));
+  }
+  if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
+  for (const Index& index : table.indexes) {
+    txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
+    CO_RETURN_IF_ERROR(
+        co_await transaction->Lock(std::move(entries), exclusive_from(TableLockMode::kExclusive)));
+    // Locking the primary index stops all writers. Only readers can bypass it through other
+    // indexes.
+    if (lock.mode < TableLockMode::kExclusive) break;
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
+  const auto& lock = frame->node<syntax::LockTable>();
+  SqlTransaction* transaction = frame->transaction();
+  // ACCESS SHARE only keeps a table readable, and a snapshot does that without a lock.
+  const bool needs_locks = !transaction->is_snapshot() || lock.mode != TableLockMode::kAccessShare;
+  if (needs_locks) transaction = &frame->block().lock_holder();
+  transaction->SetLockTimeout(lock.nowait ? kNowaitTimeout
+                                          : frame->settings().effects().lock_timeout);
+  CO_ASSIGN_OR_RETURN(const auto catalog, co_await transaction->Catalog());
+  frame->UseCatalog(catalog);
+  for (const syntax::Name& name : lock.tables) {
+    CO_ASSIGN_OR_RETURN(const Table* const table, ResolveTable(frame->catalog(), name, -1));
+    if (table->sequence || table->is_type() || table->is_materialized_view()) {
+      co_return SqlError(sqlstate::kWrongObjectType,
+                         absl::StrCat("cannot lock relation \"", table->name, "\""));
+    }
+    if (!needs_locks) continue;
+    const TableLock wanted{.table = table->id, .mode = lock.mode};
+    const absl::Status taken = co_await TakeTableLock(wanted, catalog.get(), transaction);
+    if (lock.nowait && HasState(taken, sqlstate::kLockNotAvailable)) {
+      co_return SqlError(sqlstate::kLockNotAvailable,
+                         absl::StrCat("could not obtain lock on relation \"", table->name, "\""));
+    }
+    CO_RETURN_IF_ERROR(taken);
+  }
+  if (!needs_locks) co_return co_await transaction->FixSnapshot();
+  // The previous holder may have changed a table. This statement can still be retried for that.
+  co_return (co_await transaction->Catalog()).status();
+}
+
+}  // namespace
+
+Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink) {
+  // A new attempt of a snapshot would not renew the transaction that holds its locks. So the work
+  // runs in the block's transaction directly, and not as a step that could be repeated.
+  SqlTransaction* const transaction = frame->block().transaction();
+  const bool once = transaction->is_snapshot() &&
+                    frame->node<syntax::LockTable>().mode != TableLockMode::kAccessShare;
+  if (once) {
+    Frame locking(frame, &frame->statement(), transaction);
+    CO_RETURN_IF_ERROR(co_await LockNamedTables(&locking, sink));
+  } else {
+    BlockStep step{.work = &LockNamedTables, .statement = &frame->statement()};
+    CO_RETURN_IF_ERROR(co_await Transact(frame, std::move(step), /*writes=*/true, sink));
+  }
+  co_return co_await sink->Complete("LOCK TABLE");
+}
+
+Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction) {
+  return transaction->Lock(MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
+}
+
+}  // namespace sql

@@ -1,0 +1,43 @@
+#include "sql/commands/set_constraints.h"
+
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/exec/write/pending_checks.h"
+#include "sql/frame/transact.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Without a transaction that can write, it only checks the names.
+Task<absl::Status> ApplyConstraintModes(Frame* frame, ResultSink*) {
+  SqlTransaction* const transaction = frame->transaction();
+  CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+  PendingChecks none;
+  const bool writable = transaction != nullptr && !transaction->is_snapshot();
+  if (writable) transaction->Begin();
+  const CheckContext context{
+      .rows = transaction, .catalog = &frame->catalog(), .format = &frame->format()};
+  PendingChecks* const checks = writable ? transaction->pending_checks() : &none;
+  co_return co_await checks->Set(context, &frame->node<syntax::SetConstraints>());
+}
+
+}  // namespace
+
+Task<absl::Status> RunSetConstraints(Frame* frame, ResultSink* sink) {
+  if (frame->block().open() || frame->transaction() != nullptr) {
+    BlockStep step{.work = &ApplyConstraintModes, .statement = &frame->statement()};
+    CO_RETURN_IF_ERROR(co_await Transact(frame, std::move(step), /*writes=*/true, sink));
+  } else {
+    frame->Warn(sqlstate::kNoActiveTransaction,
+                "SET CONSTRAINTS can only be used in transaction blocks");
+    CO_RETURN_IF_ERROR(co_await ApplyConstraintModes(frame, sink));
+  }
+  co_return co_await sink->Complete("SET CONSTRAINTS");
+}
+
+}  // namespace sql
