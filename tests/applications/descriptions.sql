@@ -11,7 +11,8 @@
 \d customers_id_seq
 \d emails
 \d unpaid
-\d totals
+\d+ totals
+\d+ debtors
 \dd
 SELECT * FROM pg_sequences ORDER BY sequencename;
 SELECT * FROM pg_indexes WHERE schemaname <> 'pg_catalog' ORDER BY indexname;
