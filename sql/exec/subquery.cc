@@ -119,6 +119,7 @@ class LateralJoinCursor final : public Cursor {
           if (left_rows_.empty()) break;
         }
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[next_left_], &context_));
+        for (const size_t slot : plan_.unneeded) left_rows_[next_left_][slot] = Datum();
         joined_.Begin(std::move(left_rows_[next_left_++]));
         subquery_ = OpenPlan(*plan_.subquery, &context_);
       }

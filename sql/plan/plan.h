@@ -323,6 +323,9 @@ struct LateralJoinPlan {
   PlanPtr subquery;
   std::vector<SubqueryArgument> arguments;
   ExpressionPtr condition = {};
+  // Input columns that no later step reads. They become null, so that a document is not sorted or
+  // stored with each of its elements.
+  std::vector<size_t> unneeded = {};
 };
 
 // --- Writes ---

@@ -302,6 +302,9 @@ Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relat
                        .input = std::move(left.plan),
                        .subquery = std::move(query.plan),
                        .arguments = ArgumentsOf(frame, left.layout)};
+  for (size_t slot = 0; slot < left.layout.size(); ++slot) {
+    if (!inside.attributes.Has(left.layout[slot])) plan.unneeded.push_back(slot);
+  }
   Layout layout = std::move(left.layout);
   layout.insert(layout.end(), query.layout.begin(), query.layout.end());
   if (!conditions.empty()) plan.condition = MakeAnd(Lower(conditions, layout));
