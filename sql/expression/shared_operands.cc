@@ -1,5 +1,6 @@
 #include "sql/expression/shared_operands.h"
 
+#include <memory>
 #include <utility>
 
 #include "runtime/status_macros.h"

@@ -70,6 +70,7 @@ class NodePrinter {
   Piece operator()(const syntax::DistinctFrom& node) const;
   Piece operator()(const syntax::InList& node) const;
   Piece operator()(const syntax::Case& node) const;
+  Piece operator()(const syntax::Between& node) const;
   Piece operator()(const syntax::Special& node) const;
   Piece operator()(const syntax::Cast& node) const;
   Piece operator()(const syntax::Subquery& node) const;
@@ -293,6 +294,16 @@ Piece NodePrinter::operator()(const syntax::InList& node) const {
     if (rows.size() <= kNestedMax) terms = {join_.Connect(std::move(terms), connective)};
   }
   return join_.Connect(std::move(terms), connective);
+}
+
+Piece NodePrinter::operator()(const syntax::Between& node) const {
+  const auto text = [&](const syntax::ExpressionPtr& part) {
+    return Parenthesized(Shown(*part).text);
+  };
+  return join_.Operation(
+      absl::StrCat(text(node.operand), node.symmetric ? " BETWEEN SYMMETRIC " : " BETWEEN ",
+                   text(node.low), " AND ", text(node.high)),
+      Shape::kLoose);
 }
 
 Piece NodePrinter::operator()(const syntax::Case& node) const {

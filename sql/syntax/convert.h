@@ -38,8 +38,8 @@ class Conversion {
   // A node's position in the text of the statement.
   int At(int32_t location) const { return location < 0 ? -1 : std::max(0, location - start_); }
 
-  // Counts an expression against a limit. BETWEEN duplicates its operand, so nested BETWEENs would
-  // grow exponentially.
+  // Counts an expression against a limit. Some are converted several times, such as the operand of
+  // BETWEEN and a named window.
   absl::Status CountExpression();
 
   absl::Status SeeParameter(int32_t number, int position);
@@ -68,6 +68,8 @@ class Conversion {
     const size_t outer_;
   };
 
+  // How deeply BETWEEN nests in the expressions that were converted since this was reset.
+  int between_depth = 0;
   // The WINDOW clause of the query that is being converted.
   PgNodes windows = {};
   // Collected for Statement::functions and Statement::names_with_database.

@@ -167,7 +167,9 @@ absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& written, absl::string_view 
     return NotSupported("COPY with a file of the server (COPY ... STDIN and STDOUT are)",
                         copy.position);
   }
-  if (written.where_clause != nullptr) return NotSupported("COPY ... WHERE", copy.position);
+  if (written.where_clause != nullptr) {
+    ASSIGN_OR_RETURN(copy.where, ToExpression(written.where_clause, conversion));
+  }
   copy.columns = ToStrings(List(written.n_attlist, written.attlist));
   if (written.query != nullptr) {
     ASSIGN_OR_RETURN(std::unique_ptr<Select> select, ToSelect(written.query, "COPY", conversion));

@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -51,25 +53,29 @@ absl::StatusOr<std::string> OperatorName(PgNodes nodes, int position) {
   return name.back();
 }
 
-Converted Compare(absl::string_view operator_name, const PgQuery__Node* left,
-                  const PgQuery__Node* right, int position, Conversion* conversion) {
-  ASSIGN_OR_RETURN(ExpressionPtr converted_left, ToExpression(left, conversion));
-  ASSIGN_OR_RETURN(ExpressionPtr converted_right, ToExpression(right, conversion));
-  return MakeExpression(Operator{.name = std::string(operator_name),
-                                 .left = std::move(converted_left),
-                                 .right = std::move(converted_right)},
-                        position);
-}
+// The operand and the two bounds of a BETWEEN. Each use after the first converts the part again.
+struct BetweenParts {
+  std::array<const PgQuery__Node*, 3> written;
+  std::array<ExpressionPtr, 3> converted = {};
+
+  Converted Take(size_t part, Conversion* conversion) {
+    if (converted[part] != nullptr) return std::move(converted[part]);
+    return ToExpression(written[part], conversion);
+  }
+};
 
 // Rewrites a BETWEEN x AND y to a >= x AND a <= y, as PostgreSQL does. NOT BETWEEN becomes a < x OR
-// a > y.
-Converted Between(const PgQuery__Node* operand, const PgQuery__Node* low, const PgQuery__Node* high,
-                  bool negated, int position, Conversion* conversion) {
+// a > y. `low` is the number of the part that is x.
+Converted ToComparisons(BetweenParts* parts, size_t low, bool negated, int position,
+                        Conversion* conversion) {
   Expressions terms;
-  ASSIGN_OR_RETURN(terms.emplace_back(),
-                   Compare(negated ? "<" : ">=", operand, low, position, conversion));
-  ASSIGN_OR_RETURN(terms.emplace_back(),
-                   Compare(negated ? ">" : "<=", operand, high, position, conversion));
+  for (const auto& [name, bound] :
+       {std::pair(negated ? "<" : ">=", low), std::pair(negated ? ">" : "<=", 3 - low)}) {
+    ASSIGN_OR_RETURN(ExpressionPtr left, parts->Take(0, conversion));
+    ASSIGN_OR_RETURN(ExpressionPtr right, parts->Take(bound, conversion));
+    terms.push_back(MakeExpression(
+        Operator{.name = name, .left = std::move(left), .right = std::move(right)}, position));
+  }
   if (negated) return MakeExpression(Or{std::move(terms)}, position);
   return MakeExpression(And{std::move(terms)}, position);
 }
@@ -81,13 +87,25 @@ Converted FromBetween(const PgQuery__AExpr& between, Conversion* conversion) {
                        between.kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN_SYM;
   const bool symmetric = between.kind == PG_QUERY__A__EXPR__KIND__AEXPR_BETWEEN_SYM ||
                          between.kind == PG_QUERY__A__EXPR__KIND__AEXPR_NOT_BETWEEN_SYM;
-  ASSIGN_OR_RETURN(ExpressionPtr first, Between(between.lexpr, bounds.items[0], bounds.items[1],
-                                                negated, position, conversion));
+  BetweenParts parts{.written = {between.lexpr, bounds.items[0], bounds.items[1]}};
+  const int depth_before = std::exchange(conversion->between_depth, 0);
+  for (size_t i = 0; i < parts.written.size(); ++i) {
+    ASSIGN_OR_RETURN(parts.converted[i], ToExpression(parts.written[i], conversion));
+  }
+  const int depth = conversion->between_depth + 1;
+  conversion->between_depth = std::max(depth_before, depth);
+  constexpr int kRewrittenDepthMax = 2;
+  if (depth > kRewrittenDepthMax) {
+    auto& [operand, low, high] = parts.converted;
+    ExpressionPtr kept = MakeExpression(
+        Between{std::move(operand), std::move(low), std::move(high), symmetric}, position);
+    return negated ? MakeExpression(Not{std::move(kept)}, position) : std::move(kept);
+  }
+  ASSIGN_OR_RETURN(ExpressionPtr first, ToComparisons(&parts, 1, negated, position, conversion));
   if (!symmetric) return first;
   Expressions both;
   both.push_back(std::move(first));
-  ASSIGN_OR_RETURN(both.emplace_back(), Between(between.lexpr, bounds.items[1], bounds.items[0],
-                                                negated, position, conversion));
+  ASSIGN_OR_RETURN(both.emplace_back(), ToComparisons(&parts, 2, negated, position, conversion));
   if (negated) return MakeExpression(And{std::move(both)}, position);
   return MakeExpression(Or{std::move(both)}, position);
 }

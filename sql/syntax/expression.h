@@ -142,6 +142,15 @@ struct ArrayComparison {
   ExpressionPtr array;
 };
 
+// `operand BETWEEN low AND high`. As in PostgreSQL, BETWEEN usually becomes two comparisons. Only
+// one that contains nested BETWEENs stays, because repeating its operand would double them all.
+struct Between {
+  ExpressionPtr operand;
+  ExpressionPtr low;
+  ExpressionPtr high;
+  bool symmetric = false;
+};
+
 struct And {
   Expressions terms;
 };
@@ -252,7 +261,7 @@ struct Expression {
   using Node = std::variant<Literal, ColumnName, Star, Parameter, FunctionCall, Operator,
                             ArrayComparison, And, Or, Not, IsTest, DistinctFrom, InList, Case,
                             Special, CurrentValue, Cast, Collate, Subquery, ArrayOf, RowOf,
-                            Subscript, Field, DefaultValue, TypedValue, ColumnKey>;
+                            Subscript, Field, DefaultValue, TypedValue, ColumnKey, Between>;
 
   Expression(Node node, int position);
   ~Expression();

@@ -44,6 +44,7 @@ auto Members(DistinctFrom& n) { return std::tie(n.negated, n.left, n.right); }
 auto Members(InList& n) { return std::tie(n.negated, n.operand, n.values); }
 auto Members(Case::When& n) { return std::tie(n.condition, n.result); }
 auto Members(Case& n) { return std::tie(n.operand, n.whens, n.otherwise); }
+auto Members(Between& n) { return std::tie(n.operand, n.low, n.high, n.symmetric); }
 auto Members(Special& n) { return std::tie(n.kind, n.arguments); }
 auto Members(CurrentValue& n) { return std::tie(n.name, n.precision); }
 auto Members(Cast& n) { return std::tie(n.operand, n.type, n.implicit); }

@@ -189,6 +189,7 @@ struct Copy {
   std::vector<std::pair<std::string, std::string>> options = {};
   // Options that name columns, such as "force_quote". An empty list stands for *.
   std::vector<std::pair<std::string, std::vector<std::string>>> column_options = {};
+  ExpressionPtr where = {};  // COPY FROM stores only the rows for which it holds. It may be null.
   int position = -1;
 };
 

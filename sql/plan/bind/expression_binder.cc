@@ -490,6 +490,25 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayComp
                                                  std::move(array), position);
 }
 
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Between& node,
+                                                         int position) {
+  SharedOperands shared;
+  std::vector<ExpressionPtr> parts;
+  for (const syntax::ExpressionPtr* part : {&node.operand, &node.low, &node.high}) {
+    ASSIGN_OR_RETURN(const ExpressionPtr bound, Bind(**part));
+    parts.push_back(parts.empty() || node.symmetric ? shared.Share(bound) : bound);
+  }
+  const auto within = [&](const ExpressionPtr& low, const ExpressionPtr& high) -> Bound {
+    ASSIGN_OR_RETURN(ExpressionPtr above, Compare(">=", {parts[0]}, {low}, position));
+    ASSIGN_OR_RETURN(ExpressionPtr below, Compare("<=", {parts[0]}, {high}, position));
+    return MakeAnd({std::move(above), std::move(below)});
+  };
+  ASSIGN_OR_RETURN(const ExpressionPtr as_written, within(parts[1], parts[2]));
+  if (!node.symmetric) return shared.Around(as_written);
+  ASSIGN_OR_RETURN(const ExpressionPtr turned, within(parts[2], parts[1]));
+  return shared.Around(MakeExpression(kBooleanType, OrExpression{{as_written, turned}}));
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::InList& node, int position) {
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> operand, BindRow(*node.operand));
   ExpressionPtr in;

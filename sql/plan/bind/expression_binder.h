@@ -110,6 +110,7 @@ class ExpressionBinder {
   Bound BindNode(const syntax::Parameter& node, int position);
   Bound BindNode(const syntax::Operator& node, int position);
   Bound BindNode(const syntax::ArrayComparison& node, int position);
+  Bound BindNode(const syntax::Between& node, int position);
   Bound BindNode(const syntax::And& node, int position);
   Bound BindNode(const syntax::Or& node, int position);
   Bound BindNode(const syntax::Not& node, int position);

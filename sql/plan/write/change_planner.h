@@ -93,6 +93,8 @@ class ChangePlanner {
   absl::StatusOr<Step> PlanValues(const syntax::Insert& insert,
                                   const std::vector<syntax::Expressions>& rows);
   absl::StatusOr<InsertPlan::Conflict> PlanConflict(const syntax::Insert& insert);
+  // Binds the WHERE of COPY FROM, which sees the new row with its defaults.
+  absl::StatusOr<ExpressionPtr> BindCopyCondition(const syntax::Copy& copy);
 
   Binding& binding_;
   const Role role_;

@@ -303,10 +303,35 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
     ASSIGN_OR_RETURN(row[i], binding_.resolver().WithDomainChecks(binding_.Ref(first_ + i)));
   }
   RETURN_IF_ERROR(AddDefaults(&row));
+  Step rows = planner_.Project(planner_.MakeStep(std::move(placeholder), given, 1), Named(row));
+  if (copy.where != nullptr) {
+    ASSIGN_OR_RETURN(const ExpressionPtr condition, BindCopyCondition(copy));
+    rows.layout = RowLayout(table(), first_);
+    rows = planner_.Filter(std::move(rows), {condition});
+  }
   auto plan = NewPlan<InsertPlan>();
-  plan.input =
-      planner_.Project(planner_.MakeStep(std::move(placeholder), given, 1), Named(row)).plan;
+  plan.input = rows.plan;
   return Finish(std::move(plan), 1, {}, {});
+}
+
+absl::StatusOr<ExpressionPtr> ChangePlanner::BindCopyCondition(const syntax::Copy& copy) {
+  Scope scope(nullptr, &with_);
+  Found found;
+  RETURN_IF_ERROR(target_->AddTo(&scope, copy.table, first_, &found).status());
+  const Clause clause{
+      .name = "COPY FROM WHERE conditions", .condition_name = "WHERE", .subqueries = false};
+  ASSIGN_OR_RETURN(ExpressionPtr condition,
+                   ExpressionBinder(&binding_, &scope, clause, &found).BindCondition(*copy.where));
+  const AttributeSet used = AttributesOf(*condition);
+  for (size_t i = 0; i < table().columns.size(); ++i) {
+    const Column& column = table().columns[i];
+    if (!column.generated() || !used.Has(first_ + i)) continue;
+    return SqlError(
+        {.sqlstate = sqlstate::kInvalidColumnReference,
+         .message = "generated columns are not supported in COPY FROM WHERE conditions",
+         .detail = absl::StrCat("Column \"", column.name, "\" is a generated column.")});
+  }
+  return condition;
 }
 
 }  // namespace sql

@@ -3,6 +3,7 @@ add_isochron_test(
   SOURCES
     aggregates_test.cc
     catalog_functions_test.cc
+    evaluator_test.cc
     fold_test.cc
     format_answers_test.cc
     number_answers_test.cc

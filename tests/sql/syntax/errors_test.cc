@@ -98,10 +98,10 @@ TEST(Nesting, HasRoomForLongLists) {
   }
 }
 
-TEST(Between, DeepNestingIsRefused) {
+TEST(Between, DeepNestingDoesNotRepeatItsOperands) {
   const std::string text =
       absl::StrCat("select ", Repeated(60, "(", "a", " between symmetric 1 and 2)"));
-  EXPECT_EQ(ReportOf(Parse(text).status()).sqlstate, "54001");
+  EXPECT_EQ(Parse(text).status(), absl::OkStatus());
 }
 
 TEST(Text, IsBounded) {
