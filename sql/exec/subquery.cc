@@ -163,8 +163,7 @@ class LateralJoinCursor final : public Cursor {
 }  // namespace
 
 const Datum* SubqueryRunner::Find(const SubqueryExpression& subquery, const Row& arguments) {
-  // As in PostgreSQL, even a volatile subquery runs once if it has no outer references.
-  if (subquery.is_volatile && !arguments.empty()) return nullptr;
+  if (subquery.is_volatile) return nullptr;
   const auto last = last_runs_.find(subquery.number);
   if (last == last_runs_.end() ||
       !std::ranges::equal(last->second.arguments, arguments, AreIdentical) ||

@@ -101,6 +101,7 @@ struct OperandRef {
 struct SubqueryExpression {
   size_t number = 0;                     // Unique within the statement.
   std::vector<ExpressionPtr> arguments;  // The values of its outer references.
+  // It must run for each row. As in PostgreSQL, one without outer references always runs once.
   bool is_volatile = false;
   std::shared_ptr<const Subplan> plan = {};  // Null until the planner has built it.
 };

@@ -261,7 +261,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
   }
   SubqueryExpression node{.number = binding_.inline_subqueries().size(),
                           .arguments = {},
-                          .is_volatile = IsVolatile(&binding_, subquery)};
+                          .is_volatile = !outer.empty() && IsVolatile(&binding_, subquery)};
   Binding::InlineSubquery& kept = binding_.inline_subqueries().emplace_back(std::move(subquery));
   outer.ForEach([&](Attribute attribute) {
     kept.outer.push_back(attribute);

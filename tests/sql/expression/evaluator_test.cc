@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "runtime/cancel_scope.h"
+#include "runtime/sleep.h"
 #include "runtime/task_scope.h"
-#include "runtime/wait.h"
 #include "sql/expression/function.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/types/format.h"
