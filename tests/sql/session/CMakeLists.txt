@@ -7,6 +7,7 @@ add_isochron_test(
   SOURCES
     ../../txn/transaction_cluster.cc
     catalog_session.cc
+    commands_test.cc
     copy_format_test.cc
     counted_tables_test.cc
     isolation_test.cc
