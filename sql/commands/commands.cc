@@ -55,7 +55,7 @@ class CommandTable {
   Command operator()(const syntax::ChannelCommand&) const { return {&RunChannelCommand}; }
   Command operator()(const syntax::SetConstraints&) const { return {&RunSetConstraints}; }
   Command operator()(const syntax::Copy& copy) const {
-    return {.run = copy.from ? &RunCopyFrom : &RunCopyTo, .writes = copy.from ? "COPY FROM" : ""};
+    return {copy.from ? &RunCopyFrom : &RunCopyTo};
   }
   Command operator()(const syntax::Discard&) const {
     return {std::bind_front(&RunDiscard, statements_, portals_)};

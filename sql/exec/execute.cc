@@ -12,7 +12,6 @@
 #include "sql/exec/step.h"
 #include "sql/exec/subquery.h"
 #include "sql/exec/write/constraint_queue.h"
-#include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -56,8 +55,8 @@ class StatementCursor final : public Cursor {
     context->variables.assign(statement.variables, Datum());
     context->working_tables.assign(statement.working_tables, nullptr);
     if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
-    context->writes = statement.holds_writes ? &held_.emplace(context) : context->rows;
-    context->held_writes = held_ ? &*held_ : nullptr;
+    if (context->writes == nullptr) context->writes = context->rows;
+    context->has_several_writers = statement.holds_writes;
     context->constraints = &constraints_;
     context->kept = &kept_;
     context->subqueries = &subqueries_;
@@ -90,7 +89,9 @@ class StatementCursor final : public Cursor {
     // The WITH queries that nothing has read run from last to first, as in PostgreSQL.
     for (size_t i = statement_.changes.size(); i-- > 0;)
       CO_RETURN_IF_ERROR(co_await kept_.Of(statement_.changes[i], &context_).RunToEnd());
-    if (held_) CO_RETURN_IF_ERROR(held_->Flush());
+    // Constraints and referential actions see what the statement and its functions have written.
+    context_.has_several_writers |= context_.rows->has_read_point();
+    context_.rows = context_.writes;
     co_return co_await constraints_.Finish();
   }
 
@@ -100,7 +101,6 @@ class StatementCursor final : public Cursor {
 
   const PlannedStatement& statement_;
   ExecutionContext& context_;
-  std::optional<DeferredWrites> held_;
   ConstraintQueue constraints_;
   SubqueryRunner subqueries_;
   ArrayCache arrays_;

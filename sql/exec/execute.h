@@ -31,7 +31,6 @@
 namespace sql {
 
 class ConstraintQueue;
-class DeferredWrites;
 class KeptRows;
 class RowStore;
 struct JoinFilter;  // Defined in scan_hints.h.
@@ -91,10 +90,11 @@ struct ExecutionContext {
   uint64_t rows_changed = 0;
   // Statistics indexed by Plan::step and sized by Open(). If null, nothing is measured.
   std::vector<StepFigures>* figures = nullptr;
-  // The target of writes. Open() sets it to `rows`, or to a DeferredWrites that wraps `rows`.
+  // For writes and their checks. Its reads see all writes, whereas those of `rows` may be at a read
+  // point. If it is null, Open() sets it to `rows`.
   RowAccess* writes = nullptr;
+  bool has_several_writers = false;  // One part of the statement may change what another wrote.
   // These belong to the cursor that Open() returns.
-  const DeferredWrites* held_writes = nullptr;  // Null unless it is `writes`.
   ConstraintQueue* constraints = nullptr;
   KeptRows* kept = nullptr;
   Subqueries* subqueries = nullptr;
@@ -102,7 +102,8 @@ struct ExecutionContext {
   bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
 };
 
-// `statement` and `context` outlive the cursor.
+// `statement` and `context` outlive the cursor. If the statement holds_writes, `context->rows` must
+// have a read point.
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context);
 // Opens a plan from PlanCopyFrom(): an INSERT that takes its rows from `source`.

@@ -50,6 +50,12 @@ class RowAccess {
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
 
+  // With a read point, reads do not see the transaction's later writes.
+  virtual bool has_read_point() const { return false; }
+  virtual absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& /*key*/) const {
+    return false;
+  }
+
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;
   virtual absl::Status Delete(txn::Key key) = 0;

@@ -72,6 +72,14 @@ bool Frame::IsUsedByCaller(TableId table) const {
   return false;
 }
 
+void Frame::HideWritesFromCallers() {
+  for (Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
+    if (frame->plan_ != nullptr && frame->read_point_ == nullptr) {
+      frame->read_point_ = transaction_->TakeReadPoint();
+    }
+  }
+}
+
 void Frame::Warn(absl::string_view sqlstate, absl::string_view message) const {
   notices_->push_back({.sqlstate = std::string(sqlstate), .message = std::string(message)});
 }
@@ -84,11 +92,10 @@ MemoryLimits Frame::memory_limits() const {
 }
 
 runtime::Task<absl::Status> Frame::LoadRolesAndComments() const {
-  const auto uncommitted =
-      transaction_ != nullptr && transaction_->id() ? transaction_->CopyWrites() : nullptr;
+  const txn::WriteBuffer* const uncommitted = transaction_ ? transaction_->writes() : nullptr;
   CO_ASSIGN_OR_RETURN(
       session_.roles_and_comments,
-      co_await ReadRolesAndComments(&session_.database.gateway(), this, uncommitted.get()));
+      co_await ReadRolesAndComments(&session_.database.gateway(), this, uncommitted));
   co_return absl::OkStatus();
 }
 

@@ -109,6 +109,9 @@ class Frame final : public SessionFacts {
  private:
   friend class QueryRun;  // A cursor's frame moves from one FETCH to the next.
 
+  // Gives each query that this frame runs inside a read point, unless it has one.
+  void HideWritesFromCallers();
+
   SessionState& session_;
   Frame& base_;
   Frame* parent_ = nullptr;
@@ -118,6 +121,9 @@ class Frame final : public SessionFacts {
   SqlTransaction* transaction_ = nullptr;
   std::shared_ptr<const Catalog> catalog_;  // Null while the frame uses its parent's.
   const PlannedStatement* plan_ = nullptr;  // Set in the frame of a QueryRun.
+  // Which of the transaction's writes the plan reads. A point keeps old versions of rows, so there
+  // is none until something may be written that the plan must not see.
+  txn::ReadPoint read_point_;
   std::vector<ErrorReport>* notices_;
 };
 

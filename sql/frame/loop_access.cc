@@ -4,6 +4,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/write_reader.h"
 
 namespace sql {
 
@@ -20,20 +21,37 @@ Task<T> StayOnLoop(Task<T> task) {
 
 }  // namespace
 
+// Like StayOnLoop(), at the read point.
+template <typename T>
+Task<T> LoopRows::Read(Task<T> read) {
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  const bool hides_writes = has_read_point();
+  if (hides_writes) rows_->ReadAt(*read_point_);
+  T result = co_await runtime::Under(&scope, std::move(read));
+  if (hides_writes) rows_->ReadAt(nullptr);
+  co_return result;
+}
+
+absl::StatusOr<bool> LoopRows::IsWrittenAfterReadPoint(const txn::Key& key) const {
+  const runtime::OnLoop on_loop;
+  if (!has_read_point() || rows_->writes() == nullptr) return false;
+  return txn::IsWrittenAfter(*rows_->writes(), key, *read_point_);
+}
+
 Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->Get(std::move(keys), lock));
+  return Read(rows_->Get(std::move(keys), lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->Scan(std::move(query), lock));
+  return Read(rows_->Scan(std::move(query), lock));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->ScanEach(std::move(queries), lock, std::move(program)));
+  return Read(rows_->ScanEach(std::move(queries), lock, std::move(program)));
 }
 
 std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> ranges) const {
@@ -43,18 +61,18 @@ std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> rang
 
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->LockExistence(std::move(keys)));
+  return Read(rows_->LockExistence(std::move(keys)));
 }
 
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
                                                           RowLock lock) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->TryLock(std::move(keys), lock));
+  return Read(rows_->TryLock(std::move(keys), lock));
 }
 
 Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(rows_->LockUnchanged(std::move(keys), lock));
+  return Read(rows_->LockUnchanged(std::move(keys), lock));
 }
 
 void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {

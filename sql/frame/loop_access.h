@@ -13,12 +13,15 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/row_access.h"
+#include "sql/frame/transaction/sql_transaction.h"
 
 namespace sql {
 
 class LoopRows final : public RowAccess {
  public:
-  explicit LoopRows(RowAccess* rows) : rows_(rows) {}
+  // Reads see the transaction's writes before `*read_point`, or all if either pointer is null.
+  LoopRows(SqlTransaction* transaction, const txn::ReadPoint* read_point)
+      : rows_(transaction), read_point_(read_point) {}
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
@@ -33,11 +36,17 @@ class LoopRows final : public RowAccess {
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   void Foresee(std::vector<txn::Lock>&& locks) override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
+  bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
+  absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
  private:
-  RowAccess* const rows_;
+  template <typename T>
+  runtime::Task<T> Read(runtime::Task<T> read);
+
+  SqlTransaction* const rows_;
+  const txn::ReadPoint* const read_point_;
 };
 
 class LoopViews final : public SystemViews {

@@ -30,6 +30,15 @@ absl::string_view CommandThatWrites(PlannedStatement::Kind kind) {
   }
 }
 
+// Whether the plan changes only temporary tables. One that changes none may lock any that it uses.
+bool WritesOnlyTemporaryTables(const PlannedStatement& plan) {
+  const std::vector<TableId>& tables = plan.changes_rows ? plan.targets : plan.relations;
+  const auto is_temporary = [&plan](TableId id) {
+    return plan.catalog->FindTable(id)->temporary();
+  };
+  return !tables.empty() && std::ranges::all_of(tables, is_temporary);
+}
+
 absl::Status CheckParameterCount(const BoundStatement* query, size_t needed) {
   if (needed <= (query != nullptr ? query->parameters.size() : 0)) return absl::OkStatus();
   return SqlError(sqlstate::kUndefinedParameter, absl::StrCat("there is no parameter $", needed));
@@ -58,14 +67,14 @@ bool CallsAny(const BoundStatement* query, const PlannedStatement& plan, auto te
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
     : frame_(caller, query, caller->transaction()),
       transaction_(*caller->transaction()),
-      rows_(&transaction_),
       views_(caller->session().views),
       memory_(caller->memory_limits()),
       context_{.rows = &rows_,
                .views = &views_,
                .session = &frame_,
                .parameters = query != nullptr ? query->parameters : Row(),
-               .memory = &memory_} {}
+               .memory = &memory_,
+               .writes = &newest_rows_} {}
 
 runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* caller,
                                                                         const BoundStatement* query,
@@ -80,11 +89,16 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   CO_RETURN_IF_ERROR(run->MakePlan(options));
 
   const PlannedStatement& plan = run->plan();
-  if (plan.writes && transaction.read_only()) {
+  if (plan.writes && transaction.read_only() &&
+      (transaction.is_snapshot() || !WritesOnlyTemporaryTables(plan))) {
     co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
   }
   CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
-  if (plan.changes_rows) session.commands->BeforeWrite(caller);
+  if (plan.changes_rows) {
+    session.commands->BeforeWrite(caller);
+    run->frame_.HideWritesFromCallers();
+    if (plan.holds_writes) run->frame_.read_point_ = transaction.TakeReadPoint();
+  }
   if (CallsAny(query, plan, NeedsRolesOrComments)) {
     CO_RETURN_IF_ERROR(co_await run->frame_.LoadRolesAndComments());
   }
@@ -122,7 +136,8 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   return UpdateValues(plan_->parameters, &context_.parameters);
 }
 
-void QueryRun::Resume(Frame* caller) {
+void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
+  if (frame_.read_point_ == nullptr) frame_.read_point_ = point;
   frame_.parent_ = caller;
   frame_.depth_ = caller->depth_;
   frame_.statement_ = caller->statement_;
@@ -135,12 +150,12 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (const auto& compute_time = frame_.session().database.options().compute_time) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
   }
-  const runtime::Timestamp outer = transaction_.ReadAt(snapshot_);
+  const runtime::Timestamp outer = transaction_.UseSnapshot(snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   scope.MarkSelfContained();
   absl::StatusOr<Batch> batch = co_await runtime::Under(&scope, cursor_->Next());
   runtime::ReturnToLoop();
-  transaction_.ReadAt(outer);
+  transaction_.UseSnapshot(outer);
   // Interrupted code may have stopped early without an error.
   if (batch.ok()) CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   co_return batch;

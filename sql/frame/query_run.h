@@ -44,7 +44,8 @@ class QueryRun {
   QueryRun& operator=(const QueryRun&) = delete;
 
   // A run that outlives its caller, as a cursor's does, needs a new one before it goes on.
-  void Resume(Frame* caller);
+  // Unless `point` is null, the run sees no write after it from now on.
+  void Resume(Frame* caller, const txn::ReadPoint& point);
   // Limits how far the plan reads and locks ahead. It has no effect after the first Next().
   void Expect(size_t rows) {
     if (!started_) cursor_->Expect(rows);
@@ -70,7 +71,8 @@ class QueryRun {
   SqlTransaction& transaction_;
   PlannedPtr plan_;
   runtime::Timestamp snapshot_ = runtime::Timestamp::Min();
-  LoopRows rows_;
+  LoopRows rows_{&transaction_, &frame_.read_point_};
+  LoopRows newest_rows_{&transaction_, /*read_point=*/nullptr};
   LoopViews views_;
   MemoryBudget memory_;
   ExecutionContext context_;

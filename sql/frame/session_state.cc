@@ -134,6 +134,9 @@ SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation leve
   SqlTransactionOptions options = only_reads ? ReadOptions() : WriteOptions();
   options.isolation = level;
   options.one_query = false;
+  options.writes_temporary = only_reads && !options.time.is_past() &&
+                             !scope.temporary_schema().empty() &&
+                             database.world().level().Allows(runtime::Level::k2);
   return options;
 }
 

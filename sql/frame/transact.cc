@@ -76,10 +76,10 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
     }
     settings.RollBackTo(old_settings);
     if (options.read_only && held.seen()) co_return status;
-    const bool needs_to_write = options.read_only && !session.read_only() &&
-                                HasState(status, sqlstate::kReadOnlyTransaction);
+    const bool needs_to_write =
+        options.one_query && HasState(status, sqlstate::kReadOnlyTransaction);
     if (needs_to_write) {
-      options = session.WriteOptions();
+      options = session.DefaultOptions();
     } else if (!absl::IsAborted(status)) {
       co_return status;
     } else if (const std::optional<std::string> obstacle = attempts.Count(traced)) {

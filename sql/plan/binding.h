@@ -106,6 +106,8 @@ class Binding {
   // Records that the statement has FOR UPDATE or FOR SHARE.
   void LocksRows() { locks_rows_ = true; }
   bool locks_rows() const { return locks_rows_; }
+  void NoteTarget(TableId table) { targets_.push_back(table); }
+  const std::vector<TableId>& targets() const { return targets_; }
   // Records that the statement may read tables after its first write.
   void HoldWrites() { holds_writes_ = true; }
   bool holds_writes() const { return holds_writes_; }
@@ -145,6 +147,7 @@ class Binding {
   size_t volatile_calls_ = 0;
   bool locks_rows_ = false;
   bool holds_writes_ = false;
+  std::vector<TableId> targets_;
   std::deque<Materialized> materialized_;
   std::set<TableId> relations_;
   std::deque<syntax::Tree> views_;

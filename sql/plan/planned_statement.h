@@ -36,6 +36,7 @@ struct PlannedStatement {
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
+  std::vector<TableId> targets;             // The tables that its INSERT, UPDATE and DELETE change.
   std::vector<std::string> view_functions;  // The names of the functions that those views call.
 };
 

@@ -60,6 +60,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
     if (query.source->change != nullptr) planned.changes.push_back(query.plan);
   }
   planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
+  planned.targets = binding->targets();
   planned.holds_writes = binding->holds_writes();
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();

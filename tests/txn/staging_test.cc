@@ -41,7 +41,7 @@ void ExpectWrites(const WriteBuffer& writes, const SpillModel& model, const KeyR
   EXPECT_TRUE(model.contains(range.start) ? own && *own == model.at(range.start) : !own);
 }
 
-TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndCopies) {
+TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndReadPoints) {
   for (uint64_t seed = 1; seed <= 6; ++seed) {
     runtime::Random random(seed);
     const auto any_key = [&random] { return absl::StrCat(random.Uniform(0, 300)); };
@@ -50,7 +50,14 @@ TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndCopies) {
     WriteSpiller spiller(&writes, &scratch, 1000 * seed);
     SpillModel model;
     std::vector<std::pair<WriteBuffer::Savepoint, SpillModel>> savepoints;
-    std::vector<std::pair<WriteBuffer, SpillModel>> copies;
+    std::vector<std::pair<ReadPoint, SpillModel>> points;
+    const auto check_points = [&] {
+      for (const auto& [point, then] : points) {
+        writes.ReadAt(point);
+        ExpectWrites(writes, then, {any_key(), any_key()});
+      }
+      writes.ReadAt(nullptr);
+    };
     for (int step = 0; step < 2000; ++step) {
       const Key key = any_key();
       model[key] = absl::StrCat(step, std::string(random.Chance(0.01) ? 9000 : 200, 'x'));
@@ -59,15 +66,19 @@ TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndCopies) {
       if (random.Chance(0.03)) savepoints.emplace_back(writes.Save(), model);
       if (random.Chance(0.01) && !savepoints.empty()) {
         while (savepoints.size() > 1 && random.Chance(0.4)) savepoints.pop_back();
+        check_points();
+        std::erase_if(points,
+                      [&](const auto& one) { return *one.first > savepoints.back().first; });
         writes.RollBackTo(savepoints.back().first);
         model = savepoints.back().second;
       }
-      if (step % 400 == 0) copies.emplace_back(writes, model);
+      if (step % 50 == 0) points.emplace_back(writes.TakeReadPoint(), model);
+      if (step % 150 == 1 && !points.empty()) points.pop_back();
       if (step % 40 == 0) ExpectWrites(writes, model, {any_key(), any_key()});
       ASSERT_LT(writes.runs().size(), 80u);
     }
     ExpectWrites(writes, model, {});
-    for (const auto& [copy, then] : copies) ExpectWrites(copy, then, {});
+    check_points();
   }
 }
 

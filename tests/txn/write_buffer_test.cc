@@ -67,6 +67,21 @@ TEST(WriteBuffer, SavepointsWithNothingBetweenThemAreOne) {
   EXPECT_NE(writes.Save(), first);
 }
 
+TEST(WriteBuffer, ADroppedReadPointKeepsNoVersions) {
+  WriteBuffer writes(kPlenty);
+  writes.Save();
+  ASSERT_TRUE(writes.Set("a", "0").ok());
+  const size_t bytes = writes.bytes();
+  for (int i = 1; i < 10; ++i) {
+    const ReadPoint point = writes.TakeReadPoint();
+    EXPECT_EQ(writes.bytes(), bytes);
+    ASSERT_TRUE(writes.Set("a", absl::StrCat(i)).ok());
+    writes.ReadAt(point);
+    EXPECT_THAT(writes.Find("a"), Pointee(WriteBuffer::Value(absl::StrCat(i - 1))));
+    writes.ReadAt(nullptr);
+  }
+}
+
 TEST(WriteBuffer, AWriteBeyondTheLimitIsRefusedAndChangesNothing) {
   WriteBuffer writes(2 * kOverhead + 10);
   ASSERT_TRUE(writes.Set("a", "1234").ok());
@@ -254,6 +269,17 @@ std::string CheckScan(const Model& stored, const Model& seen, const WriteBuffer&
   return rows == expected ? "" : absl::StrCat(rows.size(), " rows, not the ", expected.size());
 }
 
+Model LaidOver(Model stored, const Model& own) {
+  for (const auto& [key, value] : own) {
+    if (value) {
+      stored[key] = value;
+    } else {
+      stored.erase(key);
+    }
+  }
+  return stored;
+}
+
 std::string Walk(uint64_t seed) {
   runtime::Random random(seed);
   Model stored;
@@ -261,6 +287,12 @@ std::string Walk(uint64_t seed) {
   WriteBuffer writes(kPlenty);
   Model own;
   std::vector<std::pair<WriteBuffer::Savepoint, Model>> savepoints;
+  struct Point {
+    ReadPoint point;
+    Model own;
+    size_t savepoints;
+  };
+  std::vector<Point> points;
   for (int step = 0; step < 60; ++step) {
     const int64_t what = random.Uniform(0, 9);
     if (what < 5) {
@@ -277,19 +309,22 @@ std::string Walk(uint64_t seed) {
       writes.RollBackTo(savepoints[chosen].first);
       own = savepoints[chosen].second;
       savepoints.resize(chosen + 1);
+      std::erase_if(points, [&](const Point& point) { return point.savepoints > chosen; });
+    } else if (what == 7) {
+      points.push_back({writes.TakeReadPoint(), own, savepoints.size()});
+    } else if (what == 8 && !points.empty()) {
+      points.erase(points.begin() + random.Uniform(0, std::ssize(points) - 1));
     }
     Model kept;
     for (const auto& [key, written] : writes.writes()) kept[key] = written.value;
     if (kept != own) return absl::StrCat("other writes in step ", step);
-    Model seen = stored;
-    for (const auto& [key, value] : own) {
-      if (value) {
-        seen[key] = value;
-      } else {
-        seen.erase(key);
-      }
+    std::string wrong = CheckScan(stored, LaidOver(stored, own), writes, &random);
+    if (!points.empty() && wrong.empty()) {
+      const Point& point = points[static_cast<size_t>(random.Uniform(0, std::ssize(points) - 1))];
+      writes.ReadAt(point.point);
+      wrong = CheckScan(stored, LaidOver(stored, point.own), writes, &random);
+      writes.ReadAt(nullptr);
     }
-    const std::string wrong = CheckScan(stored, seen, writes, &random);
     if (!wrong.empty()) return absl::StrCat(wrong, " in step ", step);
   }
   return "";

@@ -152,7 +152,7 @@ Task<absl::StatusOr<Values>> ReadWrite::GetAhead(std::vector<Key> keys, LockMode
   if (!unlocked_.Wants(keys)) co_return co_await Get(std::move(keys), mode);
   Spend(TimelineStep::Kind::kSession);
   foreseen_.Set({});  // The commit takes all locks at once.
-  absl::StatusOr<Values> values = co_await unlocked_.Read(std::move(keys), mode, &visible_);
+  absl::StatusOr<Values> values = co_await unlocked_.Read(std::move(keys), mode, &writes_);
   Spend(TimelineStep::Kind::kRead);
   // The next attempt goes to the leaders, which do not need this replica's old versions.
   if (absl::IsOutOfRange(values.status())) values = absl::AbortedError(values.status().message());
@@ -220,7 +220,7 @@ Task<absl::StatusOr<std::optional<Key>>> ReadWrite::LockUnchanged(std::vector<Lo
 }
 
 std::unique_ptr<ReadOnly> ReadWrite::Snapshot(const ReadBound& bound) {
-  return std::make_unique<SnapshotReads>(&core_, bound, &visible_);
+  return std::make_unique<SnapshotReads>(&core_, bound, &writes_);
 }
 
 Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
@@ -231,13 +231,13 @@ Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
 
 Task<absl::StatusOr<Values>> ReadWrite::Peek(std::vector<Key> keys) {
   CO_RETURN_IF_ERROR(CheckOpen());
-  SnapshotReads reads(&core_, {.single = true}, &visible_);
+  SnapshotReads reads(&core_, {.single = true}, &writes_);
   co_return co_await reads.Get(std::move(keys));
 }
 
 Task<absl::StatusOr<ScanPage>> ReadWrite::PeekScan(ScanQuery query) {
   CO_RETURN_IF_ERROR(CheckOpen());
-  SnapshotReads reads(&core_, {.single = true}, &visible_);
+  SnapshotReads reads(&core_, {.single = true}, &writes_);
   co_return co_await reads.Scan(std::move(query));
 }
 
@@ -259,7 +259,7 @@ absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
   lookup->done.resize(count);
   if (lookup->on_conflict == proto::AccessRequest::SKIP) return absl::OkStatus();
   for (size_t i = 0; i < count; ++i) {
-    ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(*visible_, lookup->keys[i]));
+    ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(writes_, lookup->keys[i]));
     if (!own && lookup->mode == LockMode::kExistence && foreseen_.WasFound(lookup->keys[i])) {
       own.emplace("");
     }
@@ -355,7 +355,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
   MonotonicTime deadline = core_.Deadline();
-  PageMaker page(query, visible_);
+  PageMaker page(query, &writes_);
   while (!page.done()) {
     absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
     if (!stretches.ok()) co_return Fail(stretches.status());

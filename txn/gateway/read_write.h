@@ -77,9 +77,8 @@ class ReadWrite final : public Transaction {
   Savepoint Save() override { return writes_.Save(); }
   void RollBackTo(Savepoint savepoint) override;
   const WriteBuffer& writes() const override { return writes_; }
-  void ReadWith(const WriteBuffer* earlier) override {
-    visible_ = earlier != nullptr ? earlier : &writes_;
-  }
+  ReadPoint TakeReadPoint() override { return writes_.TakeReadPoint(); }
+  void ReadAt(const ReadPoint& point) override { writes_.ReadAt(point); }
   void CommitBy(runtime::Timestamp latest) override { commit_by_ = latest; }
   void KeepTimeline() override { timeline_.emplace(GatewayCore::Now()); }
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
@@ -257,8 +256,7 @@ class ReadWrite final : public Transaction {
   WriteBuffer writes_;
   WriteSpiller spiller_;
   std::map<storage::GroupId, StagedInGroup> staged_;
-  WriteBuffer after_staging_;              // The writes that came too late for the parts.
-  const WriteBuffer* visible_ = &writes_;  // The writes that reads see.
+  WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;
   ForeseenLocks foreseen_;
   UnlockedReads unlocked_{&core_};

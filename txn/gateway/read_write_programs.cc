@@ -65,7 +65,7 @@ Task<absl::StatusOr<std::vector<ScanPage>>> ReadWrite::ScanWith(std::vector<Scan
   Timestamp at = *now;
   for (const auto& [group, known] : ledger_.groups()) at = std::max(at, known.held_at);
   read_through_ = std::max(read_through_, at);
-  SnapshotReads snapshot(&core_, ReadBound::At(at), &visible_);
+  SnapshotReads snapshot(&core_, ReadBound::At(at), &writes_);
   std::vector<Task<absl::Status>> scans;
   scans.reserve(locks.size());
   for (size_t i = 0; i < locks.size(); ++i) {

@@ -46,7 +46,7 @@ Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, Monotoni
 
 const WriteBuffer& SnapshotReads::writes() const {
   static const auto* const kNoWrites = new WriteBuffer(0);
-  return writes_ != nullptr ? **writes_ : *kNoWrites;
+  return writes_ != nullptr ? *writes_ : *kNoWrites;
 }
 
 Task<absl::StatusOr<Values>> SnapshotReads::Get(std::vector<Key> keys) {

@@ -24,8 +24,8 @@ namespace txn {
 
 class SnapshotReads final : public ReadOnly {
  public:
-  // Each read lays the writes that `*writes` then points to over the rows, unless it is null.
-  SnapshotReads(GatewayCore* core, ReadBound bound, const WriteBuffer* const* writes = nullptr)
+  // Each read lays `writes` over the rows, unless it is null.
+  SnapshotReads(GatewayCore* core, ReadBound bound, const WriteBuffer* writes = nullptr)
       : core_(*core), bound_(bound), writes_(writes) {}
 
   std::optional<runtime::Timestamp> timestamp() const override { return timestamp_; }
@@ -69,7 +69,7 @@ class SnapshotReads final : public ReadOnly {
 
   GatewayCore& core_;
   const ReadBound bound_;
-  const WriteBuffer* const* const writes_;
+  const WriteBuffer* const writes_;
   std::optional<runtime::Timestamp> timestamp_;
 };
 

@@ -32,6 +32,7 @@
 #include "runtime/time.h"
 #include "storage/ids.h"
 #include "txn/calls/row_program.h"
+#include "txn/gateway/read_point.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
 #include "txn/kernel/transaction_id.h"
@@ -116,10 +117,11 @@ class Transaction {
   // Undoes the writes since `savepoint`, which stays valid. Later savepoints are discarded.
   virtual void RollBackTo(Savepoint savepoint) = 0;
 
-  // For readers that must not see later writes, such as cursors. While `earlier`, a copy of
-  // writes(), is set, reads see it in place of the current writes. Null ends that.
+  // For readers that must not see later writes, such as cursors. After ReadAt(), reads see only the
+  // writes before the point. End that with a null point, before any call that is not a read.
+  virtual ReadPoint TakeReadPoint() = 0;
+  virtual void ReadAt(const ReadPoint& point) = 0;
   virtual const WriteBuffer& writes() const = 0;
-  virtual void ReadWith(const WriteBuffer* earlier) = 0;
 
   // Starts recording a latency breakdown. Until then, timeline() returns null.
   virtual void KeepTimeline() = 0;

@@ -60,7 +60,7 @@ bool UnlockedReads::Wants(const std::vector<Key>& keys) {
 }
 
 runtime::Task<absl::StatusOr<Values>> UnlockedReads::Read(std::vector<Key> keys, LockMode mode,
-                                                          const WriteBuffer* const* writes) {
+                                                          const WriteBuffer* writes) {
   core_.world().experiments().Probe("txn.read_ahead");
   std::map<storage::GroupId, std::vector<size_t>> positions;
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -81,8 +81,7 @@ runtime::Task<absl::StatusOr<Values>> UnlockedReads::Read(std::vector<Key> keys,
 // Each shard is read at its own safe time, so that no read waits.
 runtime::Task<absl::Status> UnlockedReads::ReadInShard(const std::vector<Key>* keys,
                                                        std::vector<size_t> positions,
-                                                       const WriteBuffer* const* writes,
-                                                       Values* values) {
+                                                       const WriteBuffer* writes, Values* values) {
   std::vector<Key> its;
   its.reserve(positions.size());
   for (const size_t i : positions) its.push_back((*keys)[i]);

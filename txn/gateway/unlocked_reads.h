@@ -47,9 +47,9 @@ class UnlockedReads {
   bool allowed() const { return allowed_; }
   // Whether to read these keys without locks. After the first false, it stays false.
   bool Wants(const std::vector<Key>& keys);
-  // Reads the keys with `*writes` laid over them, and records the locks that they need.
+  // Reads the keys with `writes` laid over them, and records the locks that they need.
   runtime::Task<absl::StatusOr<Values>> Read(std::vector<Key> keys, LockMode mode,
-                                             const WriteBuffer* const* writes);
+                                             const WriteBuffer* writes);
 
   bool empty() const { return locks_.empty(); }
   const std::vector<Lock>& locks() const { return locks_; }
@@ -64,8 +64,8 @@ class UnlockedReads {
 
  private:
   runtime::Task<absl::Status> ReadInShard(const std::vector<Key>* keys,
-                                          std::vector<size_t> positions,
-                                          const WriteBuffer* const* writes, Values* values);
+                                          std::vector<size_t> positions, const WriteBuffer* writes,
+                                          Values* values);
 
   GatewayCore& core_;
   bool allowed_ = false;

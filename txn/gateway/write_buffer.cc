@@ -22,7 +22,7 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
   const bool is_last = writes_.empty() || writes_.rbegin()->first < key;
   const auto found = is_last ? writes_.end() : writes_.lower_bound(key);
   const bool is_new = found == writes_.end() || found->first != key;
-  const size_t layer = savepoints_.size();
+  const size_t layer = boundaries_.size();
   std::optional<Before> before;
   if (layer > 0 && (is_new || found->second.layer < layer)) {
     before = Before{key, is_new ? std::nullopt : std::optional<Written>(found->second)};
@@ -36,24 +36,62 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
   }
   bytes_ = bytes;
   saved_ = false;
+  const size_t undo = before || is_new ? undo_.size() : found->second.undo;
   if (before) undo_.push_back(*std::move(before));
   if (is_new) {
-    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer});
+    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer, undo});
   } else {
-    found->second = {std::move(value), layer};
+    found->second = {std::move(value), layer, undo};
   }
   return absl::OkStatus();
 }
 
+WriteBuffer::Boundary& WriteBuffer::EndLayer() {
+  while (!boundaries_.empty() && !boundaries_.back().permanent &&
+         boundaries_.back().read_point.expired()) {
+    MergeLastLayers();
+  }
+  // Boundaries with no write between them share a number, so the writes bound their count.
+  if (!std::exchange(saved_, true)) boundaries_.push_back({.undo_size = undo_.size()});
+  return boundaries_.back();
+}
+
+void WriteBuffer::MergeLastLayers() {
+  const size_t layer = boundaries_.size() - 1;
+  size_t kept = boundaries_.back().undo_size;
+  for (size_t i = kept; i < undo_.size(); ++i) {
+    Before& before = undo_[i];
+    Written& newest = writes_.at(before.key);
+    newest.layer = layer;
+    if (layer == 0 || (before.written && before.written->layer == layer)) {
+      newest.undo = before.written ? before.written->undo : 0;
+      bytes_ -= Cost(before);
+      continue;
+    }
+    if (kept != i) undo_[kept] = std::move(before);
+    newest.undo = kept++;
+  }
+  undo_.resize(kept);
+  boundaries_.pop_back();
+  saved_ = false;
+}
+
 WriteBuffer::Savepoint WriteBuffer::Save() {
-  // Savepoints with no write between them share a number, so the writes bound their count.
-  if (!std::exchange(saved_, true)) savepoints_.push_back(undo_.size());
-  return savepoints_.size() - 1;
+  EndLayer().permanent = true;
+  return boundaries_.size() - 1;
+}
+
+ReadPoint WriteBuffer::TakeReadPoint() {
+  Boundary& boundary = EndLayer();
+  std::shared_ptr<size_t> point = boundary.read_point.lock();
+  if (point == nullptr) point = std::make_shared<size_t>(boundaries_.size() - 1);
+  boundary.read_point = point;
+  return point;
 }
 
 void WriteBuffer::RollBackTo(Savepoint savepoint) {
-  CHECK(savepoint < savepoints_.size()) << "there is no savepoint " << savepoint;
-  while (undo_.size() > savepoints_[savepoint]) {
+  CHECK(savepoint < boundaries_.size()) << "there is no savepoint " << savepoint;
+  while (undo_.size() > boundaries_[savepoint].undo_size) {
     Before& before = undo_.back();
     bytes_ -= Cost(before);
     const auto found = writes_.find(before.key);
@@ -66,35 +104,60 @@ void WriteBuffer::RollBackTo(Savepoint savepoint) {
     }
     undo_.pop_back();
   }
-  savepoints_.resize(savepoint + 1);
+  for (; boundaries_.size() > savepoint + 1; boundaries_.pop_back()) {
+    if (const std::shared_ptr<size_t> point = boundaries_.back().read_point.lock())
+      *point = savepoint;
+  }
   std::erase_if(runs_, [&](const SpilledRun& one) { return one.run->layer_min() > savepoint; });
   for (SpilledRun& one : runs_) one.layer_max = std::min(one.layer_max, savepoint);
   saved_ = true;
 }
 
+const WriteBuffer::Value* WriteBuffer::VisibleValue(const Written& newest) const {
+  const Written* version = &newest;
+  while (version->layer > visible_layer_) {
+    const std::optional<Written>& previous = undo_[version->undo].written;
+    if (!previous) return nullptr;
+    version = &*previous;
+  }
+  return &version->value;
+}
+
 const WriteBuffer::Value* WriteBuffer::Find(const Key& key) const {
   const auto found = writes_.find(key);
-  return found == writes_.end() ? nullptr : &found->second.value;
+  return found == writes_.end() ? nullptr : VisibleValue(found->second);
 }
 
 WriteCursor::WriteCursor(const WriteBuffer* writes, const KeyRange& range, bool backward)
-    : backward_(backward), first_(writes->writes().end()), end_(first_) {
+    : writes_(*writes), backward_(backward), first_(writes->writes().end()), end_(first_) {
   if (range.empty()) return;
   first_ = writes->writes().lower_bound(range.start);
   if (!range.end.empty()) end_ = writes->writes().lower_bound(range.end);
+  SkipInvisible();
 }
 
-const WriteBuffer::Writes::value_type* WriteCursor::Peek() const {
-  if (first_ == end_) return nullptr;
-  return backward_ ? &*std::prev(end_) : &*first_;
+WriteBuffer::Writes::const_iterator WriteCursor::current() const {
+  return backward_ ? std::prev(end_) : first_;
 }
 
-void WriteCursor::Next() {
+void WriteCursor::Step() {
   if (backward_) {
     --end_;
   } else {
     ++first_;
   }
+}
+
+void WriteCursor::SkipInvisible() {
+  for (value_ = nullptr; first_ != end_; Step()) {
+    value_ = writes_.VisibleValue(current()->second);
+    if (value_ != nullptr) return;
+  }
+}
+
+void WriteCursor::Next() {
+  Step();
+  SkipInvisible();
 }
 
 }  // namespace txn

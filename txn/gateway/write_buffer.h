@@ -3,14 +3,16 @@
 // Place:       one for each read-write transaction, at its gateway.
 // Savepoints:  are numbered from 0. A key's previous value is saved once per savepoint, so repeated
 //              writes to a key use no more memory.
+// Read points: a read point is a savepoint that is only read at. Once it is dropped, the next
+//              Save() or TakeReadPoint() frees its versions, unless they have been spilled.
 // Limit:       counts the bytes of keys and values, including those saved for undo.
-// Spilling:    WriteSpiller moves the writes from memory to runs in temporary files. A copy of the
-//              buffer shares the runs.
+// Spilling:    WriteSpiller moves the writes from memory to runs in temporary files.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_WRITE_BUFFER_H_
 #define TXN_GATEWAY_WRITE_BUFFER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -19,6 +21,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "txn/gateway/read_point.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {
@@ -40,6 +43,7 @@ class WriteBuffer {
   struct Written {
     Value value;
     size_t layer = 0;  // The number of savepoints at the time of the write.
+    size_t undo = 0;   // Above layer 0, the position of the key's previous entry in the undo list.
   };
   using Writes = std::map<Key, Written>;
 
@@ -54,6 +58,14 @@ class WriteBuffer {
   Savepoint Save();
   // Undoes the writes since `savepoint` and discards later savepoints. CHECKs that it exists.
   void RollBackTo(Savepoint savepoint);
+
+  // A rollback to an earlier savepoint moves the point back to that.
+  ReadPoint TakeReadPoint();
+  // Makes Find(), WriteCursor and write_reader.h see only the writes before `point`.
+  void ReadAt(const ReadPoint& point) { visible_layer_ = point != nullptr ? *point : SIZE_MAX; }
+  size_t visible_layer() const { return visible_layer_; }
+  // Returns the version of an entry of writes() that reads see, or null if there is none.
+  const Value* VisibleValue(const Written& newest) const;
 
   // Find() and writes() see only the writes in memory. Find() returns null for other keys.
   const Value* Find(const Key& key) const;
@@ -73,15 +85,27 @@ class WriteBuffer {
     std::optional<Written> written;
   };
 
+  // The end of a layer: a savepoint, a read point, or both.
+  struct Boundary {
+    size_t undo_size = 0;
+    bool permanent = false;  // It is a savepoint, or a run has writes on either side of it.
+    std::weak_ptr<size_t> read_point = {};
+  };
+
+  // Returns the boundary after the writes so far.
+  Boundary& EndLayer();
+  // Removes the last boundary, and the versions that only it needed.
+  void MergeLastLayers();
   static size_t Cost(const Key& key, const Value& value);
   static size_t Cost(const Before& before);
 
   const size_t bytes_max_;
   Writes writes_;
   std::vector<Before> undo_;
-  std::vector<size_t> savepoints_;  // The size of undo_ at each savepoint.
-  size_t bytes_ = 0;                // Invariant: the cost of writes_ and undo_.
-  bool saved_ = false;              // Nothing was written since the last savepoint.
+  std::vector<Boundary> boundaries_;
+  size_t visible_layer_ = SIZE_MAX;
+  size_t bytes_ = 0;    // Invariant: the cost of writes_ and undo_.
+  bool saved_ = false;  // Nothing was written since the last boundary.
   std::vector<SpilledRun> runs_;
   size_t spilled_bytes_ = 0;
 };
@@ -91,11 +115,18 @@ class WriteCursor {
  public:
   WriteCursor(const WriteBuffer* writes, const KeyRange& range, bool backward);
 
-  // Returns the current write, or null at the end.
-  const WriteBuffer::Writes::value_type* Peek() const;
+  bool valid() const { return value_ != nullptr; }
+  const Key& key() const { return current()->first; }
+  const WriteBuffer::Value& value() const { return *value_; }
   void Next();
 
  private:
+  WriteBuffer::Writes::const_iterator current() const;
+  void Step();
+  void SkipInvisible();
+
+  const WriteBuffer& writes_;
+  const WriteBuffer::Value* value_ = nullptr;
   const bool backward_;
   WriteBuffer::Writes::const_iterator first_;
   WriteBuffer::Writes::const_iterator end_;

@@ -1,10 +1,21 @@
 #include "txn/gateway/write_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
 
 namespace txn {
+
+namespace {
+
+// Returns a run without the writes that reads do not see.
+SpilledRun VisibleRun(const WriteBuffer& writes, size_t number) {
+  const SpilledRun& all = writes.runs()[number];
+  return {all.run, std::min(all.layer_max, writes.visible_layer())};
+}
+
+}  // namespace
 
 absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& writes,
                                                             const Key& key) {
@@ -12,7 +23,7 @@ absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& w
   if (const WriteBuffer::Value* const value = writes.Find(key)) return Found(std::in_place, *value);
   for (size_t i = writes.runs().size(); i-- > 0;) {
     if (!writes.runs()[i].run->MayContain(key)) continue;
-    const WriteRun::Cursor cursor(writes.runs()[i], PointRange(key), /*backward=*/false);
+    const WriteRun::Cursor cursor(VisibleRun(writes, i), PointRange(key), /*backward=*/false);
     RETURN_IF_ERROR(cursor.status());
     if (!cursor.valid()) continue;
     ASSIGN_OR_RETURN(WriteBuffer::Value value, cursor.run().ValueOf(cursor.versions().front()));
@@ -21,20 +32,36 @@ absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& w
   return Found();
 }
 
+absl::StatusOr<bool> IsWrittenAfter(const WriteBuffer& writes, const Key& key,
+                                    const ReadPoint& point) {
+  if (const auto found = writes.writes().find(key); found != writes.writes().end()) {
+    return found->second.layer > *point;
+  }
+  for (size_t i = writes.runs().size(); i-- > 0;) {
+    const SpilledRun& run = writes.runs()[i];
+    if (run.layer_max <= *point || !run.run->MayContain(key)) continue;
+    const WriteRun::Cursor cursor(run, PointRange(key), /*backward=*/false);
+    RETURN_IF_ERROR(cursor.status());
+    if (cursor.valid()) return cursor.versions().front().layer > *point;
+  }
+  return false;
+}
+
 WriteReader::WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward)
     : backward_(backward), memory_(writes, range, backward) {
   for (size_t i = writes->runs().size(); i-- > 0;) {
-    status_.Update(runs_.emplace_back(writes->runs()[i], range, backward).status());
+    if (writes->runs()[i].run->layer_min() > writes->visible_layer()) continue;
+    status_.Update(runs_.emplace_back(VisibleRun(*writes, i), range, backward).status());
   }
   ChooseSource();
 }
 
 bool WriteReader::deleted() const {
-  return source_ ? runs_[*source_].versions().front().deleted : !memory_.Peek()->second.value;
+  return source_ ? runs_[*source_].versions().front().deleted : !memory_.value();
 }
 
 WriteBuffer::Value WriteReader::ReadValue() {
-  if (!source_) return memory_.Peek()->second.value;
+  if (!source_) return memory_.value();
   const WriteRun::Cursor& cursor = runs_[*source_];
   absl::StatusOr<WriteBuffer::Value> value = cursor.run().ValueOf(cursor.versions().front());
   status_.Update(value.status());
@@ -53,7 +80,7 @@ void WriteReader::Next() {
 
 void WriteReader::ChooseSource() {
   std::optional<absl::string_view> first;
-  if (memory_.Peek() != nullptr) first = memory_.Peek()->first;
+  if (memory_.valid()) first = memory_.key();
   source_.reset();
   for (size_t i = 0; i < runs_.size(); ++i) {
     if (!runs_[i].valid()) continue;

@@ -15,6 +15,10 @@ namespace txn {
 absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& writes,
                                                             const Key& key);
 
+// Whether the key was written after `point`, which is not null.
+absl::StatusOr<bool> IsWrittenAfter(const WriteBuffer& writes, const Key& key,
+                                    const ReadPoint& point);
+
 // Visits the newest write of each key in a range, in scan order. `writes` must not change
 // meanwhile.
 class WriteReader {

@@ -37,7 +37,10 @@ absl::Status WriteSpiller::Spill() {
   writes_.runs_.push_back(std::move(run));
   writes_.writes_.clear();
   writes_.undo_.clear();
-  std::ranges::fill(writes_.savepoints_, 0);
+  for (WriteBuffer::Boundary& boundary : writes_.boundaries_) {
+    boundary.undo_size = 0;
+    boundary.permanent = true;
+  }
   writes_.spilled_bytes_ += std::exchange(writes_.bytes_, 0);
 
   for (size_t level = 0; level <= writes_.runs_.front().run->level(); ++level) {

@@ -256,6 +256,9 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   // The planner checks the table before the client is asked for data.
   CO_RETURN_IF_ERROR(PlanCopyFrom(copy, frame->visible_catalog()).status());
   CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(copy, frame->catalog()));
+  if (!frame->catalog().FindTable(target.table)->temporary()) {
+    CO_RETURN_IF_ERROR(frame->CheckWritable("COPY FROM"));
+  }
   std::vector<CopyColumn> columns;
   columns.reserve(target.columns.size());
   for (const Column& column : target.columns) columns.push_back({column.name, column.type});

@@ -29,9 +29,8 @@ struct PortalReader::State {
       run.reset();
       ahead.clear();
       CO_ASSIGN_OR_RETURN(run, co_await QueryRun::Open(frame, &frame->statement()));
-    } else if (run != nullptr) {
-      run->Resume(frame);
     }
+    if (run != nullptr) run->Resume(frame, read_point);
     if (run != nullptr && step->rows_wanted > 0 && step->rows_wanted < kBatchRows) {
       run->Expect(step->rows_wanted);
     }
@@ -69,30 +68,27 @@ struct PortalReader::State {
     if (!transaction->begun() && !transaction->takes_snapshots()) {
       CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
     }
-    transaction->ReadWith(visible_writes.get());
-    absl::StatusOr<Batch> batch = co_await run->Next();
-    transaction->ReadWith(nullptr);
-    CO_RETURN_IF_ERROR(batch.status());
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
     CO_RETURN_IF_ERROR(co_await transaction->CheckReadsOf(&run->plan()));
-    std::ranges::move(*batch, std::back_inserter(ahead));
-    if (!batch->empty()) co_return absl::OkStatus();
+    std::ranges::move(batch, std::back_inserter(ahead));
+    if (!batch.empty()) co_return absl::OkStatus();
     if (run->plan().kind != PlannedStatement::Kind::kSelect) tag = run->Tag(0);
     run.reset();
-    visible_writes.reset();
+    read_point.reset();
     co_return absl::OkStatus();
   }
 
   void Rewind() {
     run.reset();
     ahead.clear();
-    visible_writes.reset();
+    read_point.reset();
   }
 
   std::unique_ptr<QueryRun> run;
   Batch ahead;      // Rows that a repeated step has read beyond its own.
   std::string tag;  // The command tag of INSERT, UPDATE and DELETE.
-  // The transaction's writes when the portal was made. Null until the transaction writes again.
-  std::shared_ptr<const txn::WriteBuffer> visible_writes;
+  // Covers the writes from before the portal was made. Null until the transaction writes again.
+  txn::ReadPoint read_point;
   uint64_t steps = 0;
   bool closed = false;
 };
@@ -129,18 +125,18 @@ const PlannedStatement* PortalReader::plan() const {
   return state_->run != nullptr ? &state_->run->plan() : nullptr;
 }
 
-bool PortalReader::hides_writes() const { return state_->visible_writes != nullptr; }
+bool PortalReader::hides_writes() const { return state_->read_point != nullptr; }
 
 BlockAction PortalReader::HideWrites(const std::vector<PortalReader*>& readers,
-                                     const SqlTransaction& transaction) {
+                                     SqlTransaction* transaction) {
   std::vector<std::shared_ptr<State>> states;
   states.reserve(readers.size());
   for (const PortalReader* reader : readers) states.push_back(reader->state_);
-  const auto show = [states](const std::shared_ptr<const txn::WriteBuffer>& writes) {
-    for (const std::shared_ptr<State>& state : states) state->visible_writes = writes;
+  const auto show = [states](const txn::ReadPoint& point) {
+    for (const std::shared_ptr<State>& state : states) state->read_point = point;
   };
-  show(transaction.CopyWrites());
-  return {.apply = [show](const SqlTransaction* attempt) { show(attempt->CopyWrites()); },
+  show(transaction->TakeReadPoint());
+  return {.apply = [show](SqlTransaction* attempt) { show(attempt->TakeReadPoint()); },
           .rewind = [show] { show(nullptr); }};
 }
 

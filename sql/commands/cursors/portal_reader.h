@@ -36,7 +36,7 @@ class PortalReader {
 
   // Hides the transaction's later writes from the readers. Returns the action that does it again.
   static BlockAction HideWrites(const std::vector<PortalReader*>& readers,
-                                const SqlTransaction& transaction);
+                                SqlTransaction* transaction);
   bool hides_writes() const;
 
  private:

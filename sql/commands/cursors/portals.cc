@@ -47,7 +47,7 @@ void Portals::HideWrites(Frame* frame) {
     if (!portal.reader().hides_writes()) readers.push_back(&portal.reader());
   }
   if (readers.empty()) return;
-  BlockAction action = PortalReader::HideWrites(readers, *frame->transaction());
+  BlockAction action = PortalReader::HideWrites(readers, frame->transaction());
   if (frame->block().open()) frame->block().log().Add(std::move(action));
 }
 

@@ -50,7 +50,6 @@ Task<absl::Status> RunOnCommitClauses(Frame* frame) {
   std::string text = OnCommitStatements(frame->catalog());
   if (text.empty()) co_return absl::OkStatus();
   transaction.RefuseWrites(false);
-  if (transaction.read_only()) co_return absl::OkStatus();
   co_return co_await RunText(frame, std::move(text), /*sink=*/nullptr);
 }
 

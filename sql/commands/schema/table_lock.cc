@@ -1,12 +1,15 @@
 #include "sql/commands/schema/table_lock.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/oids.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
 #include "sql/rows/row_codec.h"
@@ -28,6 +31,11 @@ struct TableLock {
   TableId table;
   TableLockMode mode;
 };
+
+// PostgreSQL's names, in the order of TableLockMode.
+constexpr const char* kLockModeNames[] = {
+    "AccessShareLock", "RowShareLock",          "RowExclusiveLock", "ShareUpdateExclusiveLock",
+    "ShareLock",       "ShareRowExclusiveLock", "ExclusiveLock",    "AccessExclusiveLock"};
 
 // A marker key, with the weakest table lock modes that lock it shared and exclusively.
 struct LockMarker {
@@ -88,6 +96,21 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
   co_return absl::OkStatus();
 }
 
+// Like TakeTableLock(), and shows the lock in pg_locks from now until the transaction ends.
+Task<absl::Status> TakeShownLock(TableLock lock, Frame* frame, SqlTransaction* transaction) {
+  std::vector<ShownTableLock>& shown = frame->session().record.table_locks;
+  const Catalog& catalog = frame->catalog();
+  ShownTableLock entry{.database = static_cast<int64_t>(catalog.scope().database.value()),
+                       .relation = OidOf(*catalog.FindTable(lock.table)),
+                       .mode = kLockModeNames[static_cast<size_t>(lock.mode)]};
+  shown.push_back(entry);
+  const absl::Status taken = co_await TakeTableLock(lock, &catalog, transaction);
+  shown.pop_back();
+  entry.granted = true;
+  if (taken.ok() && std::ranges::count(shown, entry) == 0) shown.push_back(std::move(entry));
+  co_return taken;
+}
+
 Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
   const auto& lock = frame->node<syntax::LockTable>();
   SqlTransaction* transaction = frame->transaction();
@@ -106,7 +129,7 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
     }
     if (!needs_locks) continue;
     const TableLock wanted{.table = table->id, .mode = lock.mode};
-    const absl::Status taken = co_await TakeTableLock(wanted, catalog.get(), transaction);
+    const absl::Status taken = co_await TakeShownLock(wanted, frame, transaction);
     if (lock.nowait && HasState(taken, sqlstate::kLockNotAvailable)) {
       co_return SqlError(sqlstate::kLockNotAvailable,
                          absl::StrCat("could not obtain lock on relation \"", table->name, "\""));

@@ -207,7 +207,7 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
                              .session = context_.session,
                              .memory = context_.memory};
   // A new child still has the key that was noted, unless a later write has changed it.
-  const bool rewritten = acted_ || context_.held_writes != nullptr;
+  const bool rewritten = acted_ || context_.has_several_writers;
   const bool searches = subject.kind == Kind::kNewChild ? rewritten : subject.kind != Kind::kUnique;
   RowStore orphans(context_.memory);
   for (size_t next = 0; next < work->keys->size();) {

@@ -6,13 +6,14 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
-#include "sql/exec/write/deferred_writes.h"
 #include "sql/exec/write/table_writer.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
@@ -24,10 +25,26 @@ namespace {
 absl::Status SkipWritten(const TableWriter& writer, const ExecutionContext& context, Batch* rows) {
   if (context.is_referential_action)
     std::erase_if(*rows, [&](const Row& row) { return context.constraints->Skips(row); });
-  if (context.held_writes == nullptr) return absl::OkStatus();
+  if (!context.has_several_writers) return absl::OkStatus();
   for (Row& row : std::exchange(*rows, {})) {
-    ASSIGN_OR_RETURN(const bool written, context.held_writes->Holds(writer.KeyOf(row)));
+    ASSIGN_OR_RETURN(const bool written, context.rows->IsWrittenAfterReadPoint(writer.KeyOf(row)));
     if (!written) rows->push_back(std::move(row));
+  }
+  return absl::OkStatus();
+}
+
+// Fails if a function of the statement has changed a row since the statement read it. Going on
+// would lose that change, and leave its index entries behind.
+absl::Status CheckUnchangedByCalls(const TableWriter& writer, const ExecutionContext& context,
+                                   const Batch& rows, absl::string_view verb) {
+  if (!context.rows->has_read_point()) return absl::OkStatus();
+  for (const Row& row : rows) {
+    ASSIGN_OR_RETURN(const bool written, context.rows->IsWrittenAfterReadPoint(writer.KeyOf(row)));
+    if (!written) continue;
+    return SqlError(
+        "27000",
+        absl::StrCat("tuple to be ", verb,
+                     " was already modified by an operation triggered by the current command"));
   }
   return absl::OkStatus();
 }
@@ -100,6 +117,8 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
         CO_ASSIGN_OR_RETURN(rows, TakeFound());
       }
       CO_ASSIGN_OR_RETURN(Batch old, co_await Assign(&rows, &rest));
+      CO_RETURN_IF_ERROR(CheckUnchangedByCalls(writer_, context_,
+                                               writer_.needs_old_rows() ? old : rows, "updated"));
       const bool last = rest.empty() && !has_more();
       if (!writer_.moves_unique_keys() || (last && new_rows_.empty())) {
         CO_RETURN_IF_ERROR(co_await Write(&old, &rows, Pass::kBoth));
@@ -167,6 +186,7 @@ class DeleteCursor final : public ChangeCursor<DeletePlan> {
   Task<absl::Status> WriteAll() override {
     while (has_more()) {
       CO_ASSIGN_OR_RETURN(Batch rows, TakeFound());
+      CO_RETURN_IF_ERROR(CheckUnchangedByCalls(writer_, context_, rows, "deleted"));
       std::vector<TableWriter::Change> changes;
       changes.reserve(rows.size());
       for (const Row& row : rows) changes.push_back({.before = &row});

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
-#include "sql/exec/write/deferred_writes.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -187,8 +186,8 @@ absl::Status OnConflict::NoteWritten(const txn::Key& key) {
 
 absl::Status OnConflict::CheckUnwritten(const txn::Key& key) const {
   if (written_.contains(key)) return WrittenTwice();
-  if (context_.held_writes == nullptr) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool written, context_.held_writes->Holds(key));
+  if (!context_.has_several_writers) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(key));
   return written ? WrittenTwice() : absl::OkStatus();
 }
 

@@ -123,8 +123,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
   if (context_.rows->isolation() != Isolation::kSerializable) {
     CO_RETURN_IF_ERROR(co_await LockChanges(&entries, pass, &unchanged));
   }
-  const bool can_scan = context_.held_writes == nullptr;
-  if (changes.size() > 1 && pass == Pass::kBoth && can_scan) {
+  if (changes.size() > 1 && pass == Pass::kBoth) {
     for (Part& part : parts_) CO_RETURN_IF_ERROR(co_await CheckAsRange(&part, &entries));
   }
   std::vector<txn::Key> keys;

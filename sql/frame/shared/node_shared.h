@@ -37,6 +37,16 @@ struct CopyProgress {
   int64_t rows = 0;
 };
 
+// A lock of LOCK TABLE, as pg_locks shows it.
+struct ShownTableLock {
+  int64_t database = 0;
+  int64_t relation = 0;
+  std::string mode;  // Such as "AccessExclusiveLock".
+  bool granted = false;
+
+  friend bool operator==(const ShownTableLock&, const ShownTableLock&) = default;
+};
+
 // A session's entry in isochron.sessions and pg_stat_activity.
 struct SessionRecord {
   int32_t process_id = 0;
@@ -51,6 +61,7 @@ struct SessionRecord {
   std::string database = {};
   CopyProgress copy = {};
   IndexProgress index = {};
+  std::vector<ShownTableLock> table_locks = {};
   int64_t replays = 0;  // How often a block of the session has gone on in a new attempt.
   // Call these only on the session's loop, and never through a copy of the record.
   std::function<void()> cancel = {};

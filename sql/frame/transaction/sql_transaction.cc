@@ -161,7 +161,7 @@ Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeate
 // SC-VERSIONED: a snapshot is read with the definitions of its time, and rows are written with
 // those of the commit. At REPEATABLE READ these can differ.
 Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
-  query_only_reads_ = !plan->writes;
+  query_only_reads_ = !plan->writes && !several_;
   if (plan->writes || !takes_snapshots()) {
     for (const TableId relation : plan->relations) Use(relation);
   }
@@ -344,14 +344,13 @@ Task<absl::Status> SqlTransaction::FixSnapshot() {
   co_return CheckSnapshot();
 }
 
-std::shared_ptr<const txn::WriteBuffer> SqlTransaction::CopyWrites() const {
-  if (transaction_ == nullptr) return std::make_shared<const txn::WriteBuffer>(0);
-  return std::make_shared<const txn::WriteBuffer>(transaction_->writes());
+txn::ReadPoint SqlTransaction::TakeReadPoint() {
+  return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
 }
 
-void SqlTransaction::ReadWith(const txn::WriteBuffer* writes) {
-  visible_writes_ = writes;
-  if (transaction_ != nullptr) transaction_->ReadWith(writes);
+// A transaction that the next read begins has no writes to hide.
+void SqlTransaction::ReadAt(const txn::ReadPoint& point) {
+  if (transaction_ != nullptr) transaction_->ReadAt(point);
 }
 
 Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
@@ -368,13 +367,7 @@ Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
 Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(std::string name, Row arguments,
                                                               const SessionFacts* session) {
   if (read_only() && WritesLargeObjects(name)) co_return ReadOnlyViolation(name + "()");
-  // The call sees all writes so far, even in a cursor that hides the later ones from its scans.
-  const txn::WriteBuffer* const visible = visible_writes_;
-  ReadWith(nullptr);
-  absl::StatusOr<Datum> result =
-      co_await large_objects_.Call(std::move(name), std::move(arguments), session);
-  ReadWith(visible);
-  co_return result;
+  co_return co_await large_objects_.Call(std::move(name), std::move(arguments), session);
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelCommands() {

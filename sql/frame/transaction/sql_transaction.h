@@ -43,6 +43,9 @@ struct SqlTransactionOptions {
   ReadTime time = {};  // Applies only to a read-only transaction.
   Isolation isolation = Isolation::kSerializable;
   bool one_query = false;  // If read-only, the transaction needs just one snapshot at any level.
+  // A read-only transaction may write temporary tables. In place of SERIALIZABLE it then runs at
+  // REPEATABLE READ, which reads the same snapshot, and no other session sees those tables.
+  bool writes_temporary = false;
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
   // stores its own if it is aborted. If null, it starts as the youngest transaction.
   std::optional<txn::Age>* lost_age = nullptr;
@@ -96,7 +99,7 @@ class SqlTransaction final : public RowAccess {
   // The timestamp that the last BeginQuery() chose. Meaningless unless takes_snapshots().
   runtime::Timestamp query_snapshot() const { return query_snapshot_; }
   // Makes plain reads see this result of query_snapshot(). Returns the previous one.
-  runtime::Timestamp ReadAt(runtime::Timestamp snapshot) {
+  runtime::Timestamp UseSnapshot(runtime::Timestamp snapshot) {
     return std::exchange(read_at_, snapshot);
   }
   // The snapshot at which another attempt must repeat the last query. Nullopt means a new one.
@@ -141,10 +144,13 @@ class SqlTransaction final : public RowAccess {
   absl::Status CheckSnapshot() const;
   // Chooses the timestamp of a snapshot now instead of at its first read.
   runtime::Task<absl::Status> FixSnapshot();
-  // After ReadWith() of a copy, reads see only the writes in that copy. ReadWith(nullptr) undoes
-  // this.
-  std::shared_ptr<const txn::WriteBuffer> CopyWrites() const;
-  void ReadWith(const txn::WriteBuffer* writes);
+  // After ReadAt() of a point, reads see only the writes before it. A null point ends that.
+  txn::ReadPoint TakeReadPoint();
+  void ReadAt(const txn::ReadPoint& point);
+  // Returns null for a snapshot, and before the transaction has begun.
+  const txn::WriteBuffer* writes() const {
+    return transaction_ ? &transaction_->writes() : nullptr;
+  }
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
@@ -185,7 +191,12 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
                                                            RowLock lock) override;
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
-  Isolation isolation() const override { return Served(options_.isolation); }
+  Isolation isolation() const override {
+    const Isolation level = Served(options_.isolation);
+    return options_.writes_temporary && level == Isolation::kSerializable
+               ? Isolation::kRepeatableRead
+               : level;
+  }
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   void Foresee(std::vector<txn::Lock>&& locks) override;
   PendingChecks* pending_checks() override { return &pending_checks_; }
@@ -252,7 +263,6 @@ class SqlTransaction final : public RowAccess {
   txn::Transaction::Savepoint beginning_ = {};
   std::unique_ptr<Migration> migration_;
   PendingChecks pending_checks_;
-  const txn::WriteBuffer* visible_writes_ = nullptr;  // The argument of ReadWith().
 
   ChannelCommands channel_commands_;
   LargeObjectCalls large_objects_{this};

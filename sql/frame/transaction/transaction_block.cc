@@ -22,6 +22,7 @@ void TransactionBlock::MakeTransaction() {
 void TransactionBlock::Restart(absl::Status cause) {
   loss_ = std::move(cause);
   log_.Rewind();
+  if (!snapshot_locks_) record_.table_locks.clear();
   MakeTransaction();
 }
 
@@ -96,6 +97,7 @@ void TransactionBlock::End() {
   savepoints_.clear();
   settings_before_.reset();
   snapshot_locks_.reset();
+  record_.table_locks.clear();
   open_ = explicit_ = failed_ = writes_refused_ = false;
 }
 
@@ -130,6 +132,7 @@ void TransactionBlock::Fail() {
   log_.Drop("it has failed");
   transaction_.reset();
   snapshot_locks_.reset();
+  record_.table_locks.clear();
 }
 
 void TransactionBlock::Save(std::string name) {

@@ -74,6 +74,7 @@ absl::Status ChangePlanner::BindWith(const std::vector<syntax::CommonTable>& wit
 absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, const char* verb,
                                        int position) {
   ASSIGN_OR_RETURN(target_, ChangeTarget::Find(&binding_, name, verb, position));
+  binding_.NoteTarget(table().id);
   if (table().is_materialized_view() && role_ != Role::kPopulation) {
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("cannot change materialized view \"", table().name, "\""));

@@ -70,12 +70,14 @@ const MemoryRows::Stored* MemoryRows::LastIn(const txn::KeyRange& range) const {
 
 absl::Status MemoryRows::Put(txn::Key key, std::string value) {
   ++counts_.writes;
+  written_.insert(key);
   rows_.insert_or_assign(std::move(key), std::move(value));
   return absl::OkStatus();
 }
 
 absl::Status MemoryRows::Delete(txn::Key key) {
   ++counts_.writes;
+  written_.insert(key);
   rows_.erase(key);
   return absl::OkStatus();
 }

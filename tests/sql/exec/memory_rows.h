@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,19 @@ class MemoryRows final : public RowAccess {
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
+  bool has_read_point() const override { return newest_ != nullptr; }
+  absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override {
+    return newest_ != nullptr && newest_->written_.contains(key);
+  }
+
+  // Returns a copy that does not see later writes. Only the last such copy may be used.
+  MemoryRows AtReadPoint() {
+    written_.clear();
+    MemoryRows copy = *this;
+    copy.newest_ = this;
+    return copy;
+  }
+
   const std::map<txn::Key, std::string>& all() const { return rows_; }
   // Returns the counts and resets them.
   Counts TakeCounts() { return std::exchange(counts_, {}); }
@@ -48,6 +62,8 @@ class MemoryRows final : public RowAccess {
   const Stored* LastIn(const txn::KeyRange& range) const;
 
   std::map<txn::Key, std::string> rows_;
+  std::set<txn::Key> written_;  // Since the last read point.
+  const MemoryRows* newest_ = nullptr;
   Counts counts_;
   size_t program_bytes_ = 0;
   size_t pages_at_once_ = 0;

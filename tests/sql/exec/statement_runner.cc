@@ -88,8 +88,13 @@ std::string StatementRunner::Run(const PlanPtr& plan) {
 
 absl::StatusOr<std::vector<Row>> StatementRunner::Rows(const PlannedStatement& planned,
                                                        Row parameters) {
-  return RunCursor([&](ExecutionContext* context) { return Open(planned, context); },
-                   std::move(parameters));
+  std::optional<MemoryRows> earlier;
+  const auto open = [&](ExecutionContext* context) {
+    context->writes = &store_;
+    if (planned.holds_writes) context->rows = &earlier.emplace(store_.AtReadPoint());
+    return Open(planned, context);
+  };
+  return RunCursor(open, std::move(parameters));
 }
 
 std::string StatementRunner::Copy(const std::string& statement, std::vector<Row> rows) {

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "absl/strings/str_join.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
@@ -61,6 +62,27 @@ TEST_F(TableLockTest, IsStillHeldAfterASchemaChangeOfItsBlock) {
   EXPECT_EQ(Conflict("SELECT v FROM t WHERE v = 1"), 'w');
   Ada("INSERT INTO t VALUES (2, 2); COMMIT");
   EXPECT_EQ(Conflict("LOCK t NOWAIT"), '.');
+}
+
+TEST_F(TableLockTest, IsShownInPgLocksUntilItsBlockEnds) {
+  const auto shown = [this] {
+    return absl::StrJoin(
+        cluster_
+            .Run("eve",
+                 "SELECT locktype, relation::regclass, mode, granted FROM pg_locks JOIN "
+                 "pg_database d "
+                 "ON d.oid = database WHERE datname = current_database() ORDER BY mode")
+            .TakeRows(),
+        " ");
+  };
+  Ada("BEGIN; LOCK t IN SHARE MODE; LOCK t IN SHARE MODE");
+  cluster_.Begin("bob", "BEGIN; LOCK t");
+  EXPECT_EQ(shown(), "relation|t|AccessExclusiveLock|f relation|t|ShareLock|t");
+  Ada("COMMIT");
+  ASSERT_TRUE(cluster_.Await("bob"));
+  EXPECT_EQ(shown(), "relation|t|AccessExclusiveLock|t");
+  cluster_.Run("bob", "SELECT 1 / 0");
+  EXPECT_EQ(shown(), "");
 }
 
 TEST_F(TableLockTest, NeedsABlockAndATable) {
