@@ -189,7 +189,8 @@ struct Copy {
   std::vector<std::pair<std::string, std::string>> options = {};
   // Options that name columns, such as "force_quote". An empty list stands for *.
   std::vector<std::pair<std::string, std::vector<std::string>>> column_options = {};
-  ExpressionPtr where = {};  // COPY FROM stores only the rows for which it holds. It may be null.
+  // COPY FROM stores only the rows for which it holds. It may be null.
+  std::shared_ptr<const Expression> where = {};
   int position = -1;
 };
 

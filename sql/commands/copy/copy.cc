@@ -57,16 +57,17 @@ absl::StatusOr<std::vector<Column>> FindCopyColumns(const Table& table,
   return columns;
 }
 
-// The table and the columns that a COPY named when it began.
+// The table, the columns and the condition that a COPY named when it began.
 struct CopyTarget {
   TableId table;
   std::string name;
   std::vector<Column> columns = {};
+  std::shared_ptr<const syntax::Expression> where = {};
 };
 
 absl::StatusOr<CopyTarget> FindCopyTarget(const syntax::Copy& copy, const Catalog& catalog) {
   ASSIGN_OR_RETURN(const Table* const table, ResolveTable(catalog, copy.table.name, copy.position));
-  CopyTarget target{.table = table->id, .name = table->name};
+  CopyTarget target{.table = table->id, .name = table->name, .where = copy.where};
   ASSIGN_OR_RETURN(target.columns, FindCopyColumns(*table, copy.columns));
   for (const auto& [option, names] : copy.column_options) {
     RETURN_IF_ERROR(FindCopyColumns(*table, names).status());
@@ -148,7 +149,8 @@ absl::StatusOr<PlannedStatement> PlanCopyInto(const CopyTarget& target,
     return SqlError(sqlstate::kUndefinedTable,
                     absl::StrCat("relation \"", target.name, "\" was dropped during COPY"));
   }
-  syntax::Copy copy{.table = {.name = {table->schema, table->name}}, .from = true};
+  syntax::Copy copy{
+      .table = {.name = {table->schema, table->name}}, .from = true, .where = target.where};
   for (const Column& column : target.columns) {
     const auto now = std::ranges::find(table->columns, column.id, &Column::id);
     if (now == table->columns.end() || !SameType(now->type, column.type)) {
@@ -168,7 +170,7 @@ absl::StatusOr<PlannedStatement> PlanCopyInto(const CopyTarget& target,
 }
 
 Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, Frame* frame,
-                                  ResultSink*) {
+                                  ResultSink* sink) {
   std::vector<Type> types;
   QueryOptions options;
   options.planner = [&](const Frame& planning) {
@@ -179,7 +181,8 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, /*query=*/nullptr, std::move(options)));
   // Without RETURNING, the first batch is the last.
-  co_return (co_await run->Next()).status();
+  CO_RETURN_IF_ERROR((co_await run->Next()).status());
+  co_return co_await sink->Complete(absl::StrCat("COPY ", run->rows_changed()));
 }
 
 // --- COPY TO ---
@@ -270,13 +273,10 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   CopyReader reader(options, std::move(columns), &frame->format());
   const auto received = std::make_shared<ReceivedCopy>(std::move(target), frame->memory_limits());
   CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &received->rows, &progress));
-  if (!received->rows.empty()) {
-    BlockStep step{.work = std::bind_front(&InsertReceived, received),
-                   .bytes = received->rows.bytes() + received->memory.file_bytes()};
-    CO_RETURN_IF_ERROR(
-        co_await Transact(frame, std::move(step), /*writes=*/true, /*sink=*/nullptr));
-  }
-  co_return co_await sink->Complete(absl::StrCat("COPY ", received->rows.size()));
+  if (received->rows.empty()) co_return co_await sink->Complete("COPY 0");
+  BlockStep step{.work = std::bind_front(&InsertReceived, received),
+                 .bytes = received->rows.bytes() + received->memory.file_bytes()};
+  co_return co_await Transact(frame, std::move(step), /*writes=*/true, sink);
 }
 
 Task<absl::Status> RunCopyTo(Frame* frame, ResultSink* sink) {
