@@ -66,19 +66,37 @@ bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
          std::ranges::all_of(step.changes, is_new, &CatalogChanges::value_type::first);
 }
 
-// Makes later changes of the same tables wait, instead of failing at their commit.
-Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
-  bool locked = false;
-  for (const auto& change : step->changes) {
-    const TableId id = change.first;
-    const Table* const table = transaction->migration().catalog().committed()->FindTable(id);
-    if (table == nullptr || !table->is_relation()) continue;
-    CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
-    locked = true;
+// Waits for the holders of LOCK TABLE. It also makes later changes of the same tables wait, instead
+// of failing at their commit. Returns whether there was a table to lock.
+Task<absl::StatusOr<bool>> LockChangedTables(const SchemaStep* step, const Catalog* committed,
+                                             SqlTransaction* transaction) {
+  std::set<TableId> ids = step->affected;
+  for (const auto& change : step->changes) ids.insert(change.first);
+  std::erase_if(ids, [committed](TableId id) {
+    const Table* const table = committed->FindTable(id);
+    return table == nullptr || !table->is_relation();
+  });
+  for (const TableId id : ids) CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
+  co_return !ids.empty();
+}
+
+// Implements RowJobContext::lock_tables. A transaction that has not begun gets a stand-in, because
+// it must commit within an hour of its beginning, and a build may take longer.
+Task<absl::StatusOr<std::unique_ptr<RowAccess>>> LockTablesForBuild(Frame* frame,
+                                                                    const SchemaStep* step) {
+  SessionState& session = frame->session();
+  SqlTransaction* locker = frame->transaction();
+  const Catalog* const committed = locker->migration().catalog().committed().get();
+  std::unique_ptr<SqlTransaction> stand_in;
+  if (!locker->begun()) {
+    stand_in = std::make_unique<SqlTransaction>(
+        &session.database.schema(),
+        SqlTransactionOptions{.shown_id = &session.record.transaction, .session = &session.record});
+    stand_in->SetLockTimeout(session.settings.effects().lock_timeout);
+    locker = stand_in.get();
   }
-  // The previous holder may have changed a table. This statement can still be retried for that.
-  if (locked) co_return (co_await transaction->Catalog()).status();
-  co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR((co_await LockChangedTables(step, committed, locker)).status());
+  co_return std::unique_ptr<RowAccess>(std::move(stand_in));
 }
 
 // A database cannot be dropped or renamed under its sessions.
@@ -147,7 +165,8 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
                         .session = frame,
                         .views = session.views,
                         .memory = frame->memory_limits(),
-                        .progress = &session.record.index};
+                        .progress = &session.record.index,
+                        .lock_tables = std::bind_front(LockTablesForBuild, frame, step)};
   migration.Apply(*step);
   frame->UseCatalog(migration.catalog().current());
   context.after = frame->visible_catalog();
@@ -155,7 +174,12 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
   CO_RETURN_IF_ERROR(co_await migration.Execute(step, std::move(context), online_rows));
   frame->transaction()->Begin();
-  co_return co_await LockChangedTables(step, frame->transaction());
+  CO_ASSIGN_OR_RETURN(const bool locked,
+                      co_await LockChangedTables(step, migration.catalog().committed().get(),
+                                                 frame->transaction()));
+  // The previous holder may have changed a table. This statement can still be retried for that.
+  if (locked) co_return (co_await frame->transaction()->Catalog()).status();
+  co_return absl::OkStatus();
 }
 
 // Runs the INSERT of CREATE TABLE AS or REFRESH, and returns its number of rows.
