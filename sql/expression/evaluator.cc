@@ -156,7 +156,11 @@ inline const Datum* Evaluator::Compare(const Function& function, const Datum& le
                                        const Datum& right) {
   if (left.is_null() || right.is_null()) return &kNullResult;
   if (function.comparison != Comparison::kNone) [[likely]] {
-    const int order = sql::Compare(function.arguments[0], left, right);
+    // All types that are held as integers sort as those do.
+    const bool integers = left.kind() == Datum::Kind::kInteger && right.kind() == left.kind();
+    const int order = integers
+                          ? (left.integer() > right.integer()) - (left.integer() < right.integer())
+                          : sql::Compare(function.arguments[0], left, right);
     return ResultOf(Satisfies(function.comparison, order));
   }
   const std::array<const Datum*, 2> values = {&left, &right};

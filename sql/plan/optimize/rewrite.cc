@@ -6,6 +6,7 @@
 
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/shared_operands.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
 
@@ -100,22 +101,36 @@ bool RejectsNulls(const ExpressionPtr& condition, const AttributeSet& attributes
   return IsNullWith(condition, attributes);
 }
 
+// Whether copying a value to each use of `attribute` would multiply the size of a large condition.
+// That would be exponential through nested subqueries.
+bool IsLargeAndRepeats(const Expression& condition, Attribute attribute) {
+  constexpr size_t kNodesMax = 200;
+  size_t nodes = 0;
+  size_t uses = 0;
+  return AnyPart(condition, [&](const Expression& part) {
+    const auto* const column = std::get_if<ColumnRef>(&part.node);
+    if (column != nullptr && column->slot == attribute) ++uses;
+    return ++nodes > kNodesMax && uses > 1;
+  });
+}
+
 // Replaces computed columns in the condition with their definitions. Returns null if one of those
 // is volatile.
-ExpressionPtr Substitute(const ExpressionPtr& condition,
-                         const std::vector<logical::Computed>& columns) {
-  bool possible = true;
-  ExpressionPtr result = Rewrite(condition, [&](const ExpressionPtr& part) -> ExpressionPtr {
+ExpressionPtr Substitute(const ExpressionPtr& condition, std::vector<logical::Computed> columns) {
+  const AttributeSet used = AttributesOf(*condition);
+  std::erase_if(columns,
+                [&](const logical::Computed& column) { return !used.Has(column.attribute); });
+  SharedOperands shared;
+  for (auto& [attribute, value] : columns) {
+    if (VolatilityOf(*value) == Volatility::kVolatile) return nullptr;
+    if (IsLargeAndRepeats(*condition, attribute)) value = shared.Share(value);
+  }
+  return shared.Around(Rewrite(condition, [&](const ExpressionPtr& part) -> ExpressionPtr {
     const auto* const column = As<ColumnRef>(part);
     if (column == nullptr) return nullptr;
-    for (const logical::Computed& computed : columns) {
-      if (computed.attribute != column->slot) continue;
-      possible &= VolatilityOf(*computed.value) != Volatility::kVolatile;
-      return Relabelled(computed.value, part->type);
-    }
-    return nullptr;
-  });
-  return possible ? result : nullptr;
+    const auto computed = std::ranges::find(columns, column->slot, &logical::Computed::attribute);
+    return computed == columns.end() ? nullptr : Relabelled(computed->value, part->type);
+  }));
 }
 
 // Removes and returns the conditions that can move below a step that computes `columns`, rewritten
