@@ -1,6 +1,7 @@
 add_floor(
   server
-  SOURCES cluster_views.cc front.cc local_cluster.cc node.cc node_views.cc real_node.cc
+  SOURCES cluster_views.cc front.cc local_cluster.cc node.cc node_builtins.cc
+          node_views.cc real_node.cc
           row_counts.cc shard_views.cc transaction_rows.cc admission.cc certificate_watch.cc
           repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
@@ -8,7 +9,7 @@ add_floor(
           session_loops.cc shard_map_copy.cc probation.cc closed_front.cc
   PROTOS experiments/faults.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
-         sql/migration sql/session sql/wire cluster shardmaster server/http
+         sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -1,25 +1,23 @@
 #include "server/cluster_views.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/strip.h"
 #include "cluster/calls.h"
-#include "cluster/finalize.h"
 #include "runtime/executor.h"
+#include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "server/cluster_functions.h"
+#include "server/node_services.h"
 #include "server/transaction_rows.h"
 #include "sql/catalog/catalog.h"
-#include "sql/catalog/system_views.h"
+#include "sql/frame/frame.h"
 #include "sql/rows/key_names.h"
-#include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/views/view_rows.h"
 
 namespace server {
 
@@ -36,18 +34,114 @@ namespace {
 
 constexpr Duration kNodeCallTimeout = 1s;
 
+using OfCluster = Task<absl::StatusOr<std::vector<Row>>> (ShardViews::*)(const sql::Catalog*);
+using OfEachNode = std::vector<Row> (NodeViews::*)() const;
+using OfEachNodeLater = Task<std::vector<Row>> (NodeViews::*)() const;
+
+// What the reading node does with the rows of all nodes.
+enum class Finish : uint8_t { kNothing, kNameKeys, kMergeTransactions };
+
+struct ClusterView {
+  sql::SystemView record;
+  std::variant<OfCluster, OfEachNode, OfEachNodeLater> rows;
+  Finish finish = Finish::kNothing;
+};
+
+Task<absl::Status> FillFromCluster(sql::Frame* frame, sql::ViewRows* rows) {
+  NodeServices& node = NodeServices::Of(*frame);
+  CO_ASSIGN_OR_RETURN(
+      std::vector<Row> all,
+      co_await runtime::RunOn(node.home, node.views.Read(&rows->view(), &frame->catalog())));
+  rows->AddAll(std::move(all));
+  co_return absl::OkStatus();
+}
+
+// clang-format off
+constexpr ClusterView kClusterViews[] = {
+    {{15001, "isochron", "nodes",
+      "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
+      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8",
+      FillFromCluster},
+     &ShardViews::Nodes},
+    {{15032, "isochron", "cluster_level",
+      "level int8, release text, newest_level int8, nodes_behind int8[], advice text",
+      FillFromCluster, sql::kSinceLevel2},
+     &ShardViews::ClusterLevel},
+    {{15002, "isochron", "shards",
+      "shard int8, start_key text, end_key text, tables text, nodes int8[], leader int8, "
+      "bytes int8, requests float8, not_split text",
+      FillFromCluster},
+     &ShardViews::Shards},
+    {{15011, "isochron", "placements",
+      "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "
+      "unmet text",
+      FillFromCluster},
+     &ShardViews::Placements},
+    {{15012, "isochron", "operations",
+      "operation int8, kind text, shard int8, node int8, state text, began timestamptz, "
+      "ended timestamptz, what text, reason text",
+      FillFromCluster},
+     &ShardViews::Operations},
+    {{15003, "isochron", "groups",
+      "node int8, shard int8, role text, leader int8, ballot text, lease_until timestamptz, "
+      "applied int8, chosen int8, s_max timestamptz, safe_time timestamptz, "
+      "safe_time_lag interval, held_back_by text",
+      FillFromCluster},
+     &NodeViews::Groups},
+    {{15004, "isochron", "truetime",
+      "node int8, state text, earliest timestamptz, latest timestamptz, epsilon interval, "
+      "source text, reason text, liars int8[], tainted_commits int8, system_clock timestamptz",
+      FillFromCluster},
+     &NodeViews::TrueTime},
+    {{15030, "isochron", "tainted_commits",
+      "node int8, commit_timestamp timestamptz",
+      FillFromCluster},
+     &NodeViews::TaintedCommits},
+    {{15031, "isochron", "slow_statements",
+      "node int8, user_name text, application_name text, started timestamptz, duration interval, "
+      "query text",
+      FillFromCluster},
+     &NodeViews::Slow},
+    {{15008, "isochron", "sessions",
+      "node int8, session int4, user_name text, application_name text, client_address text, "
+      "state text, since timestamptz, query text, transaction text, database text, replays int8",
+      FillFromCluster, 0, {}, /*columns_since_level_2=*/1},
+     &NodeViews::Sessions},
+    {{15005, "isochron", "locks",
+      "node int8, shard int8, key text, mode text, transaction text, granted bool",
+      FillFromCluster},
+     &NodeViews::Locks, Finish::kNameKeys},
+    {{15006, "isochron", "lock_waits",
+      "node int8, shard int8, key text, mode text, waiter text, holder text, since interval",
+      FillFromCluster},
+     &NodeViews::LockWaits, Finish::kNameKeys},
+    {{15007, "isochron", "transactions",
+      "node int8, transaction text, session int4, state text, started timestamptz, age interval, "
+      "coordinator int8, query text",
+      FillFromCluster},
+     &NodeViews::Transactions, Finish::kMergeTransactions},
+};
+// clang-format on
+
+// Returns null if the table is not one of these views.
+const ClusterView* FindClusterView(const sql::Table* table) {
+  for (const ClusterView& view : kClusterViews) {
+    if (table != nullptr && view.record.id == table->id.value()) return &view;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
+std::vector<sql::SystemViews> ClusterViews::Records() {
+  std::vector<sql::SystemViews> records;
+  for (const ClusterView& view : kClusterViews) records.emplace_back(&view.record, 1);
+  return records;
+}
+
 ClusterViews::ClusterViews(runtime::World* world, cluster::ShardDirectory* directory,
-                           txn::Gateway* gateway, shardmaster::ShardMaster* master, NodeViews* own,
-                           Faults* faults)
-    : world_(*world),
-      directory_(*directory),
-      gateway_(*gateway),
-      own_(*own),
-      shard_views_(world, directory, master),
-      shard_functions_(master),
-      faults_(*faults) {
+                           shardmaster::ShardMaster* master, NodeViews* own)
+    : world_(*world), directory_(*directory), own_(*own), shard_views_(world, directory, master) {
   runtime::Executor* const loop = &runtime::Executor::Current();
   answering_.push_back(runtime::Serve<wire::ShowRequest, wire::ShowReply>(
       &world_.network(), cluster::kShow, loop,
@@ -55,21 +149,19 @@ ClusterViews::ClusterViews(runtime::World* world, cluster::ShardDirectory* direc
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Read(const sql::Table* view,
-                                                          const sql::SessionFacts* session) {
-  return ReadView(view, &session->catalog());
-}
-
-Task<absl::StatusOr<std::vector<Row>>> ClusterViews::ReadView(const sql::Table* view,
-                                                              const sql::Catalog* catalog) {
-  if (ShardViews::Has(view->name)) co_return co_await shard_views_.Read(view->name, catalog);
-  CO_ASSIGN_OR_RETURN(Rows rows, co_await OfAllNodes(view));
-  if (view->name == "transactions") {
-    CO_ASSIGN_OR_RETURN(const Rows sessions,
-                        co_await OfAllNodes(sql::FindSystemView("isochron", "sessions")));
+                                                          const sql::Catalog* catalog) {
+  const ClusterView* const known = FindClusterView(view);
+  if (known == nullptr) co_return absl::NotFoundError(view->name + " is a view of one session");
+  if (const auto* const whole = std::get_if<OfCluster>(&known->rows))
+    co_return co_await (shard_views_.**whole)(catalog);
+  Rows rows = co_await OfAllNodes(view);
+  if (known->finish == Finish::kMergeTransactions) {
+    const Rows sessions = co_await OfAllNodes(NodeBuiltins().FindView("isochron", "sessions"));
     co_return MergeTransactions(rows, sessions);
   }
-  if (const std::optional<size_t> key = view->FindColumn("key")) {
-    for (Row& row : rows) row[*key] = Datum(sql::NameKeysIn(*catalog, row[*key].text()));
+  if (known->finish == Finish::kNameKeys) {
+    const size_t key = *view->FindColumn("key");
+    for (Row& row : rows) row[key] = Datum(sql::NameKeysIn(*catalog, row[key].text()));
   }
   co_return rows;
 }
@@ -101,7 +193,7 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const s
   co_return rows;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfAllNodes(const sql::Table* view) {
+Task<std::vector<Row>> ClusterViews::OfAllNodes(const sql::Table* view) {
   std::vector<Task<absl::StatusOr<Rows>>> asking;
   for (const auto& [node, record] : directory_.known().nodes()) {
     asking.push_back(OfNode(node, view));
@@ -115,12 +207,17 @@ Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfAllNodes(const sql::Table
 }
 
 Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest request) {
-  const sql::Table* const view = sql::FindSystemView("isochron", request.view());
-  if (view == nullptr) {
+  const sql::Table* const view = NodeBuiltins().FindView("isochron", request.view());
+  const ClusterView* const known = FindClusterView(view);
+  if (known == nullptr) {
     co_return absl::NotFoundError(absl::StrCat("there is no view isochron.", request.view()));
   }
+  Rows rows;
+  if (const auto* const now = std::get_if<OfEachNode>(&known->rows)) rows = (own_.**now)();
+  if (const auto* const later = std::get_if<OfEachNodeLater>(&known->rows))
+    rows = co_await (own_.**later)();
   wire::ShowReply reply;
-  for (const Row& row : co_await own_.Show(request.view())) {
+  for (const Row& row : rows) {
     wire::ShowReply::Row* const out = reply.add_rows();
     for (size_t i = 0; i < row.size(); ++i) {
       wire::ShowReply::Value* const value = out->add_values();
@@ -128,54 +225,6 @@ Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest
     }
   }
   co_return reply;
-}
-
-// --- Functions ---
-
-std::vector<std::string> ClusterFunctionUsages() {
-  std::vector<std::string> usages = shardmaster::ShardFunctions::Usages();
-  usages.insert(usages.end(),
-                {"isochron.finalize()", "isochron.set_epsilon(node, '7ms')",
-                 "isochron.set_offset(node, '60ms')", "isochron.cut_off(node, '20s')"});
-  return usages;
-}
-
-Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Call(std::string function, Row arguments,
-                                                          const sql::SessionFacts* session) {
-  return CallFunction(std::move(function), std::move(arguments), &session->catalog());
-}
-
-Task<absl::StatusOr<std::vector<Row>>> ClusterViews::CallFunction(std::string function,
-                                                                  Row arguments,
-                                                                  const sql::Catalog* catalog) {
-  std::vector<std::string> texts;
-  for (const Datum& argument : arguments) {
-    if (argument.is_null()) co_return Rows{{Datum()}};
-    texts.push_back(argument.text());
-  }
-  const std::string name(absl::StripPrefix(function, "isochron."));
-  if (Faults::Has(name) && texts.size() == 2) {
-    CO_ASSIGN_OR_RETURN(std::string result, co_await faults_.Call(name, texts[0], texts[1]));
-    co_return Rows{{Datum(std::move(result))}};
-  }
-  if (name == "finalize" && texts.empty()) {
-    CO_ASSIGN_OR_RETURN(std::string result,
-                        co_await cluster::Finalize(&world_, &directory_, &gateway_));
-    co_return Rows{{Datum(std::move(result))}};
-  }
-  const std::optional<absl::StatusOr<std::vector<std::string>>> lines =
-      co_await shard_functions_.Call(name, texts, catalog);
-  if (!lines) {
-    co_return sql::SqlError(
-        {.sqlstate = sql::sqlstate::kUndefinedFunction,
-         .message = absl::StrCat("function ", function, " with ", texts.size(),
-                                 " arguments does not exist"),
-         .hint = absl::StrCat("There are ", absl::StrJoin(ClusterFunctionUsages(), ", "), ".")});
-  }
-  CO_RETURN_IF_ERROR(lines->status());
-  Rows rows;
-  for (const std::string& line : **lines) rows.push_back({Datum(line)});
-  co_return rows;
 }
 
 }  // namespace server

@@ -26,15 +26,14 @@ Front::Front(FrontBase base, FrontOptions options)
       options_(std::move(options)),
       own_views_(base_.world, base_.truetime, base_.shards),
       faults_(base_.network_switch, base_.truetime, base_.directory, options_.database.experiments),
-      cluster_views_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_,
-                     &faults_),
-      database_(base_.world, base_.truetime, base_.gateway, &cluster_views_,
+      services_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_, &faults_),
+      database_(base_.world, base_.truetime, base_.gateway, &services_,
                 RecordingIn(&own_views_, options_.database)),
       loops_({.world = base_.world,
               .truetime = base_.truetime,
               .directory = base_.directory,
               .shards = base_.shards,
-              .views = &cluster_views_,
+              .services = &services_,
               .primary = &database_,
               .gateway = base_.gateway->options()}),
       clients_(base_.world, &database_, options_.clients),
@@ -59,7 +58,7 @@ ConsoleBase Front::BaseOfConsole() {
           .faults = &faults_,
           .database = loops_.databases().back(),
           .sql_loop = loops_.databases().back()->loop(),
-          .read_view = std::bind_front(&ClusterViews::ReadView, &cluster_views_),
+          .read_view = std::bind_front(&ClusterViews::Read, &services_.views),
           .ready = base_.ready};
 }
 
@@ -69,7 +68,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   if (console_) co_await console_->Close();
   co_await loops_.Close();
   co_await database_.Close();
-  cluster_views_.Close();
+  services_.views.Close();
   faults_.Close();
 }
 

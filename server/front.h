@@ -13,10 +13,10 @@
 #include "cluster/shard_directory.h"
 #include "runtime/byte_stream.h"
 #include "runtime/task.h"
-#include "server/cluster_views.h"
 #include "server/console/console.h"
 #include "server/experiments/faults.h"
 #include "server/http/http_server.h"
+#include "server/node_services.h"
 #include "server/node_views.h"
 #include "server/session_loops.h"
 #include "sql/session/database.h"
@@ -72,7 +72,7 @@ class Front {
   const FrontOptions options_;
   NodeViews own_views_;
   Faults faults_;
-  ClusterViews cluster_views_;
+  NodeServices services_;
   sql::Database database_;
   SessionLoops loops_;
   std::optional<Console> console_;

@@ -48,21 +48,14 @@ std::vector<txn::WaitView> WaitsIn(const txn::LockTable& table) {
 
 }  // namespace
 
-runtime::Task<std::vector<Row>> NodeViews::Show(std::string view) const {
-  if (view == "truetime") co_return TrueTime();
-  if (view == "tainted_commits") co_return TaintedCommits();
-  if (view == "slow_statements") co_return slow_statements_.Rows();
-  if (view == "sessions" && database_ != nullptr) co_return co_await database_->ReadSessions();
-  if (host_ == nullptr) co_return Rows();
-  if (view == "groups") co_return Groups();
-  if (view == "locks") co_return Locks();
-  if (view == "lock_waits") co_return LockWaits();
-  if (view == "transactions") co_return Transactions();
-  co_return Rows();
+runtime::Task<std::vector<Row>> NodeViews::Sessions() const {
+  if (database_ == nullptr) co_return Rows();
+  co_return co_await database_->ReadSessions();
 }
 
 std::vector<Row> NodeViews::Groups() const {
   std::vector<Row> rows;
+  if (host_ == nullptr) return rows;
   const runtime::Timestamp now = truetime_.Now().middle();
   for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
     const paxos::GroupStatus status = group->status();
@@ -110,6 +103,7 @@ std::vector<Row> NodeViews::TaintedCommits() const {
 
 template <typename Take>
 void NodeViews::ForEachLockTable(Take take) const {
+  if (host_ == nullptr) return;
   for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
     txn::Shard* const shard = shards_.FindShard(group->id());
     const txn::LockTable* const locks =

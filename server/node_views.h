@@ -1,5 +1,5 @@
 // NodeViews: this node's rows in the per-node views of schema isochron, such as groups, truetime
-// and locks. sql/catalog/system_view_columns.h declares the columns.
+// and locks. Their records are in cluster_views.cc.
 //
 // Place:       one per node, on its loop. The objects that it reads outlive it, except the host,
 //              which SetHost(nullptr) detaches.
@@ -29,10 +29,7 @@ class NodeViews {
   // Sets the database whose sessions are listed.
   void SetDatabase(const sql::Database* database) { database_ = database; }
   SlowStatements& slow_statements() { return slow_statements_; }
-  // Returns this node's rows of the view, if it has any.
-  runtime::Task<std::vector<sql::Row>> Show(std::string view) const;
 
- private:
   using Rows = std::vector<sql::Row>;
 
   Rows Groups() const;
@@ -41,6 +38,10 @@ class NodeViews {
   Rows Locks() const;
   Rows LockWaits() const;
   Rows Transactions() const;
+  Rows Slow() const { return slow_statements_.Rows(); }
+  runtime::Task<Rows> Sessions() const;
+
+ private:
   // Calls `take` with the lock table of each shard that this node leads.
   template <typename Take>
   void ForEachLockTable(Take take) const;

@@ -16,22 +16,11 @@ using runtime::Task;
 
 // The services of loop 0, for callers on any loop. The methods that it calls are coroutines, so
 // none of their code runs before they reach loop 0.
-class SessionLoops::Services final : public sql::SystemViews,
-                                     public sql::TableShards,
-                                     public sql::RowCounter {
+class SessionLoops::Services final : public sql::TableShards, public sql::RowCounter {
  public:
-  Services(ClusterViews* views, const sql::DatabaseOptions& options)
-      : views_(*views), shards_(*options.table_shards), counter_(*options.row_counter) {}
+  explicit Services(const sql::DatabaseOptions& options)
+      : shards_(*options.table_shards), counter_(*options.row_counter) {}
 
-  Task<absl::StatusOr<std::vector<sql::Row>>> Read(const sql::Table* view,
-                                                   const sql::SessionFacts* session) override {
-    return RunOn(home_, views_.ReadView(view, &session->catalog()));
-  }
-  Task<absl::StatusOr<std::vector<sql::Row>>> Call(std::string function, sql::Row arguments,
-                                                   const sql::SessionFacts* session) override {
-    return RunOn(
-        home_, views_.CallFunction(std::move(function), std::move(arguments), &session->catalog()));
-  }
   Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) override {
     return RunOn(home_, shards_.Found(std::move(ranges)));
   }
@@ -44,7 +33,6 @@ class SessionLoops::Services final : public sql::SystemViews,
 
  private:
   runtime::Executor* const home_ = &runtime::Executor::Current();
-  ClusterViews& views_;
   sql::TableShards& shards_;
   sql::RowCounter& counter_;
 };
@@ -54,7 +42,7 @@ struct SessionLoops::Loop {
       : map(&owner->maps_, std::move(first)),
         gateway(owner->base_.world, owner->base_.truetime, &map, owner->base_.shards,
                 owner->base_.gateway),
-        database(owner->base_.world, owner->base_.truetime, &gateway, owner->services_.get(),
+        database(owner->base_.world, owner->base_.truetime, &gateway, owner->base_.services,
                  std::move(options)) {}
 
   ShardMapCopy map;
@@ -65,7 +53,7 @@ struct SessionLoops::Loop {
 SessionLoops::SessionLoops(const SessionLoopsBase& base)
     : base_(base),
       maps_(base.directory),
-      services_(std::make_unique<Services>(base.views, base.primary->options())) {}
+      services_(std::make_unique<Services>(base.primary->options())) {}
 
 SessionLoops::~SessionLoops() = default;
 

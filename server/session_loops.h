@@ -14,7 +14,6 @@
 
 #include "cluster/shard_directory.h"
 #include "runtime/task.h"
-#include "server/cluster_views.h"
 #include "server/shard_map_copy.h"
 #include "sql/session/database.h"
 #include "txn/gateway/gateway.h"
@@ -26,7 +25,7 @@ struct SessionLoopsBase {
   truetime::TrueTime* truetime;
   cluster::ShardDirectory* directory;
   txn::ShardServer* shards;
-  ClusterViews* views;
+  sql::ClusterServices* services;
   sql::Database* primary;  // The session loops copy its options.
   txn::GatewayOptions gateway;
 };

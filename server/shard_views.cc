@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
 #include "cluster/level_report.h"
-#include "runtime/check.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -76,21 +75,6 @@ Row ToRow(const sql::Catalog& catalog, const wire::Operation& operation) {
 
 }  // namespace
 
-bool ShardViews::Has(const std::string& view) {
-  return view == "nodes" || view == "cluster_level" || view == "shards" || view == "placements" ||
-         view == "operations";
-}
-
-Task<absl::StatusOr<std::vector<Row>>> ShardViews::Read(std::string view,
-                                                        const sql::Catalog* catalog) {
-  if (view == "nodes") co_return co_await Nodes();
-  if (view == "cluster_level") co_return Rows{ClusterLevel()};
-  if (view == "shards") co_return co_await Shards(catalog);
-  if (view == "placements") co_return co_await Placements(catalog);
-  CHECK(view == "operations") << view;
-  co_return co_await Operations(catalog);
-}
-
 Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
   const auto first = std::ranges::find(picture->shards, kMasterShard, &Picture::Shard::group);
   if (first == picture->shards.end()) co_return wire::HealthReply();
@@ -99,7 +83,7 @@ Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
   co_return reply.ok() ? *std::move(reply) : wire::HealthReply();
 }
 
-Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes(const sql::Catalog*) {
   const Picture picture = co_await master_.TakePicture();
   const absl::StatusOr<shardmaster::MasterRows::Wishes> wishes =
       co_await master_.rows().ReadWishes();
@@ -140,12 +124,12 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes() {
   co_return rows;
 }
 
-Row ShardViews::ClusterLevel() const {
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::ClusterLevel(const sql::Catalog*) {
   const cluster::LevelReport report = cluster::ReportLevel(world_.level().get(), directory_);
   sql::Array behind;
   for (const NodeId node : report.nodes_behind) behind.elements.push_back(ToNumber(node.value()));
-  return {ToNumber(report.level), TextOrNull(runtime::ReleaseOf(report.level)),
-          ToNumber(report.newest), Datum(std::move(behind)), TextOrNull(report.advice)};
+  co_return Rows{{ToNumber(report.level), TextOrNull(runtime::ReleaseOf(report.level)),
+                  ToNumber(report.newest), Datum(std::move(behind)), TextOrNull(report.advice)}};
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* catalog) {

@@ -1,5 +1,6 @@
 // ShardViews: the views nodes, cluster_level, shards, placements and operations of schema isochron.
-// They show the members, where shards are placed and what the shard master is doing.
+// They show the members, where shards are placed and what the shard master is doing. Their records
+// are in cluster_views.cc.
 //
 // Place:       one per node, on its loop. The constructor's arguments outlive it.
 #ifndef SERVER_SHARD_VIEWS_H_
@@ -23,19 +24,15 @@ class ShardViews {
              shardmaster::ShardMaster* master)
       : world_(*world), directory_(*directory), master_(*master) {}
 
-  static bool Has(const std::string& view);
-  // CHECKs that Has(view) is true.
-  runtime::Task<absl::StatusOr<std::vector<sql::Row>>> Read(std::string view,
-                                                            const sql::Catalog* catalog);
-
- private:
   using Rows = std::vector<sql::Row>;
 
-  runtime::Task<absl::StatusOr<Rows>> Nodes();
-  sql::Row ClusterLevel() const;
+  runtime::Task<absl::StatusOr<Rows>> Nodes(const sql::Catalog* catalog);
+  runtime::Task<absl::StatusOr<Rows>> ClusterLevel(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Shards(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Placements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Operations(const sql::Catalog* catalog);
+
+ private:
   // Fetches the active shard master's status. Returns an empty reply if no master answers.
   runtime::Task<isochron::server::HealthReply> AskMaster(const shardmaster::Picture* picture);
 

@@ -104,37 +104,6 @@ absl::StatusOr<storage::Key> ReadKey(const sql::Catalog& catalog, absl::string_v
 
 }  // namespace
 
-const std::vector<ShardFunctions::Entry>& ShardFunctions::Entries() {
-  static const auto* const entries = new std::vector<Entry>{
-      {"split_at", 2, "split_at('table', 'key')", &ShardFunctions::SplitAt},
-      {"merge_at", 2, "merge_at('table', 'key')", &ShardFunctions::MergeAt},
-      {"move_replica", 3, "move_replica(shard, from, to)", &ShardFunctions::MoveReplica},
-      {"transfer_leader", 2, "transfer_leader(shard, node)", &ShardFunctions::TransferLeader},
-      {"drain", 1, "drain(node)", &ShardFunctions::Drain},
-      {"undrain", 1, "undrain(node)", &ShardFunctions::Undrain},
-      {"remove_node", 1, "remove_node(node)", &ShardFunctions::RemoveNode},
-      {"replace_after", 1, "replace_after('10 minutes')", &ShardFunctions::ReplaceAfter},
-      {"set_replicas", 1, "set_replicas(count)", &ShardFunctions::SetReplicas},
-      {"plan_rebalance", 0, "plan_rebalance()", &ShardFunctions::PlanRebalance},
-  };
-  return *entries;
-}
-
-std::vector<std::string> ShardFunctions::Usages() {
-  std::vector<std::string> usages;
-  for (const Entry& entry : Entries()) usages.push_back(absl::StrCat("isochron.", entry.usage));
-  return usages;
-}
-
-Task<std::optional<absl::StatusOr<std::vector<std::string>>>> ShardFunctions::Call(
-    std::string function, Arguments arguments, const sql::Catalog* catalog) {
-  for (const Entry& entry : Entries()) {
-    if (function != entry.name || arguments.size() != entry.arguments) continue;
-    co_return co_await (this->*entry.function)(std::move(arguments), catalog);
-  }
-  co_return std::nullopt;
-}
-
 // --- Orders ---
 
 Task<absl::StatusOr<ShardFunctions::Planned>> ShardFunctions::Plan(Planner planner) {

@@ -1,14 +1,13 @@
 // ShardFunctions: the SQL functions for shard administration, such as isochron.split_at().
 //
-// Arguments arrive as text. An invalid request fails with one sentence that suggests an alternative
-// (shardmaster/kernel/by_hand.h).
+// server/node_builtins.cc has their signatures. Arguments arrive as text. An invalid request fails
+// with one sentence that suggests an alternative (shardmaster/kernel/by_hand.h).
 //
 // Place:       one per node, on its loop.
 #ifndef SHARDMASTER_FUNCTIONS_H_
 #define SHARDMASTER_FUNCTIONS_H_
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,24 +23,10 @@ class ShardFunctions {
   // `master` must outlive this object.
   explicit ShardFunctions(ShardMaster* master) : master_(*master) {}
 
-  // Returns a sample call of each function, such as "isochron.drain(node)".
-  static std::vector<std::string> Usages();
-
-  // Returns one line per result row, or nullopt if no function has this name and argument count.
-  runtime::Task<std::optional<absl::StatusOr<std::vector<std::string>>>> Call(
-      std::string function, std::vector<std::string> arguments, const sql::Catalog* catalog);
-
- private:
   using Arguments = std::vector<std::string>;
   using Lines = absl::StatusOr<std::vector<std::string>>;
-  using Function = runtime::Task<Lines> (ShardFunctions::*)(Arguments, const sql::Catalog*);
-  struct Entry {
-    const char* name;
-    size_t arguments;
-    const char* usage;
-    Function function;
-  };
-  static const std::vector<Entry>& Entries();
+  // Returns one line, except that PlanRebalance() returns one for each step.
+  using Method = runtime::Task<Lines> (ShardFunctions::*)(Arguments, const sql::Catalog*);
 
   runtime::Task<Lines> SplitAt(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> MergeAt(Arguments arguments, const sql::Catalog* catalog);
@@ -54,6 +39,7 @@ class ShardFunctions {
   runtime::Task<Lines> SetReplicas(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> PlanRebalance(Arguments arguments, const sql::Catalog* catalog);
 
+ private:
   struct Planned {
     Order order;
     runtime::NodeId leader;

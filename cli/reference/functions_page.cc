@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
-#include "server/cluster_functions.h"
+#include "server/node_builtins.h"
 #include "sql/expression/function_library.h"
 
 namespace cli {
@@ -30,17 +30,16 @@ with an order also has `=`, `<>`, `<`, `<=`, `>` and `>=`. CASE, COALESCE, NULLI
 | `V` | any type but a string |
 | `R`, `E` | any range type, and the type of its bounds |
 | `any` | any type, which may differ from argument to argument |
+| `anyelement`, `anyarray` | any type, and an array of that type |
 | `text?` | an optional argument |
+| `days int4 = 0` | an optional argument that can be passed by name, and its default |
 | `text...` | any number of arguments |
 | `setof` | the function returns rows |
 )";
 
 constexpr char kClusterFunctionsIntroduction[] = R"(
-## Schema isochron
-
-These functions are Isochron's own, and return text. [Sharding](../sharding.md#by-hand),
+These functions are Isochron's own. [Sharding](../sharding.md#by-hand),
 [Upgrading](../upgrading.md#finalize) and [Experiments](../experiments.md#faults) explain them.
-
 )";
 
 // The signatures of one subject, by the name of their function or operator.
@@ -76,9 +75,8 @@ std::string ShownSignature(absl::string_view signature) {
 
 std::map<std::string, SignaturesByName> SignaturesBySubject() {
   std::map<std::string, SignaturesByName> subjects;
-  for (const sql::FunctionTable& table : sql::CoreFunctions().tables()) {
+  for (const sql::FunctionTable& table : server::NodeBuiltins().functions->tables()) {
     for (const sql::FunctionEntry& entry : table.entries) {
-      if (table.schema != "pg_catalog") continue;
       subjects[std::string(table.subject)][NameInSignature(entry.signature)].push_back(
           ShownSignature(entry.signature));
     }
@@ -111,13 +109,9 @@ std::string FunctionsPage() {
   for (const auto& [subject, signatures] : SignaturesBySubject()) {
     contents += LinkToHeading(subject);
     absl::StrAppend(&sections, "\n## ", subject, "\n",
+                    subject == "Schema isochron" ? kClusterFunctionsIntroduction : "",
                     SignatureTable(signatures, /*of_operators=*/false),
                     SignatureTable(signatures, /*of_operators=*/true));
-  }
-  contents += LinkToHeading("Schema isochron");
-  sections += kClusterFunctionsIntroduction;
-  for (const std::string& usage : server::ClusterFunctionUsages()) {
-    absl::StrAppend(&sections, "- ", markdown::Code(usage), "\n");
   }
   return absl::StrCat(markdown::Title("Functions and operators"), kFunctionsIntroduction, contents,
                       sections);

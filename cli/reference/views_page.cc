@@ -8,7 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
-#include "sql/catalog/system_views.h"
+#include "server/node_builtins.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/type.h"
 
 namespace cli {
@@ -33,10 +34,14 @@ std::string ColumnsOfView(const sql::Table& view) {
 }  // namespace
 
 std::string ViewsPage() {
+  const sql::Builtins& builtins = server::NodeBuiltins();
   // Isochron's own schema comes first.
   std::map<std::pair<bool, std::string>, std::map<std::string, std::string>> schemas;
-  for (const auto& view : sql::SystemViewTables()) {
-    schemas[{view->schema != "isochron", view->schema}][view->name] = ColumnsOfView(*view);
+  for (const auto& view : builtins.views) {
+    const auto& rows = builtins.view_records.at(view->id)->rows;
+    const bool empty = std::holds_alternative<sql::SystemView::AlwaysEmpty>(rows);
+    schemas[{view->schema != "isochron", view->schema}][view->name] =
+        absl::StrCat(empty ? "Always empty. " : "", ColumnsOfView(*view));
   }
   std::string page = markdown::Title("System views") + kViewsIntroduction;
   for (const auto& [schema, views] : schemas) {

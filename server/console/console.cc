@@ -14,7 +14,7 @@
 #include "server/console/guard.h"
 #include "server/console/page_files.h"
 #include "server/experiments/supervisor.h"
-#include "sql/catalog/system_views.h"
+#include "server/node_builtins.h"
 #include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
@@ -223,7 +223,7 @@ Console::Reply Console::ReadViews(Call call) {
   const std::set<std::string> names = absl::StrSplit(call.fields["names"], ',');
   std::vector<Task<json>> reads;
   for (const std::string& name : names) {
-    const sql::Table* const view = sql::FindSystemView("isochron", name);
+    const sql::Table* const view = NodeBuiltins().FindView("isochron", name);
     if (view == nullptr) co_return absl::NotFoundError("There is no view isochron." + name);
     reads.push_back(ReadView(view));
   }
@@ -259,8 +259,8 @@ Console::Reply Console::Experiment(Call call) {
   const std::string& name = call.fields["name"];
   const std::string& node = call.fields["node"];
   Task<absl::StatusOr<std::string>> experiment =
-      Faults::Has(name)
-          ? base_.faults->Call(name, node, call.fields["value"])
+      Faults::Named(name)
+          ? base_.faults->Call(*Faults::Named(name), node, call.fields["value"])
           : AskSupervisor(base_.world, base_.directory->self().sql_address, name + " " + node);
   CO_ASSIGN_OR_RETURN(const std::string message, co_await std::move(experiment));
   co_return json{{"message", message}};

@@ -41,16 +41,12 @@ struct FaultFunction {
   std::chrono::microseconds min;
   std::chrono::microseconds max;
 };
+// In the order of Faults::Kind.
 constexpr FaultFunction kFaultFunctions[] = {
     {"set_epsilon", "epsilon", 0ms, 200ms},
     {"set_offset", "an offset", -1s, 1s},
     {"cut_off", "the length of a cut", 0s, 600s},
 };
-
-const FaultFunction* FindFault(const std::string& name) {
-  const auto* const found = std::ranges::find(kFaultFunctions, name, &FaultFunction::name);
-  return found == std::end(kFaultFunctions) ? nullptr : found;
-}
 
 absl::StatusOr<Duration> ParseArgument(const FaultFunction& function, const std::string& text) {
   ASSIGN_OR_RETURN(const sql::Datum datum, sql::FromText({.id = sql::TypeId::kInterval}, text, {}));
@@ -84,13 +80,15 @@ Faults::Faults(NetworkSwitch* network, truetime::TrueTime* truetime,
 
 // --- At the caller's node ---
 
-bool Faults::Has(const std::string& function) { return FindFault(function) != nullptr; }
+std::optional<Faults::Kind> Faults::Named(const std::string& function) {
+  const auto* const found = std::ranges::find(kFaultFunctions, function, &FaultFunction::name);
+  if (found == std::end(kFaultFunctions)) return std::nullopt;
+  return static_cast<Kind>(found - std::begin(kFaultFunctions));
+}
 
-Task<absl::StatusOr<std::string>> Faults::Call(std::string function, std::string node,
-                                               std::string interval) {
-  const FaultFunction* const fault = FindFault(function);
-  if (fault == nullptr) co_return absl::InvalidArgumentError("there is no such experiment");
-  CO_ASSIGN_OR_RETURN(const Duration length, ParseArgument(*fault, interval));
+Task<absl::StatusOr<std::string>> Faults::Call(Kind kind, std::string node, std::string interval) {
+  CO_ASSIGN_OR_RETURN(const Duration length,
+                      ParseArgument(kFaultFunctions[static_cast<size_t>(kind)], interval));
   uint32_t number = 0;
   if (!absl::SimpleAtoi(node, &number)) {
     co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
@@ -100,7 +98,7 @@ Task<absl::StatusOr<std::string>> Faults::Call(std::string function, std::string
     co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
                             absl::StrCat("there is no node ", number));
   }
-  const absl::Status sent = co_await Send(std::move(function), NodeId(number), length);
+  const absl::Status sent = co_await Send(kind, NodeId(number), length);
   if (absl::IsPermissionDenied(sent)) {
     co_return sql::SqlError({.sqlstate = sql::sqlstate::kInsufficientPrivilege,
                              .message = std::string(sent.message()),
@@ -110,9 +108,9 @@ Task<absl::StatusOr<std::string>> Faults::Call(std::string function, std::string
   co_return runtime::FormatDuration(length);
 }
 
-Task<absl::Status> Faults::Send(std::string function, NodeId node, Duration length) {
+Task<absl::Status> Faults::Send(Kind kind, NodeId node, Duration length) {
   runtime::Network* const network = &network_.uncut();
-  if (function == "set_epsilon") {
+  if (kind == Kind::kEpsilon) {
     wire::SetEpsilonRequest request;
     request.set_epsilon(length.count());
     co_return (co_await runtime::Call(network, cluster::kSetEpsilon, node, request,
@@ -120,7 +118,7 @@ Task<absl::Status> Faults::Send(std::string function, NodeId node, Duration leng
         .status();
   }
   wire::NodeFaults faults;
-  if (function == "set_offset") faults.set_offset(length.count());
+  if (kind == Kind::kOffset) faults.set_offset(length.count());
   if (function == "cut_off") faults.set_cut_for(length.count());
   co_return (co_await runtime::Call(network, kInject, node, faults, kInjectTimeout)).status();
 }

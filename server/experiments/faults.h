@@ -7,6 +7,8 @@
 #ifndef SERVER_EXPERIMENTS_FAULTS_H_
 #define SERVER_EXPERIMENTS_FAULTS_H_
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,9 +33,11 @@ class Faults {
   void Close() { answering_.clear(); }
   bool allowed() const { return allowed_; }
 
-  static bool Has(const std::string& function);
-  // Runs a function whose arguments are a node's number and an SQL interval. Returns the interval.
-  runtime::Task<absl::StatusOr<std::string>> Call(std::string function, std::string node,
+  enum class Kind : uint8_t { kEpsilon, kOffset, kCut };
+  // The console names a fault as SQL names its function.
+  static std::optional<Kind> Named(const std::string& function);
+  // The arguments are a node's number and an SQL interval. Returns the interval.
+  runtime::Task<absl::StatusOr<std::string>> Call(Kind kind, std::string node,
                                                   std::string interval);
 
   struct Injected {
@@ -45,8 +49,7 @@ class Faults {
   runtime::Task<std::vector<Injected>> List();
 
  private:
-  runtime::Task<absl::Status> Send(std::string function, runtime::NodeId node,
-                                   runtime::Duration length);
+  runtime::Task<absl::Status> Send(Kind kind, runtime::NodeId node, runtime::Duration length);
   absl::Status CheckAllowed() const;
   runtime::Task<absl::StatusOr<isochron::server::SetEpsilonReply>> SetEpsilon(
       runtime::Duration epsilon);

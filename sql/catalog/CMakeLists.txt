@@ -11,7 +11,6 @@ add_floor(
     object_tree.cc
     oids.cc
     removals.cc
-    system_views.cc
     table.cc
     table_ids.cc
     versioned_catalog.cc

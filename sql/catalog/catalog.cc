@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/catalog/builtins.h"
 #include "sql/catalog/oids.h"
-#include "sql/catalog/system_views.h"
 
 namespace sql {
 namespace {
@@ -23,7 +23,6 @@ const ObjectSet& BuiltIns() {
     for (const SchemaOid& schema : Schemas()) {
       add(ObjectId(schema.oid), std::string(schema.name), Object::Kind::kSchema);
     }
-    for (const auto& view : SystemViewTables()) objects[view->id] = view;
     return new ObjectSet(ObjectSet().With(objects));
   }();
   return *kBuiltIns;
@@ -82,7 +81,7 @@ std::vector<const Table*> Catalog::tables() const {
 }
 
 const std::vector<std::shared_ptr<const Table>>& Catalog::system_views() const {
-  return SystemViewTables();
+  return builtins().views;
 }
 
 std::vector<const DatabaseDefinition*> Catalog::databases() const {
@@ -107,7 +106,11 @@ const Object* Catalog::Find(const ObjectName& name) const {
 
 const Object* Catalog::Find(ObjectId id) const {
   const Object* const stored = Share(id).get();
-  return stored != nullptr ? stored : BuiltIns().Find(id).get();
+  if (stored != nullptr) return stored;
+  const auto& views = system_views();
+  const auto view =
+      std::ranges::lower_bound(views, id, {}, [](const auto& each) { return each->id; });
+  return view != views.end() && (*view)->id == id ? view->get() : BuiltIns().Find(id).get();
 }
 
 const DatabaseDefinition* Catalog::FindDatabase(ObjectId id) const {
@@ -184,7 +187,7 @@ const Object* Catalog::Find(NameSpace space, std::string_view schema, std::strin
   if (const Object* const found = Find({space, scope_.database, schema, name})) {
     return found;
   }
-  return space == NameSpace::kRelation ? FindSystemView(schema, name) : nullptr;
+  return space == NameSpace::kRelation ? builtins().FindView(schema, name) : nullptr;
 }
 
 const Table* Catalog::Search(NameSpace space, std::string_view schema,

@@ -35,7 +35,7 @@ struct NameScope {
 
 class Catalog {
  public:
-  // Every catalog also contains the system views (system_views.h), and the built-in databases and
+  // Every catalog also contains the system views (builtins.h), and the built-in databases and
   // schemas.
   Catalog(uint64_t version, ObjectSet objects, NameScope scope = {});
   // Shares the objects of `other`.
@@ -60,6 +60,7 @@ class Catalog {
   // The tables of kind kStored, which have rows.
   std::vector<const Table*> tables() const;
   const std::vector<std::shared_ptr<const Table>>& system_views() const;
+  const Builtins& builtins() const { return objects_.builtins(); }
   std::vector<const DatabaseDefinition*> databases() const;
   const Object* Find(ObjectId id) const;
   // Like Find(), but only for an object with a record.

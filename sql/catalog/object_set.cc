@@ -5,6 +5,8 @@
 #include <functional>
 #include <utility>
 
+#include "sql/catalog/builtins.h"
+
 namespace sql {
 namespace {
 
@@ -90,6 +92,17 @@ ObjectSet::ObjectSet(std::initializer_list<std::shared_ptr<const Object>> object
     : ObjectSet(ObjectSet().With(CreationsOf(objects))) {}
 ObjectSet::ObjectSet(const std::vector<std::shared_ptr<const Table>>& tables)
     : ObjectSet(ObjectSet().With(CreationsOf(tables))) {}
+
+ObjectSet ObjectSet::WithBuiltins(const Builtins* builtins) const {
+  ObjectSet next = *this;
+  next.builtins_ = builtins;
+  return next;
+}
+
+const Builtins& ObjectSet::builtins() const {
+  static const auto* const kNone = new Builtins;
+  return builtins_ != nullptr ? *builtins_ : *kNone;
+}
 
 ObjectSet ObjectSet::With(const CatalogChanges& changes) const {
   Trees trees = *trees_;

@@ -20,6 +20,8 @@
 
 namespace sql {
 
+struct Builtins;
+
 // Objects in different name spaces may have the same name. kIndex leads to the index's table.
 enum class NameSpace : uint8_t { kRelation, kIndex, kType, kSchema, kExtension, kDatabase };
 
@@ -58,6 +60,11 @@ class ObjectSet {
   // NOLINTNEXTLINE(google-explicit-constructor)
   ObjectSet(const std::vector<std::shared_ptr<const Table>>& tables);
 
+  // The sets that descend from the result have the same built-in objects.
+  ObjectSet WithBuiltins(const Builtins* builtins) const;
+  // Empty unless they were given.
+  const Builtins& builtins() const;
+
   ObjectSet With(const CatalogChanges& changes) const;
   // The inverse of With(). It compares pointers, and costs O(log n) for each difference if one set
   // descends from the other.
@@ -84,6 +91,7 @@ class ObjectSet {
  private:
   struct Trees;
   std::shared_ptr<const Trees> trees_;
+  const Builtins* builtins_ = nullptr;
 };
 
 }  // namespace sql

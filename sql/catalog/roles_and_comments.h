@@ -8,7 +8,9 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
+#include <vector>
 
 namespace sql {
 
@@ -38,7 +40,10 @@ struct ObjectAddress {
   friend std::strong_ordering operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
 };
 
+struct Role;
+
 struct RolesAndComments {
+  std::shared_ptr<const std::vector<Role>> roles;
   std::map<std::string, uint32_t> role_oids;  // By name, as pg_roles shows them.
   std::map<ObjectAddress, std::string> comments;
 };

@@ -48,10 +48,11 @@ struct InForce {
 class VersionedCatalog::Core {
  public:
   Core(runtime::World* world, txn::Gateway* gateway, truetime::TrueTime* truetime,
-       const SchemaLease* lease, Duration overrun)
+       const SchemaLease* lease, const Builtins* builtins, Duration overrun)
       : world_(*world),
         gateway_(*gateway),
         truetime_(*truetime),
+        builtins_(builtins),
         overrun_(overrun),
         node_has_lease_(lease != nullptr),
         lease_(lease != nullptr ? lease->OfThisLoop() : std::make_shared<LoopLease>(truetime)),
@@ -98,6 +99,7 @@ class VersionedCatalog::Core {
   runtime::World& world_;
   txn::Gateway& gateway_;
   truetime::TrueTime& truetime_;
+  const Builtins* const builtins_;
   const Duration overrun_;
   const bool node_has_lease_;
   const std::shared_ptr<LoopLease> lease_;
@@ -140,7 +142,8 @@ void VersionedCatalog::Core::Keep(std::shared_ptr<const Catalog> catalog) {
 std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeaseTerm& term) {
   const LeasedCatalog& leased = term.catalog();
   if (const InForce* const known = Find(leased.version)) return known->catalog;
-  auto catalog = std::make_shared<const Catalog>(leased.version, leased.objects);
+  auto catalog =
+      std::make_shared<const Catalog>(leased.version, leased.objects.WithBuiltins(builtins_));
   Keep(catalog);
   return catalog;
 }
@@ -161,7 +164,7 @@ Task<absl::Status> VersionedCatalog::Core::Load(txn::ReadOnly* reads, uint64_t v
   auto catalog = co_await ReadCatalog(reads, version, newest_.catalog);
   not_loading_.Set();
   CO_RETURN_IF_ERROR(catalog.status());
-  Keep(*std::move(catalog));
+  Keep(std::make_shared<const Catalog>(version, (*catalog)->objects().WithBuiltins(builtins_)));
   co_return absl::OkStatus();
 }
 
@@ -308,8 +311,8 @@ Task<absl::Status> VersionedCatalog::Core::Renew() {
 
 VersionedCatalog::VersionedCatalog(runtime::World* world, txn::Gateway* gateway,
                                    truetime::TrueTime* truetime, const SchemaLease* lease,
-                                   Duration overrun)
-    : core_(std::make_unique<Core>(world, gateway, truetime, lease, overrun)) {}
+                                   const Builtins* builtins, Duration overrun)
+    : core_(std::make_unique<Core>(world, gateway, truetime, lease, builtins, overrun)) {}
 
 VersionedCatalog::~VersionedCatalog() = default;
 

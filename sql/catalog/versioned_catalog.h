@@ -55,10 +55,12 @@ class VersionedCatalog {
   // The length of the short lease, apart from an allowance for the time that a renewal takes.
   static constexpr runtime::Duration kShortLease = std::chrono::milliseconds(200);
 
+  // All its catalogs have `builtins`.
   // Without the node's `lease`, it uses the short one at every level. A positive `overrun` trusts
   // the cache beyond the short lease, which breaks SC-VERSIONED.
   VersionedCatalog(runtime::World* world, txn::Gateway* gateway, truetime::TrueTime* truetime,
-                   const SchemaLease* lease, runtime::Duration overrun = {});
+                   const SchemaLease* lease, const Builtins* builtins = nullptr,
+                   runtime::Duration overrun = {});
   ~VersionedCatalog();
   VersionedCatalog(const VersionedCatalog&) = delete;
   VersionedCatalog& operator=(const VersionedCatalog&) = delete;

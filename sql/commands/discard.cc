@@ -34,11 +34,11 @@ Task<absl::Status> RunDiscard(PreparedStatements* statements, Portals* portals, 
     portals->CloseAll();
     statements->CloseAll();
     session.channels.UnlistenAll();
-    session.calls.locks().UnlockAll();
+    session.locks.UnlockAll();
     session.settings.ResetAll();
   }
   if (all || discard.kind == Kind::kSequences) {
-    session.calls.ForgetSequences();
+    session.sequences.Forget();
     if (session.block.begun()) session.block.log().Drop("it ran DISCARD SEQUENCES");
   }
   if ((all || discard.kind == Kind::kTemp) && !session.scope.temporary_schema().empty()) {

@@ -70,7 +70,7 @@ Task<absl::StatusOr<std::string>> EndBlock(Frame* frame, const TransactionContro
     RollBackBlock(frame);
   }
   if (end->chain) {
-    session.calls.locks().EndTransaction();
+    session.locks.EndTransaction();
     block.Open(/*is_explicit=*/true, session.BlockOptions(read_only, isolation));
   }
   co_return tag;

@@ -12,6 +12,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/user_types.h"
+#include "sql/expression/function.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -51,6 +52,16 @@ absl::StatusOr<std::string> TextForLevel1(const Table& table, const PlacedDefini
   return "";
 }
 
+// Returns null if the expression calls none.
+const Function* FunctionThatReadsRoles(const Expression& expression) {
+  const Call* const call = std::get_if<Call>(&expression.node);
+  if (call != nullptr && call->function->Has(kReadsRoles)) return call->function;
+  for (const ExpressionPtr& part : PartsOf(expression)) {
+    if (const Function* const function = FunctionThatReadsRoles(*part)) return function;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 DefinitionSource SourceOf(const Editor& editor) {
@@ -69,6 +80,9 @@ absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std
   if (!definition.ok()) return Relocated(definition.status(), -1);
   ASSIGN_OR_RETURN(ExpressionPtr bound,
                    BindTableExpression(editor.catalog(), *definition, table, type));
+  // Index builds and rewrites evaluate it outside a query, which would load them.
+  if (const Function* const function = FunctionThatReadsRoles(*bound))
+    return NotSupported(function->name + "() in a default or a check constraint");
   return StoredExpression{*std::move(definition), std::move(bound)};
 }
 

@@ -50,13 +50,6 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
     return define::Error(sqlstate::kUndefinedParameter, "there is no parameter $",
                          statement.parameters);
   }
-  if (create != nullptr || syntax::CommandAs<syntax::CreateView>(statement) != nullptr) {
-    return absl::OkStatus();
-  }
-  for (const std::string& function : statement.functions) {
-    if (!NeedsRolesOrComments(function)) continue;
-    return NotSupported(absl::StrCat(function, "() in a default or a check constraint"));
-  }
   return absl::OkStatus();
 }
 

@@ -138,7 +138,6 @@ absl::Status Populate(const Table& table, const Definition& query, bool reports_
                       Editor* editor) {
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenQuery(editor->catalog(), query));
   const auto insert = std::make_shared<syntax::Statement>();
-  insert->functions = syntax::FunctionsIn(&tree);
   insert->node =
       syntax::Insert{.table = {.name = {table.schema, table.name}, .id = table.id.value()},
                      .source = std::move(tree.query)};

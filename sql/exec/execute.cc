@@ -134,18 +134,6 @@ CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) 
 
 }  // namespace
 
-Task<absl::StatusOr<Datum>> SystemViews::Invoke(const Function* function, Row arguments,
-                                                const SessionFacts* session) {
-  const std::string name = absl::StrCat(function->schema, ".", function->name);
-  CO_ASSIGN_OR_RETURN(std::vector<Row> rows, co_await Call(name, std::move(arguments), session));
-  if (function->returns_set) {
-    Array all;
-    for (Row& row : rows) all.elements.push_back(std::move(row[0]));
-    co_return Datum(std::move(all));
-  }
-  co_return rows.empty() ? Datum() : std::move(rows[0][0]);
-}
-
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
   CursorPtr step;
   absl::Status opened = Guarded([&] {

@@ -55,20 +55,6 @@ class Cursor {
   virtual bool Alternate() { return false; }
 };
 
-// Supplies the rows of system views. The session implements it, and it outlives the statement.
-class SystemViews : public WaitingBodies {
- public:
-  runtime::Task<absl::StatusOr<Datum>> Invoke(const Function* function, Row arguments,
-                                              const SessionFacts* session) final;
-  // Returns the rows of `view`, with all its columns.
-  virtual runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
-                                                               const SessionFacts* session) = 0;
-  // Calls a function that may wait, such as those of schema isochron, by its name in
-  // FunctionScanPlan. Most return one row. Fails with 42883 if the function does not exist.
-  virtual runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
-                                                               const SessionFacts* session) = 0;
-};
-
 // One step's statistics for EXPLAIN ANALYZE.
 struct StepFigures {
   uint64_t rows = 0;
@@ -78,7 +64,6 @@ struct StepFigures {
 // The state shared by all cursors of a running statement. It must outlive them.
 struct ExecutionContext {
   RowAccess* rows = nullptr;
-  SystemViews* views = nullptr;
   const SessionFacts* session = nullptr;
   Row parameters = {};
   Row variables = {};                // Sized by Open().

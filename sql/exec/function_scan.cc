@@ -7,6 +7,7 @@
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -66,12 +67,22 @@ class FunctionCursor final : public Cursor {
   int64_t count_ = 0;
 };
 
-// A cursor that computes all its rows at the first call.
-class MadeRowsCursor : public Cursor {
+// Computes all its rows at the first call.
+class SystemViewCursor final : public Cursor {
  public:
+  SystemViewCursor(const SystemViewPlan* plan, ExecutionContext* context)
+      : plan_(*plan), context_(*context) {}
+
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_) {
-      CO_ASSIGN_OR_RETURN(rows_, co_await Make());
+      const ViewRequest request = Request();
+      CO_ASSIGN_OR_RETURN(rows_, co_await context_.session->ReadView(&request));
+      for (Row& row : rows_) {
+        Row wanted;
+        wanted.reserve(plan_.columns.size());
+        for (const size_t column : plan_.columns) wanted.push_back(row[column]);
+        row = std::move(wanted);
+      }
       begun_ = true;
     }
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
@@ -79,33 +90,29 @@ class MadeRowsCursor : public Cursor {
   }
 
  private:
-  virtual Task<absl::StatusOr<std::vector<Row>>> Make() = 0;
-
-  bool begun_ = false;
-  std::vector<Row> rows_;
-  size_t next_ = 0;
-};
-
-class SystemViewCursor final : public MadeRowsCursor {
- public:
-  SystemViewCursor(const SystemViewPlan* plan, ExecutionContext* context)
-      : plan_(*plan), context_(*context) {}
-
- private:
-  Task<absl::StatusOr<std::vector<Row>>> Make() override {
-    CO_ASSIGN_OR_RETURN(std::vector<Row> rows,
-                        co_await context_.views->Read(plan_.view, context_.session));
-    for (Row& row : rows) {
-      Row wanted;
-      wanted.reserve(plan_.columns.size());
-      for (const size_t column : plan_.columns) wanted.push_back(row[column]);
-      row = std::move(wanted);
+  ViewRequest Request() const {
+    ViewRequest request{.view = plan_.view, .columns = &plan_.columns};
+    for (const ExpressionPtr& expression : plan_.keys) {
+      const absl::StatusOr<Datum> key = Evaluate(*expression, On(&context_, nullptr));
+      // The filter above reports the error, unless an earlier condition guards the key.
+      if (!key.ok()) return request;
+      if (key->is_null()) continue;
+      if (plan_.keys_in_array) {
+        request.keys = key->array().elements;
+      } else {
+        request.keys.push_back(*key);
+      }
     }
-    co_return rows;
+    std::erase_if(request.keys, [](const Datum& key) { return key.is_null(); });
+    request.lookup = plan_.lookup;
+    return request;
   }
 
   const SystemViewPlan& plan_;
-  ExecutionContext& context_;
+  const ExecutionContext& context_;
+  bool begun_ = false;
+  std::vector<Row> rows_;
+  size_t next_ = 0;
 };
 
 }  // namespace

@@ -70,8 +70,7 @@ inline Evaluation On(const ExecutionContext* context, const Row* row) {
           .variables = &context->variables,
           .session = context->session,
           .subqueries = context->subqueries,
-          .arrays = context->arrays,
-          .functions = context->views};
+          .arrays = context->arrays};
 }
 
 // Sets the variables of a subquery from its outer row.

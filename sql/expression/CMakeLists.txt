@@ -17,7 +17,7 @@ add_floor(
           functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc
-          functions/functions_unicode.cc functions/functions_waiting.cc
+          functions/functions_unicode.cc
           functions/functions_window.cc functions/identifier.cc
           functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
           functions/object_text.cc functions/operators_comparison.cc functions/operators_number.cc

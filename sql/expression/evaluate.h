@@ -7,10 +7,12 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "runtime/task.h"
 #include "sql/expression/expression.h"
 #include "sql/types/datum.h"
 #include "sql/types/format.h"
@@ -23,8 +25,8 @@ namespace sql {
 
 class ArrayCache;  // Defined in array_search.h.
 class Catalog;
-class Subqueries;  // Defined in evaluator.h.
-class WaitingBodies;
+struct ViewRequest;  // Defined in sql/plan/system_view.h.
+class Subqueries;    // Defined in evaluator.h.
 struct RolesAndComments;
 
 // The session state that functions can read. It must outlive the statement.
@@ -50,6 +52,13 @@ class SessionFacts {
   // outside a client's session.
   virtual const RolesAndComments* roles_and_comments() const { return nullptr; }
 
+  // Runs a function that waits. A strict function gets no null argument. These two may be called
+  // beside the loop, and fail with 0A000 outside a client's session.
+  virtual runtime::Task<absl::StatusOr<Datum>> Call(const Function* function, Row arguments) const;
+  // Returns the rows of a system view or a sequence, with all their columns.
+  virtual runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
+      const ViewRequest* request) const;
+
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }
 
@@ -68,7 +77,6 @@ struct Evaluation {
   // These belong to the running statement, and are null outside of one.
   Subqueries* subqueries = nullptr;
   ArrayCache* arrays = nullptr;
-  WaitingBodies* functions = nullptr;
 };
 
 // These two are for expressions that do not wait (see Waits()).

@@ -81,7 +81,7 @@ Task<> Evaluator::Finish() {
     auto wait = step.op == Program::Op::kSubquery
                     ? in_.subqueries->Run(&std::get<SubqueryExpression>(step.expression->node),
                                           std::move(arguments))
-                    : in_.functions->Invoke(step.function, std::move(arguments), in_.session);
+                    : in_.session->Call(step.function, std::move(arguments));
     absl::StatusOr<Datum> result = co_await std::move(wait);
     if (!result.ok()) {
       error_ = std::move(result).status();
@@ -297,7 +297,7 @@ bool Evaluator::CastComparedDate(const Step& step) {
 
 bool Evaluator::BeginWait(const Step& step) {
   const auto* const subquery = std::get_if<SubqueryExpression>(&step.expression->node);
-  if (subquery != nullptr ? in_.subqueries == nullptr : in_.functions == nullptr)
+  if (subquery != nullptr ? in_.subqueries == nullptr : in_.session == nullptr)
     return Fail(step, CannotWait());
   waiting_arguments_.clear();
   for (size_t i = 0; i < step.count; ++i) waiting_arguments_.push_back(Argument(step, i));
@@ -426,6 +426,14 @@ absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
   Evaluator evaluator(condition, in, Evaluator::Use::kFilter);
   if (!evaluator.Run()) return CannotWait();
   return evaluator.TakeIsTrue();
+}
+
+runtime::Task<absl::StatusOr<Datum>> SessionFacts::Call(const Function* function, Row) const {
+  co_return NotSupported(function->name + "() in this place");
+}
+
+runtime::Task<absl::StatusOr<std::vector<Row>>> SessionFacts::ReadView(const ViewRequest*) const {
+  co_return NotSupported("a system view in this place");
 }
 
 }  // namespace sql

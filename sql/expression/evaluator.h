@@ -43,14 +43,6 @@ class Subqueries {
                                                    Row arguments) = 0;
 };
 
-// Runs the functions that wait.
-class WaitingBodies {
- public:
-  virtual ~WaitingBodies() = default;
-  virtual runtime::Task<absl::StatusOr<Datum>> Invoke(const Function* function, Row arguments,
-                                                      const SessionFacts* session) = 0;
-};
-
 class Evaluator {
  public:
   enum class Use : uint8_t {

@@ -191,6 +191,13 @@ Volatility VolatilityOf(const Expression& expression) {
   return highest;
 }
 
+unsigned TraitsOf(const Expression& expression) {
+  const Call* const call = std::get_if<Call>(&expression.node);
+  unsigned traits = call != nullptr ? call->function->traits : 0;
+  for (const ExpressionPtr& part : PartsOf(expression)) traits |= TraitsOf(*part);
+  return traits;
+}
+
 bool Waits(const Expression& expression) {
   return AnyPart(expression, [](const Expression& part) {
     const auto* const call = std::get_if<Call>(&part.node);

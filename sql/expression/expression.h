@@ -174,6 +174,8 @@ bool IsLeaf(const Expression& expression);
 Volatility VolatilityOf(const Expression& expression);
 // Whether the expression has a subquery or calls a function that may wait.
 bool Waits(const Expression& expression);
+// Returns the union of the FunctionTraits of all calls in the expression.
+unsigned TraitsOf(const Expression& expression);
 bool AnyWaits(const std::vector<ExpressionPtr>& expressions);
 // Whether it waits and is volatile, like nextval(). The number and order of its evaluations show.
 bool HasEffects(const ExpressionPtr& expression);

@@ -131,7 +131,7 @@ using WindowBody = absl::StatusOr<Datum> (*)(const WindowPlace& at);
 using FunctionBody = std::variant<PlainBody, WaitingBody, SetBody, AggregateBody, WindowBody>;
 
 // How a function differs from the default, which is an immutable and strict function that every
-// release has. A plan collects the traits of all its calls.
+// release has. A plan collects the traits of all its calls and system views.
 enum FunctionTrait : unsigned {
   kStable = 1 << 0,
   kVolatile = 1 << 1,  // A function that waits is always volatile.
@@ -162,6 +162,8 @@ enum FunctionTrait : unsigned {
   kLastingEffect = 1 << 16,
   kRecorded = 1 << 17,      // A replay of the block reuses the result instead of calling again.
   kUnrepeatable = 1 << 18,  // After a call, the statement is not retried, nor the block replayed.
+
+  kReadsRoles = 1 << 24,  // It reads the catalog's roles or comments.
 };
 
 struct Function {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/check.h"
+#include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
 #include "sql/expression/evaluate.h"
 
@@ -42,7 +43,6 @@ std::vector<FunctionTable> CoreTables() {
       {"Session and server", SystemFunctions()},
       {"Catalog", CatalogFunctions()},
       {"Privileges", PrivilegeFunctions()},
-      {"Sequences, locks, large objects and sizes", WaitingFunctions()},
       {"Session and server", RowIdFunctions()},
       {"Comparisons", ComparisonFunctions()},
       {"Numbers", NumberOperators()},
@@ -53,7 +53,6 @@ std::vector<FunctionTable> CoreTables() {
       {"Aggregates", StatisticAggregates()},
       {"Aggregates", JsonAggregates()},
       {"Windows", WindowFunctions()},
-      {"Schema isochron", ClusterFunctionStubs(), "isochron"},
   };
 }
 
@@ -114,7 +113,11 @@ const FunctionLibrary& CoreFunctions() {
   return *library;
 }
 
-const FunctionLibrary& LibraryOf(const Catalog*) { return CoreFunctions(); }
+const FunctionLibrary& LibraryOf(const Catalog* catalog) {
+  const FunctionLibrary* const library =
+      catalog == nullptr ? nullptr : catalog->builtins().functions;
+  return library != nullptr ? *library : CoreFunctions();
+}
 
 const FunctionLibrary& LibraryOf(const Evaluation& in) {
   return LibraryOf(in.session == nullptr ? nullptr : &in.session->catalog());

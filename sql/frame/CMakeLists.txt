@@ -2,13 +2,13 @@ add_floor(
   sql/frame
   SOURCES
     bound_statement.cc
-    calls/relation_sizes.cc
-    calls/waiting_calls.cc
+    builtin_calls.cc
     loop_access.cc
     frame.cc
     query_run.cc
     replayer.cc
     run_statement.cc
+    session_sequences.cc
     session_state.cc
     transact.cc
     results/held_results.cc

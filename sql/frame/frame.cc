@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/builtin_calls.h"
+#include "sql/frame/loop_access.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/views/comment_views.h"
 
@@ -97,6 +99,17 @@ runtime::Task<absl::Status> Frame::LoadRolesAndComments() const {
       session_.roles_and_comments,
       co_await ReadRolesAndComments(&session_.database.gateway(), this, uncommitted));
   co_return absl::OkStatus();
+}
+
+// A plan sees its frame as constant facts, but a body may run statements above it.
+runtime::Task<absl::StatusOr<Datum>> Frame::Call(const Function* function, Row arguments) const {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(CallInFrame(const_cast<Frame*>(this), function, std::move(arguments)));
+}
+
+runtime::Task<absl::StatusOr<std::vector<Row>>> Frame::ReadView(const ViewRequest* request) const {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(ReadViewInFrame(const_cast<Frame*>(this), request));
 }
 
 int64_t Frame::clock() const {

@@ -103,6 +103,9 @@ class Frame final : public SessionFacts {
   const RolesAndComments* roles_and_comments() const override {
     return &session_.roles_and_comments;
   }
+  runtime::Task<absl::StatusOr<Datum>> Call(const Function* function, Row arguments) const override;
+  runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
+      const ViewRequest* request) const override;
   bool ignores_foreign_keys() const override { return settings().effects().replica; }
   const SettingWriter* setting_writer() const override { return &session_.setting_writer; }
 

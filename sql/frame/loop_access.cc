@@ -10,17 +10,6 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-// Runs `task` under a scope that is not self-contained.
-template <typename T>
-Task<T> StayOnLoop(Task<T> task) {
-  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
-  co_return co_await runtime::Under(&scope, std::move(task));
-}
-
-}  // namespace
-
 // Like StayOnLoop(), at the read point.
 template <typename T>
 Task<T> LoopRows::Read(Task<T> read) {
@@ -90,18 +79,6 @@ absl::Status LoopRows::Delete(txn::Key key) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   return rows_->Delete(std::move(key));
-}
-
-Task<absl::StatusOr<std::vector<Row>>> LoopViews::Read(const Table* view,
-                                                       const SessionFacts* session) {
-  const runtime::OnLoop on_loop;
-  return StayOnLoop(views_->Read(view, session));
-}
-
-Task<absl::StatusOr<std::vector<Row>>> LoopViews::Call(std::string function, Row arguments,
-                                                       const SessionFacts* session) {
-  const runtime::OnLoop on_loop;
-  return StayOnLoop(views_->Call(std::move(function), std::move(arguments), session));
 }
 
 }  // namespace sql

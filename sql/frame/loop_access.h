@@ -1,4 +1,4 @@
-// LoopRows and LoopViews: the only ways from a running plan to the state of its session loop.
+// LoopRows: the way from a running plan to its transaction, which belongs to the session loop.
 //
 // A plan is self-contained (runtime/interrupt.h), so it may be computing beside the loop. Each call
 // first returns to the loop, and stays there until it has ended.
@@ -6,16 +6,25 @@
 #define SQL_FRAME_LOOP_ACCESS_H_
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/cancel_scope.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/row_access.h"
 #include "sql/frame/transaction/sql_transaction.h"
 
 namespace sql {
+
+// Runs `task` under a scope that is not self-contained.
+template <typename T>
+runtime::Task<T> StayOnLoop(runtime::Task<T> task) {
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  co_return co_await runtime::Under(&scope, std::move(task));
+}
 
 class LoopRows final : public RowAccess {
  public:
@@ -47,19 +56,6 @@ class LoopRows final : public RowAccess {
 
   SqlTransaction* const rows_;
   const txn::ReadPoint* const read_point_;
-};
-
-class LoopViews final : public SystemViews {
- public:
-  explicit LoopViews(SystemViews* views) : views_(views) {}
-
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
-                                                       const SessionFacts* session) override;
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
-                                                       const SessionFacts* session) override;
-
- private:
-  SystemViews* const views_;
 };
 
 }  // namespace sql

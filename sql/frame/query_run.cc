@@ -57,20 +57,13 @@ absl::Status CheckDatabaseExists(const Frame& frame) {
   return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
 }
 
-bool CallsAny(const BoundStatement* query, const PlannedStatement& plan, auto test) {
-  return (query != nullptr && std::ranges::any_of(query->statement->functions, test)) ||
-         std::ranges::any_of(plan.view_functions, test);
-}
-
 }  // namespace
 
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
     : frame_(caller, query, caller->transaction()),
       transaction_(*caller->transaction()),
-      views_(caller->session().views),
       memory_(caller->memory_limits()),
       context_{.rows = &rows_,
-               .views = &views_,
                .session = &frame_,
                .parameters = query != nullptr ? query->parameters : Row(),
                .memory = &memory_,
@@ -93,16 +86,19 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
       (transaction.is_snapshot() || !WritesOnlyTemporaryTables(plan))) {
     co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
   }
+  // Transact() then starts again with a read-write transaction, before any row has been sent.
+  if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
+    co_return ReadOnlyViolation("a function that writes");
   CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
   if (plan.changes_rows) {
     session.commands->BeforeWrite(caller);
     run->frame_.HideWritesFromCallers();
     if (plan.holds_writes) run->frame_.read_point_ = transaction.TakeReadPoint();
   }
-  if (CallsAny(query, plan, NeedsRolesOrComments)) {
+  if (plan.traits & kReadsRoles) {
     CO_RETURN_IF_ERROR(co_await run->frame_.LoadRolesAndComments());
   }
-  if (plan.single_read && !session.block.open() && !CallsAny(query, plan, UsesLargeObjects)) {
+  if (plan.single_read && !session.block.open()) {
     transaction.ExpectOneRead();
   }
   session.replayer.NotePlan(plan);

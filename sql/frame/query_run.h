@@ -73,7 +73,6 @@ class QueryRun {
   runtime::Timestamp snapshot_ = runtime::Timestamp::Min();
   LoopRows rows_{&transaction_, &frame_.read_point_};
   LoopRows newest_rows_{&transaction_, /*read_point=*/nullptr};
-  LoopViews views_;
   MemoryBudget memory_;
   ExecutionContext context_;
   std::vector<StepFigures> figures_;

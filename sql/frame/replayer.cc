@@ -160,7 +160,7 @@ Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink
                   .begun = block.begun(),
                   .traced = TracedResults(sink, traces ? block.log().result_bytes_left() : 0),
                   .attempts = Attempts(&session_.database)};
-  session_.calls.locks().BeginAttempt();
+  session_.locks.BeginAttempt();
   absl::Status cause = block.loss();
   absl::Status status = cause;
   do {
@@ -220,7 +220,7 @@ Task<absl::Status> Replayer::Replay(Current* current, absl::Status cause) {
   current->held.Forget();
   current->traced.StartOver();
   session_.notices.resize(std::min(current->notices, session_.notices.size()));
-  session_.calls.locks().UndoAttempt();
+  session_.locks.UndoAttempt();
   block.Restart(cause);
   absl::Status status = co_await current->attempts.Pause();
   if (status.ok()) status = co_await RepeatSteps(current, cause);

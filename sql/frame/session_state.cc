@@ -97,6 +97,11 @@ absl::Status SessionState::SetConfig(const std::string& name,
   return absl::OkStatus();
 }
 
+runtime::Task<void> SessionState::ReleaseLocks() {
+  if (block.transaction() == nullptr) locks.EndTransaction();
+  return locks.Flush();
+}
+
 std::string SessionState::TemporarySchema() {
   if (scope.temporary_schema().empty()) {
     scope.set_temporary_schema(database.temporary_schemas().Acquire());
@@ -126,7 +131,7 @@ SqlTransactionOptions SessionState::WriteOptions() {
           .lost_age = &lost_age,
           .timeline = keeps_timeline ? &timeline : nullptr,
           .session = &record,
-          .advisory_locks = &calls.locks(),
+          .advisory_locks = &locks,
           .lock_waited = &request.lock_waited};
 }
 

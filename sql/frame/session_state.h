@@ -14,13 +14,15 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "sql/catalog/roles_and_comments.h"
-#include "sql/frame/calls/waiting_calls.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/command_runner.h"
 #include "sql/frame/replayer.h"
+#include "sql/frame/session_sequences.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/channels.h"
+#include "sql/frame/transaction/step_inputs.h"
 #include "sql/frame/transaction/transaction_block.h"
 #include "txn/gateway/timeline.h"
 
@@ -43,6 +45,9 @@ struct SessionState {
                          bool local);
   // Returns the name of the session's temporary schema, which it chooses on the first call.
   std::string TemporarySchema();
+
+  // Releases the advisory locks whose scope has ended. Call it before the client is answered.
+  runtime::Task<void> ReleaseLocks();
 
   // --- The mode of transactions (TX-LEVELS) ---
 
@@ -90,13 +95,13 @@ struct SessionState {
   std::vector<txn::TimelineStep> timeline;  // Of the last commit that recorded one.
 
   TransactionBlock block{&database, &settings, &record};
-  WaitingCalls calls{&database, &settings, &block, &channels, &notices, &inputs};
+  HeldLocks locks{&database.coordination().advisory_locks()};
+  SessionSequences sequences;
   Replayer replayer{this};
   const SessionFacts::SettingWriter setting_writer;
 
-  // The Session sets these before the first statement.
+  // The Session sets this before the first statement.
   CommandRunner* commands = nullptr;
-  SystemViews* views = nullptr;
 };
 
 }  // namespace sql

@@ -46,7 +46,7 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
   SessionState& session = caller->session();
   Settings& settings = session.settings;
   Attempts attempts(&session.database);
-  session.calls.locks().BeginAttempt();
+  session.locks.BeginAttempt();
   const Settings::Mark old_settings = settings.Save();  // A query may call set_config().
   const size_t old_notices = caller->notices().size();
   StepInputs::Record inputs;
@@ -89,7 +89,7 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
     cause = std::move(status);
     traced.StartOver();
     caller->notices().resize(std::min(old_notices, caller->notices().size()));
-    session.calls.locks().UndoAttempt();
+    session.locks.UndoAttempt();
     if (!needs_to_write) CO_RETURN_IF_ERROR(co_await attempts.Pause());
   }
 }
@@ -102,7 +102,7 @@ Task<absl::Status> TakeCatalogFrom(SqlTransaction* transaction, Frame* frame) {
 }
 
 void ForgetSinceSavepoint(SessionState* session, uint64_t number) {
-  session->calls.locks().RollBackTo(number);
+  session->locks.RollBackTo(number);
   session->commands->RollBackTo(number);
   session->ApplySettings();
 }
@@ -148,7 +148,7 @@ Task<absl::StatusOr<bool>> NeedsToWrite(Frame* frame, const BoundStatement* quer
   SessionState& session = frame->session();
   const absl::StatusOr<PlannedPtr> plan =
       query->Plan(frame->visible_catalog(), &session.database.sizes(), Served(session.isolation()));
-  co_return plan.ok() && (*plan)->writes;
+  co_return plan.ok() && (*plan)->may_write();
 }
 
 // --- The end of a block ---

@@ -27,7 +27,6 @@ struct RowJobContext {
   std::shared_ptr<const Catalog> before;
   std::shared_ptr<const Catalog> after;
   const SessionFacts* session = nullptr;
-  SystemViews* views = nullptr;
   MemoryLimits memory = {};
   IndexProgress* progress = nullptr;
   // Waits for the holders of LOCK TABLE before an online build marks their tables. The locks are

@@ -10,6 +10,7 @@
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -23,12 +24,19 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       resolver_(&parameters_, &catalog) {
   resolver_.set_check_binder(
       [this](uint32_t domain, const std::string& check, const ExpressionPtr& value) {
-        return BindDomainCheck(catalog_, domain, check, value);
+        return Use(BindDomainCheck(catalog_, domain, check, value));
       });
+}
+
+absl::StatusOr<ExpressionPtr> Binding::Use(absl::StatusOr<ExpressionPtr> bound) {
+  if (bound.ok() && *bound != nullptr) resolver_.AddTraits(TraitsOf(**bound));
+  return bound;
 }
 
 Attribute Binding::AddTable(const Table& table) {
   if (table.kind != Table::Kind::kSystemView) relations_.insert(table.id);
+  if (const SystemView* const view = SystemViewOf(catalog_, table))
+    resolver_.AddTraits(view->traits);
   const Attribute first = attributes_.size();
   attributes_.reserve(first + table.columns.size());
   for (size_t i = 0; i < table.columns.size(); ++i) {

@@ -54,6 +54,9 @@ class Binding {
   Resolver& resolver() { return resolver_; }
   ParameterTypes& parameters() { return parameters_; }
 
+  // Passes on an expression that was bound elsewhere, such as a default, and collects its traits.
+  absl::StatusOr<ExpressionPtr> Use(absl::StatusOr<ExpressionPtr> bound);
+
   Attribute Add(std::string_view name, const Type& type) {
     attributes_.push_back({.name = name, .type = type});
     return attributes_.size() - 1;
@@ -123,7 +126,6 @@ class Binding {
   std::set<TableId>& relations() { return relations_; }
   // Decodes a view's query, and keeps it for the lifetime of the binding.
   absl::StatusOr<const syntax::Select*> OpenView(const Table& view);
-  std::deque<syntax::Tree>& parsed_views() { return views_; }
   // The views that are being expanded, outermost first.
   std::vector<TableId>& open_views() { return open_views_; }
 

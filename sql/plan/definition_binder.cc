@@ -13,6 +13,7 @@
 #include "sql/plan/bind/change_target.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/optimize/physical_planner.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -70,6 +71,22 @@ absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
     return CatalogObject{owner, owner->FindIndex(name.back())};
   return SqlError(sqlstate::kUndefinedTable,
                   absl::StrCat("relation \"", name.back(), "\" does not exist"));
+}
+
+// Whether the tree names a column with this number. Those of system views are checksums, so they
+// differ from all others.
+bool NamesColumn(syntax::Tree* tree, uint32_t number) {
+  struct Finder final : syntax::TreeVisitor {
+    void Visit(syntax::ExpressionPtr* expression) override {
+      const auto* const key = std::get_if<syntax::ColumnKey>(&(*expression)->node);
+      found |= key != nullptr && key->column == wanted;
+    }
+    uint32_t wanted = 0;
+    bool found = false;
+  } finder;
+  finder.wanted = number;
+  syntax::Walk(tree, &finder);
+  return finder.found;
 }
 
 }  // namespace
@@ -183,7 +200,19 @@ absl::StatusOr<std::string> NewerFeatureIn(const Catalog& catalog, const Table& 
           ? BindWholeQuery(&binding, *tree.query).status()
           : BindOnColumns(&binding, *tree.expression, place.table, place.type).status());
   if (const Function* const function = binding.resolver().newer_function())
-    return function->is_operator ? "the operator " + function->name : function->name + "()";
+    return function->is_operator ? "the operator " + function->name
+                                 : QualifiedName(*function) + "()";
+  for (Attribute attribute = 0; attribute < binding.attributes(); ++attribute) {
+    const AttributeInfo& info = binding.Info(attribute);
+    const SystemView* const view = info.table ? SystemViewOf(catalog, *info.table) : nullptr;
+    if (view == nullptr) continue;
+    const std::vector<Column>& columns = info.table->columns;
+    const std::string view_name = info.table->schema + "." + info.table->name;
+    if (view->traits & kSinceLevel2) return "the view " + view_name;
+    if (info.column + view->columns_since_level_2 >= columns.size() &&
+        NamesColumn(&tree, ColumnNumberOf(*info.table, columns[info.column])))
+      return "the column " + view_name + "." + columns[info.column].name;
+  }
   return "";
 }
 

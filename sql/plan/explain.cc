@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/plan/planner.h"
+#include "sql/plan/system_view.h"
 
 namespace sql {
 namespace {
@@ -81,6 +82,9 @@ class Explainer {
   }
   void operator()(const SystemViewPlan& plan) {
     Title(absl::StrCat("System View Scan on ", NameOf(*plan.view)));
+    if (plan.lookup == nullptr) return;
+    Detail("Lookup", absl::StrCat(plan.lookup->column, plan.keys_in_array ? " = ANY (" : " IN (",
+                                  Join(plan.keys), ")"));
   }
   void operator()(const FunctionScanPlan& plan) {
     Title(absl::StrCat("Function Scan on ", plan.function->name));

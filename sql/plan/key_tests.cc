@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sql/plan/optimize/implication.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -131,6 +132,22 @@ std::string CommutatorOf(const std::string& name) {
 }
 
 }  // namespace
+
+std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,
+                                            const std::vector<ExpressionPtr>& conditions) {
+  const SystemView* const view = SystemViewOf(catalog, *table.table);
+  if (view == nullptr) return std::nullopt;
+  std::vector<KeyTest> tests;
+  for (const ExpressionPtr& condition : conditions) AddKeyTests(table, condition, 0, &tests);
+  for (const ViewLookup& lookup : view->lookups) {
+    for (KeyTest& test : tests) {
+      if (test.comparison == Comparison::kEqual &&
+          table.table->columns[test.column].name == lookup.column)
+        return ViewKeyTest{&lookup, std::move(test)};
+    }
+  }
+  return std::nullopt;
+}
 
 std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,
                                        const ExpressionPtr& condition) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/table.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
@@ -42,6 +43,14 @@ struct TableColumns {
 // Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
+
+// Returns the test with which the best of a system view's lookups can be used, and that lookup.
+struct ViewKeyTest {
+  const ViewLookup* lookup = nullptr;
+  KeyTest test;
+};
+std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,
+                                            const std::vector<ExpressionPtr>& conditions);
 
 // Returns the span in which an inverted index has the rows for `condition`, if it can answer it.
 std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,

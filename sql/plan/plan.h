@@ -125,9 +125,16 @@ inline bool ReadsOneRow(const ScanPlan& scan) {
          scan.spans[0].arrays.empty() && scan.spans[0].prefix.size() == scan.index->columns.size();
 }
 
+struct ViewLookup;  // Defined in system_view.h.
+
+// Reads a system view or a sequence.
 struct SystemViewPlan {
   const Table* view = nullptr;
   std::vector<size_t> columns;
+  // If set, the step may leave out rows that have none of `keys` in the lookup's column.
+  const ViewLookup* lookup = nullptr;
+  std::vector<ExpressionPtr> keys = {};
+  bool keys_in_array = false;  // The only expression is an array of keys.
 };
 
 // The rows of a function with a SetBody, such as generate_series(). For any other set-returning

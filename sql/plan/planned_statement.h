@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sql/catalog/catalog.h"
+#include "sql/expression/function.h"
 #include "sql/plan/plan.h"
 #include "sql/types/type.h"
 
@@ -36,8 +37,11 @@ struct PlannedStatement {
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
-  std::vector<TableId> targets;             // The tables that its INSERT, UPDATE and DELETE change.
-  std::vector<std::string> view_functions;  // The names of the functions that those views call.
+  std::vector<TableId> targets;  // The tables that its INSERT, UPDATE and DELETE change.
+  unsigned traits = 0;           // The union of the FunctionTraits of its calls and system views.
+
+  // Whether it writes or locks rows, or calls a function that may.
+  bool may_write() const { return writes || (traits & kWritesRows) != 0; }
 };
 
 }  // namespace sql

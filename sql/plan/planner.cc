@@ -64,10 +64,10 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.holds_writes = binding->holds_writes();
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();
-  planned.single_read = ReadsOneKey(*planned.plan) && binding->inline_subqueries().empty();
+  planned.traits = binding->resolver().traits();
+  planned.single_read = ReadsOneKey(*planned.plan) && (planned.traits & kReadsRows) == 0 &&
+                        binding->inline_subqueries().empty();
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
-  for (syntax::Tree& view : binding->parsed_views())
-    std::ranges::move(syntax::FunctionsIn(&view), std::back_inserter(planned.view_functions));
   return planned;
 }
 

@@ -10,6 +10,7 @@
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/session.h"
+#include "sql/system/session_builtins.h"
 
 namespace sql {
 
@@ -28,9 +29,10 @@ Task<absl::Status> DropTemporarySchema(Database* owner, TableId database, std::s
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-                   SystemViews* cluster_views, DatabaseOptions options)
+                   ClusterServices* cluster, DatabaseOptions options)
     : core_(std::make_unique<LoopShared>(
-          world, truetime, gateway, cluster_views, options,
+          world, truetime, gateway, cluster,
+          cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,
           options.primary != nullptr ? &options.primary->core() : nullptr,
           std::bind_front(&DropTemporarySchema, this))) {}
 

@@ -35,13 +35,12 @@ namespace sql {
 
 class Catalog;
 class LoopShared;
-class SystemViews;
 
 class Database {
  public:
-  // `cluster_views` supplies the views of schema isochron that show cluster state. It may be null.
+  // `cluster` may be null.
   Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-           SystemViews* cluster_views, DatabaseOptions options);
+           ClusterServices* cluster, DatabaseOptions options);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;

@@ -99,7 +99,7 @@ Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
     status = co_await ((*parsed)->empty() ? sink->Complete("") : RunAll(parsed->get(), sink));
   }
   if (!status.ok()) Fail();
-  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (!session_.block.open()) session_.commands->ClosePortals();
   session_.request.lasting = false;
   EndStatement();
@@ -165,7 +165,7 @@ Task<absl::Status> RequestRunner::Sync() {
     status = co_await CommitImplicitBlock();
   }
   if (!status.ok()) Fail();
-  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   session_.request.lasting = false;
   if (session_.record.state == "active") EndStatement();  // The batch only prepared statements.
   co_return status;
@@ -188,7 +188,7 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
   running_ = &scope;
   absl::Status status = co_await runtime::Under(&scope, std::move(work));
   running_ = nullptr;
-  if (!session_.calls.locks().empty()) co_await session_.calls.ReleaseLocks();
+  if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (status.ok()) co_return status;
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.

@@ -11,7 +11,6 @@
 #include "sql/frame/transact.h"
 #include "sql/session/database.h"
 #include "sql/session/request_runner.h"
-#include "sql/session/session_views.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -28,13 +27,11 @@ struct Session::Parts {
                .database = options.database},
               options.database_id, options.database_aliases) {
     state.commands = &commands;
-    state.views = &views;
   }
 
   SessionState state;
   RequestRunner requests{&state};
   SessionCommands commands;
-  SessionViews views{&state, &commands.statements(), &commands.portals()};
   absl::Status opened;
 };
 
@@ -137,7 +134,7 @@ Task<absl::Status> Session::Sync() { return parts_->requests.Sync(); }
 
 Task<void> Session::Failed() {
   parts_->requests.Fail();
-  co_await parts_->state.calls.ReleaseLocks();
+  co_await parts_->state.ReleaseLocks();
 }
 
 // --- Between statements ---

@@ -72,8 +72,7 @@ class Conversion {
   int between_depth = 0;
   // The WINDOW clause of the query that is being converted.
   PgNodes windows = {};
-  // Collected for Statement::functions and Statement::names_with_database.
-  std::set<std::string> functions = {};
+  // Collected for Statement::names_with_database.
   std::vector<Name> names_with_database = {};
 
  private:

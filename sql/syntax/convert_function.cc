@@ -115,7 +115,6 @@ absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call,
                       .star = call.agg_star != 0,
                       .distinct = call.agg_distinct != 0,
                       .sql_syntax = call.funcformat == PG_QUERY__COERCION_FORM__COERCE_SQL_SYNTAX};
-  conversion->functions.insert(result.name.back());
   for (const PgQuery__Node* argument : List(call.n_args, call.args)) {
     if (argument->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {
       result.argument_names.emplace_back(argument->named_arg_expr->name);

@@ -132,7 +132,6 @@ std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view tex
   auto statement = std::make_unique<Statement>(std::move(node));
   statement->text = std::string(text);
   statement->parameters = conversion.parameters();
-  statement->functions.assign(conversion.functions.begin(), conversion.functions.end());
   return statement;
 }
 

@@ -61,7 +61,6 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
                    .text = std::string(own),
                    .position = static_cast<int>(start),
                    .parameters = conversion.parameters(),
-                   .functions = {conversion.functions.begin(), conversion.functions.end()},
                    .names_with_database = std::move(conversion.names_with_database)};
 }
 

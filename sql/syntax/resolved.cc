@@ -238,18 +238,6 @@ class TreeReader {
 
 void Walk(Tree* tree, TreeVisitor* visitor) { TreeWalker{visitor}(*tree); }
 
-std::vector<std::string> FunctionsIn(Tree* tree) {
-  struct Lister final : TreeVisitor {
-    void Visit(ExpressionPtr* expression) override {
-      if (const auto* const call = std::get_if<FunctionCall>(&(*expression)->node))
-        names.push_back(call->name.back());
-    }
-    std::vector<std::string> names;
-  } lister;
-  Walk(tree, &lister);
-  return lister.names;
-}
-
 std::string EncodeTree(Tree* tree, const LeafCoding& leaves) {
   std::string bytes;
   TreeWriter{&leaves, &bytes}(*tree);

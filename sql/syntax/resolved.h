@@ -49,8 +49,6 @@ class TreeVisitor {
   virtual void Visit(TypeName* /*type*/) {}
 };
 void Walk(Tree* tree, TreeVisitor* visitor);
-// Lists the names of the functions that the tree calls, like Statement::functions.
-std::vector<std::string> FunctionsIn(Tree* tree);
 
 // Encodes the types and values in a tree, which takes the catalog.
 class LeafCoding {

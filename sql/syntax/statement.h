@@ -394,8 +394,6 @@ struct Statement {
   // `text`.
   int position = 0;
   int parameters = 0;  // The highest parameter number ($n) in the statement.
-  // The distinct names of the functions that the statement calls, without their schemas.
-  std::vector<std::string> functions = {};
   // The names of relations that were written with a database: database.schema.table.
   std::vector<Name> names_with_database = {};
 };

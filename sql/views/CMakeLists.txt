@@ -5,7 +5,9 @@ add_floor(
     relation_views.cc
     role_views.cc
     server_views.cc
-    system_catalog.cc
+    catalog_builtins.cc
+    catalog_rows.cc
+    empty_views.cc
     type_views.cc
     updatable.cc
     view_rows.cc

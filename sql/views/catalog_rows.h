@@ -1,4 +1,4 @@
-// The parts of ReadSystemCatalog() (system_catalog.h): one function for each view that has rows.
+// The lists of the catalog's views, and the code that their functions share.
 #ifndef SQL_VIEWS_CATALOG_ROWS_H_
 #define SQL_VIEWS_CATALOG_ROWS_H_
 
@@ -8,27 +8,25 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/types/span.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/registry.h"
 #include "sql/views/view_rows.h"
 
 namespace sql {
 
-struct CatalogView {
-  std::string_view schema;
-  std::string_view name;
-  void (*fill)(const SessionFacts& session, ViewRows* rows);
-};
-
-absl::Span<const CatalogView> RelationViews();    // pg_class and other views of tables.
-absl::Span<const CatalogView> TypeViews();        // pg_type, pg_proc and related views.
-absl::Span<const CatalogView> ServerViews();      // Schemas, databases, tablespaces.
-absl::Span<const CatalogView> ConstraintViews();  // pg_constraint and its standard counterparts.
-absl::Span<const CatalogView> DependencyViews();  // pg_depend.
-absl::Span<const CatalogView> StatisticsViews();  // pg_stat_user_tables and its relatives.
-absl::Span<const CatalogView> InformationSchema();
+SystemViews RelationViews();    // pg_class and other views of tables.
+SystemViews TypeViews();        // pg_type, pg_proc and related views.
+SystemViews ServerViews();      // Schemas, databases, tablespaces.
+SystemViews ConstraintViews();  // pg_constraint and its standard counterparts.
+SystemViews DependencyViews();  // pg_depend.
+SystemViews StatisticsViews();  // pg_stat_user_tables and its relatives.
+SystemViews InformationSchema();
+SystemViews RoleViews();
+SystemViews CommentViews();
+SystemViews EmptyViews();
+FunctionEntries UpdatableFunctions();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
 inline constexpr int64_t kHeap = 2, kBtree = 403, kGin = 2742;
@@ -38,14 +36,16 @@ inline constexpr uint32_t kIsochronExtension = 14'999;
 // Visits the databases, with the names under which the session sees them.
 void ForEachDatabase(const SessionFacts& session,
                      const std::function<void(const Object&, const std::string& name)>& visit);
-// Visits the system views, then the relations of the session's database.
-void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit);
+// Visits the system views, then the relations of the session's database. This function and those
+// below leave out what the query's lookup excludes.
+void ForEachTable(const ViewRows& rows, const std::function<void(const Table&)>& visit);
 // Skips indexes that clients do not see: the row id index of a table without a primary key.
-void ForEachIndex(const SessionFacts& session,
+void ForEachIndex(const ViewRows& rows,
                   const std::function<void(const Table&, const Index&)>& visit);
 
-// Visits the rows of pg_attrdef. Their OIDs are valid within one version of the catalog.
-void ForEachDefault(const SessionFacts& session,
+// Visits the rows of pg_attrdef. Their OIDs are valid within one version of the catalog, and only
+// if they are `numbered`, which visits all of them.
+void ForEachDefault(const SessionFacts& session, const ViewRows& rows, bool numbered,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit);
 
 // A constraint of a table or a domain.
@@ -58,7 +58,7 @@ struct ListedConstraint {
   bool validated = true;
   std::vector<size_t> columns = {};  // Positions in the table.
 };
-std::vector<ListedConstraint> ListConstraints(const SessionFacts& session);
+std::vector<ListedConstraint> ListConstraints(const ViewRows& rows);
 
 // Returns the system catalog that lists the object.
 ObjectClass ListingOf(const Object& object);

@@ -50,6 +50,29 @@ void AddComments(const CommentRows& rows, const txn::WriteBuffer* uncommitted,
   }
 }
 
+template <bool kShared>
+void FillDescriptions(const SessionFacts& session, ViewRows* rows) {
+  if (session.roles_and_comments() == nullptr) return;
+  for (const auto& [object, text] : session.roles_and_comments()->comments) {
+    if (IsShared(object.kind) != kShared) continue;
+    rows->Add({{"objoid", Number(object.oid)},
+               {"classoid", Number(static_cast<int64_t>(object.kind))},
+               {"description", Text(text)}});
+    if (!kShared) rows->Amend({{"objsubid", Number(object.column)}});
+  }
+}
+
+// clang-format off
+constexpr SystemView kCommentViews[] = {
+    {2609, "pg_catalog", "pg_description",
+     "objoid oid, classoid oid, objsubid int4, description text",
+     FillDescriptions<false>, kReadsRoles},
+    {2396, "pg_catalog", "pg_shdescription",
+     "objoid oid, classoid oid, description text",
+     FillDescriptions<true>, kReadsRoles},
+};
+// clang-format on
+
 }  // namespace
 
 Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gateway,
@@ -61,31 +84,13 @@ Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(txn::Gateway* gatewa
                       co_await ReadRoles(&snapshot, RowLock::kShared));
   CO_ASSIGN_OR_RETURN(const CommentRows rows, co_await ReadComments(reads.get()));
   RolesAndComments result;
+  result.roles = std::make_shared<const std::vector<Role>>(roles);
   for (const Role& role : roles) result.role_oids[role.name] = role.oid;
   result.role_oids[session->user()] = kOwnerOid;
   if (!rows.empty() || uncommitted != nullptr) AddComments(rows, uncommitted, *session, &result);
   co_return result;
 }
 
-bool IsCommentView(const Table& view) {
-  return view.schema == "pg_catalog" &&
-         (view.name == "pg_description" || view.name == "pg_shdescription");
-}
-
-std::vector<Row> ReadCommentView(const Table& view, const RolesAndComments& stored) {
-  const bool shared = view.name == "pg_shdescription";
-  ViewRows rows(view);
-  for (const auto& [object, text] : stored.comments) {
-    if (IsShared(object.kind) != shared) continue;
-    const ViewRows::Field oid{"objoid", Number(object.oid)};
-    const ViewRows::Field kind{"classoid", Number(static_cast<int64_t>(object.kind))};
-    if (shared) {
-      rows.Add({oid, kind, {"description", Text(text)}});
-    } else {
-      rows.Add({oid, kind, {"objsubid", Number(object.column)}, {"description", Text(text)}});
-    }
-  }
-  return rows.Take();
-}
+SystemViews CommentViews() { return kCommentViews; }
 
 }  // namespace sql

@@ -24,9 +24,6 @@ runtime::Task<absl::StatusOr<RolesAndComments>> ReadRolesAndComments(
     txn::Gateway* gateway, const SessionFacts* session,
     const txn::WriteBuffer* uncommitted = nullptr);
 
-bool IsCommentView(const Table& view);
-std::vector<Row> ReadCommentView(const Table& view, const RolesAndComments& stored);
-
 }  // namespace sql
 
 #endif  // SQL_VIEWS_COMMENT_VIEWS_H_

@@ -47,7 +47,7 @@ void AmendWithReference(const SessionFacts& session, const Table& table, const F
 }
 
 void FillConstraint(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const auto [table, index, check, foreign_key] = listed.object;
     rows->Add(
         {{"oid", Number(listed.oid)},
@@ -73,6 +73,15 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+ViewLookup::Objects TablesReferencing(const Catalog& catalog, const Datum& oid) {
+  if (oid.integer() == 0) return std::nullopt;
+  std::vector<const Table*> found;
+  for (const Catalog::Reference& reference :
+       catalog.ReferencesTo(TableId(static_cast<uint64_t>(oid.integer()))))
+    found.push_back(reference.table);
+  return found;
+}
+
 // --- information_schema ---
 
 void AddNamed(const SessionFacts& session, const ListedConstraint& listed, ViewRows* rows) {
@@ -96,7 +105,7 @@ const char* ConstraintTypeName(char type) {
 }
 
 void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     if (!listed.object.table->is_relation()) continue;
     AddWithTable(session, listed, *listed.object.table, rows);
     rows->Amend({{"constraint_type", Datum(ConstraintTypeName(listed.type))},
@@ -108,7 +117,7 @@ void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     if (listed.object.check == nullptr) continue;
     const std::string condition =
         ShownText(DisplayFor(session), listed.object.table, listed.object.check->condition);
@@ -118,7 +127,7 @@ void FillCheckConstraints(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillReferentialConstraints(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const ForeignKey* const key = listed.object.foreign_key;
     if (key == nullptr) continue;
     AddNamed(session, listed, rows);
@@ -142,7 +151,7 @@ Datum PositionInReferencedKey(const SessionFacts& session, const ForeignKey& key
 }
 
 void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const auto [table, index, check, key] = listed.object;
     if (check != nullptr) continue;
     for (size_t i = 0; i < listed.columns.size(); ++i) {
@@ -157,7 +166,7 @@ void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
 
 // For a foreign key, constraint_column_usage lists the referenced columns.
 void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
-  for (const ListedConstraint& listed : ListConstraints(session)) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const ForeignKey* const key = listed.object.foreign_key;
     const Table& table = *(key != nullptr ? ReferencedKey(session, *key) : listed.object).table;
     for (const size_t column :
@@ -168,23 +177,50 @@ void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+// clang-format off
+constexpr SystemView kConstraintViews[] = {
+    {2606, "pg_catalog", "pg_constraint",
+     "oid oid, conname name, connamespace oid, contype char, condeferrable bool, "
+     "condeferred bool, convalidated bool, conrelid oid, contypid oid, conindid oid, "
+     "conparentid oid, confrelid oid, confupdtype char, confdeltype char, confmatchtype char, "
+     "conislocal bool, coninhcount int4, connoinherit bool, conkey int2[], confkey int2[], "
+     "conpfeqop oid[], conppeqop oid[], conffeqop oid[], confdelsetcols int2[], "
+     "conexclop oid[], conbin text",
+     FillConstraint, 0,
+     {{"oid", ObjectWithOid}, {"conrelid", ObjectWithOid},
+      {"contypid", ObjectWithOid}, {"confrelid", TablesReferencing}}},
+    {12017, "information_schema", "table_constraints",
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "table_catalog name, table_schema name, table_name name, constraint_type text, "
+     "is_deferrable text, initially_deferred text, enforced text, nulls_distinct text",
+     FillTableConstraints, 0, {{"table_name", ObjectsNamed}}},
+    {12020, "information_schema", "check_constraints",
+     "constraint_catalog name, constraint_schema name, constraint_name name, check_clause text",
+     FillCheckConstraints},
+    {12021, "information_schema", "referential_constraints",
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "unique_constraint_catalog name, unique_constraint_schema name, "
+     "unique_constraint_name name, match_option text, update_rule text, delete_rule text",
+     FillReferentialConstraints},
+    {12018, "information_schema", "key_column_usage",
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "ordinal_position int4, position_in_unique_constraint int4",
+     FillKeyColumns, 0, {{"table_name", ObjectsNamed}}},
+    {12019, "information_schema", "constraint_column_usage",
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "constraint_catalog name, constraint_schema name, constraint_name name",
+     FillConstraintColumns},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> ConstraintViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_constraint", FillConstraint},
-      {"information_schema", "table_constraints", FillTableConstraints},
-      {"information_schema", "check_constraints", FillCheckConstraints},
-      {"information_schema", "referential_constraints", FillReferentialConstraints},
-      {"information_schema", "key_column_usage", FillKeyColumns},
-      {"information_schema", "constraint_column_usage", FillConstraintColumns},
-  };
-  return kViews;
-}
+SystemViews ConstraintViews() { return kConstraintViews; }
 
-std::vector<ListedConstraint> ListConstraints(const SessionFacts& session) {
+std::vector<ListedConstraint> ListConstraints(const ViewRows& rows) {
   std::vector<ListedConstraint> list;
-  ForEachIndex(session, [&list](const Table& table, const Index& index) {
+  ForEachIndex(rows, [&list](const Table& table, const Index& index) {
     if (!index.constraint) return;
     list.push_back({.object = {.table = &table, .index = &index},
                     .oid = OidOf(table, index),
@@ -193,7 +229,7 @@ std::vector<ListedConstraint> ListConstraints(const SessionFacts& session) {
                     .deferral = index.deferral});
     for (const IndexColumn& part : index.columns) list.back().columns.push_back(part.column);
   });
-  for (const auto* table : session.catalog().database_objects()) {
+  for (const auto* table : rows.ListedObjects()) {
     for (size_t i = 0; i < table->checks.size(); ++i) {
       const Check& check = table->checks[i];
       list.push_back({.object = {.table = table, .check = &check},

@@ -119,20 +119,20 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   }
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
-  for (const ListedConstraint& listed : ListConstraints(session))
-    dependencies.AddConstraint(listed);
-  ForEachIndex(session, std::bind_front(&DependencyRows::AddIndex, &dependencies));
-  ForEachDefault(session, [&](const Table& table, const Column& column, uint32_t oid) {
-    const ObjectAddress self{ObjectClass::kDefault, oid};
-    dependencies.Add(self, AddressOf(table.id, column.id),
-                     column.generated() ? kInternal : kAutomatic);
-    dependencies.AddUses(self, table,
-                         column.generated() ? column.generation : column.default_value);
-  });
+  for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);
+  ForEachIndex(*rows, std::bind_front(&DependencyRows::AddIndex, &dependencies));
+  ForEachDefault(session, *rows, /*numbered=*/true,
+                 [&](const Table& table, const Column& column, uint32_t oid) {
+                   const ObjectAddress self{ObjectClass::kDefault, oid};
+                   dependencies.Add(self, AddressOf(table.id, column.id),
+                                    column.generated() ? kInternal : kAutomatic);
+                   dependencies.AddUses(
+                       self, table, column.generated() ? column.generation : column.default_value);
+                 });
 }
 
 void FillViewTableUsage(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& view) {
+  ForEachTable(*rows, [&](const Table& view) {
     if (view.kind != Table::Kind::kView) return;
     for (const Dependency& used : view.view->query.uses) {
       const Table* const table = session.catalog().FindTable(used.object);
@@ -147,14 +147,21 @@ void FillViewTableUsage(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+// clang-format off
+constexpr SystemView kDependencyViews[] = {
+    {2608, "pg_catalog", "pg_depend",
+     "classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, refobjsubid int4, "
+     "deptype char",
+     FillDepend},
+    {12035, "information_schema", "view_table_usage",
+     "view_catalog name, view_schema name, view_name name, table_catalog name, "
+     "table_schema name, table_name name",
+     FillViewTableUsage},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> DependencyViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_depend", FillDepend},
-      {"information_schema", "view_table_usage", FillViewTableUsage},
-  };
-  return kViews;
-}
+SystemViews DependencyViews() { return kDependencyViews; }
 
 }  // namespace sql

@@ -18,9 +18,9 @@ namespace sql {
 namespace {
 
 // The standard knows neither materialized views nor the temporary tables of other sessions.
-void ForEachStandardTable(const SessionFacts& session,
+void ForEachStandardTable(const SessionFacts& session, const ViewRows& rows,
                           const std::function<void(const Table&)>& visit) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(rows, [&](const Table& table) {
     if (table.sequence || table.is_type() || table.is_materialized_view()) return;
     if (!table.temporary() || table.schema == session.catalog().scope().temporary_schema)
       visit(table);
@@ -40,7 +40,7 @@ void FillSchemata(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillSchemaTables(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, *rows, [&](const Table& table) {
     rows->Add({{"table_catalog", Text(session.database())},
                {"table_schema", Text(table.schema)},
                {"table_name", Text(table.name)},
@@ -54,7 +54,7 @@ void FillSchemaTables(const SessionFacts& session, ViewRows* rows) {
 
 // There is no GRANT, so the only privileges are those that an owner starts with.
 void FillTablePrivileges(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, *rows, [&](const Table& table) {
     const Datum owner = OwnerNameOf(session, table);
     for (const absl::string_view privilege :
          {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"}) {
@@ -71,7 +71,7 @@ void FillTablePrivileges(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, *rows, [&](const Table& table) {
     if (!IsView(table)) return;
     const Datum takes_writes = TakesWrites(session.catalog(), table);
     rows->Add({{"table_catalog", Text(session.database())},
@@ -216,7 +216,7 @@ void AddColumn(const SessionFacts& session, const Table& table, const Column& co
 }
 
 void FillColumns(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, *rows, [&](const Table& table) {
     const Datum takes_writes = TakesWrites(session.catalog(), table);
     for (const Column& column : table.columns) {
       if (column.hidden) continue;
@@ -227,7 +227,7 @@ void FillColumns(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillElementTypes(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, [&](const Table& table) {
+  ForEachStandardTable(session, *rows, [&](const Table& table) {
     for (const Column& column : table.columns) {
       if (column.hidden || !column.type.array) continue;
       rows->Add({{"object_catalog", Text(session.database())},
@@ -252,7 +252,7 @@ void FillDomains(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (!table.sequence || table.sequence->identity) return;
     const SequenceDefinition& sequence = *table.sequence;
     const Measures measures = MeasuresOf({sequence.type});
@@ -301,23 +301,122 @@ void FillParameters(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+constexpr absl::string_view kTablePrivilegeColumns =
+    "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+    "privilege_type text, is_grantable text, with_hierarchy text";
+
+// clang-format off
+constexpr SystemView kInformationSchema[] = {
+    {12013, "information_schema", "schemata",
+     "catalog_name name, schema_name name, schema_owner name, "
+     "default_character_set_catalog name, default_character_set_schema name, "
+     "default_character_set_name name, sql_path text",
+     FillSchemata, kReadsRoles},
+    {12014, "information_schema", "tables",
+     "table_catalog name, table_schema name, table_name name, table_type text, "
+     "self_referencing_column_name name, reference_generation text, "
+     "user_defined_type_catalog name, user_defined_type_schema name, "
+     "user_defined_type_name name, is_insertable_into text, is_typed text, commit_action text",
+     FillSchemaTables, 0, {{"table_name", ObjectsNamed}}},
+    {12060, "information_schema", "table_privileges",
+     kTablePrivilegeColumns,
+     FillTablePrivileges, 0, {{"table_name", ObjectsNamed}}},
+    {12061, "information_schema", "role_table_grants",
+     kTablePrivilegeColumns,
+     FillTablePrivileges, 0, {{"table_name", ObjectsNamed}}},
+    {12016, "information_schema", "views",
+     "table_catalog name, table_schema name, table_name name, view_definition text, "
+     "check_option text, is_updatable text, is_insertable_into text, is_trigger_updatable text, "
+     "is_trigger_deletable text, is_trigger_insertable_into text",
+     FillSchemaViews, 0, {{"table_name", ObjectsNamed}}},
+    {12015, "information_schema", "columns",
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "ordinal_position int4, column_default text, is_nullable text, data_type text, "
+     "character_maximum_length int4, character_octet_length int4, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, "
+     "interval_type text, interval_precision int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, domain_catalog name, domain_schema name, "
+     "domain_name name, udt_catalog name, udt_schema name, udt_name name, scope_catalog name, "
+     "scope_schema name, scope_name name, maximum_cardinality int4, dtd_identifier name, "
+     "is_self_referencing text, is_identity text, identity_generation text, "
+     "identity_start text, identity_increment text, identity_maximum text, "
+     "identity_minimum text, identity_cycle text, is_generated text, "
+     "generation_expression text, is_updatable text",
+     FillColumns, 0, {{"table_name", ObjectsNamed}}},
+    {12031, "information_schema", "element_types",
+     "object_catalog name, object_schema name, object_name name, object_type text, "
+     "collection_type_identifier name, data_type text, character_maximum_length int4, "
+     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
+     "character_set_name name, collation_catalog name, collation_schema name, "
+     "collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type text, interval_precision int4, "
+     "domain_default text, udt_catalog name, udt_schema name, udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name",
+     FillElementTypes},
+    {12030, "information_schema", "domains",
+     "domain_catalog name, domain_schema name, domain_name name, data_type text, "
+     "character_maximum_length int4, character_octet_length int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, "
+     "interval_type text, interval_precision int4, domain_default text, udt_catalog name, "
+     "udt_schema name, udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name",
+     FillDomains},
+    {12022, "information_schema", "sequences",
+     "sequence_catalog name, sequence_schema name, sequence_name name, data_type text, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "start_value text, minimum_value text, maximum_value text, increment text, "
+     "cycle_option text",
+     FillSchemaSequences},
+    {12033, "information_schema", "routines",
+     "specific_catalog name, specific_schema name, specific_name name, routine_catalog name, "
+     "routine_schema name, routine_name name, routine_type text, module_catalog name, "
+     "module_schema name, module_name name, udt_catalog name, udt_schema name, udt_name name, "
+     "data_type text, character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type text, interval_precision int4, "
+     "type_udt_catalog name, type_udt_schema name, type_udt_name name, scope_catalog name, "
+     "scope_schema name, scope_name name, maximum_cardinality int4, dtd_identifier name, "
+     "routine_body text, routine_definition text, external_name text, external_language text, "
+     "parameter_style text, is_deterministic text, sql_data_access text, is_null_call text, "
+     "sql_path text, schema_level_routine text, max_dynamic_result_sets int4, "
+     "is_user_defined_cast text, is_implicitly_invocable text, security_type text, "
+     "to_sql_specific_catalog name, to_sql_specific_schema name, to_sql_specific_name name, "
+     "as_locator text, created timestamptz, last_altered timestamptz, new_savepoint_level text, "
+     "is_udt_dependent text, result_cast_from_data_type text, result_cast_as_locator text, "
+     "result_cast_char_max_length int4, result_cast_char_octet_length int4, "
+     "result_cast_char_set_catalog name, result_cast_char_set_schema name, "
+     "result_cast_char_set_name name, result_cast_collation_catalog name, "
+     "result_cast_collation_schema name, result_cast_collation_name name, "
+     "result_cast_numeric_precision int4, result_cast_numeric_precision_radix int4, "
+     "result_cast_numeric_scale int4, result_cast_datetime_precision int4, "
+     "result_cast_interval_type text, result_cast_interval_precision int4, "
+     "result_cast_type_udt_catalog name, result_cast_type_udt_schema name, "
+     "result_cast_type_udt_name name, result_cast_scope_catalog name, "
+     "result_cast_scope_schema name, result_cast_scope_name name, "
+     "result_cast_maximum_cardinality int4, result_cast_dtd_identifier name",
+     FillRoutines},
+    {12034, "information_schema", "parameters",
+     "specific_catalog name, specific_schema name, specific_name name, ordinal_position int4, "
+     "parameter_mode text, is_result text, as_locator text, parameter_name name, "
+     "data_type text, character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type text, interval_precision int4, udt_catalog name, "
+     "udt_schema name, udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name, parameter_default text",
+     FillParameters},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> InformationSchema() {
-  static constexpr CatalogView kViews[] = {
-      {"information_schema", "schemata", FillSchemata},
-      {"information_schema", "tables", FillSchemaTables},
-      {"information_schema", "table_privileges", FillTablePrivileges},
-      {"information_schema", "role_table_grants", FillTablePrivileges},
-      {"information_schema", "views", FillSchemaViews},
-      {"information_schema", "columns", FillColumns},
-      {"information_schema", "element_types", FillElementTypes},
-      {"information_schema", "domains", FillDomains},
-      {"information_schema", "sequences", FillSchemaSequences},
-      {"information_schema", "routines", FillRoutines},
-      {"information_schema", "parameters", FillParameters},
-  };
-  return kViews;
-}
+SystemViews InformationSchema() { return kInformationSchema; }
 
 }  // namespace sql

@@ -51,7 +51,7 @@ Datum RelationOptions(const Table& table) {
 }
 
 void FillClass(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     const bool has_rows = !IsView(table) && !table.sequence && !table.is_type();
     rows->Add({{"oid", Number(OidOf(table))},
                {"relname", Text(table.name)},
@@ -72,7 +72,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relreplident", Datum(has_rows ? "d" : "n")},
                {"reloptions", RelationOptions(table)}});
   });
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
+  ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     rows->Add(
         {{"oid", Number(OidOf(table, index))},
          {"relname", Text(index.name)},
@@ -134,7 +134,7 @@ Type TermTypeOf(const Type& indexed, const std::string& operator_class) {
 }
 
 void FillAttribute(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     for (int64_t number = 0; const Column& column : table.columns) {
       if (column.hidden) continue;
       // pg_dump requires consecutive numbers, so the gaps are listed as dropped columns.
@@ -150,7 +150,7 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
                    rows);
     }
   });
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
+  ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     int64_t number = 0;
     for (const IndexColumn& part : index.WrittenColumns()) {
       Column key = table.columns[part.column];
@@ -165,17 +165,18 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDefaults(const SessionFacts& session, ViewRows* rows) {
-  ForEachDefault(session, [&](const Table& table, const Column& column, uint32_t oid) {
-    rows->Add({{"oid", Number(oid)},
-               {"adrelid", Number(OidOf(table))},
-               {"adnum", Number(NumberOf(column))},
-               {"adbin", Text(ShownDefault(DisplayFor(session), table, column))}});
-  });
+  ForEachDefault(session, *rows, rows->Wants("oid"),
+                 [&](const Table& table, const Column& column, uint32_t oid) {
+                   rows->Add({{"oid", Number(oid)},
+                              {"adrelid", Number(OidOf(table))},
+                              {"adnum", Number(NumberOf(column))},
+                              {"adbin", Text(ShownDefault(DisplayFor(session), table, column))}});
+                 });
 }
 
 void FillIndex(const SessionFacts& session, ViewRows* rows) {
   constexpr int64_t kDescending = 1, kNullsFirst = 2;  // The flag bits of pg_index.indoption.
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
+  ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     std::vector<size_t> keys;
     std::vector<int64_t> collations, classes, options;
     for (const IndexColumn& part : index.WrittenColumns()) {
@@ -209,7 +210,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillTables(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (*KindCode(table) != 'r') return;
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
@@ -220,7 +221,7 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillViews(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (!IsView(table)) return;
     rows->Add(
         {{"schemaname", Text(table.schema)},
@@ -231,7 +232,7 @@ void FillViews(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillMaterializedViews(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (!table.is_materialized_view()) return;
     rows->Add({{"schemaname", Text(table.schema)},
                {"matviewname", Text(table.name)},
@@ -244,7 +245,7 @@ void FillMaterializedViews(const SessionFacts& session, ViewRows* rows) {
 
 // In PostgreSQL a view's query is a rule. Clients find the dependencies of views through it.
 void FillRewrite(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (!table.view) return;
     rows->Add({{"oid", Number(OidOf(table))},
                {"rulename", Datum("_RETURN")},
@@ -256,8 +257,8 @@ void FillRewrite(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-void FillSequence(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+void FillSequence(const SessionFacts&, ViewRows* rows) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (!table.sequence) return;
     const SequenceDefinition& sequence = *table.sequence;
     rows->Add({{"seqrelid", Number(OidOf(table))},
@@ -272,7 +273,7 @@ void FillSequence(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillIndexes(const SessionFacts& session, ViewRows* rows) {
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
+  ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
                {"indexname", Text(index.name)},
@@ -280,22 +281,62 @@ void FillIndexes(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+// clang-format off
+constexpr SystemView kRelationViews[] = {
+    {1259, "pg_catalog", "pg_class",
+     "oid oid, relname name, relnamespace oid, reltype oid, reloftype oid, relowner oid, "
+     "relam oid, relfilenode oid, reltablespace oid, relpages int4, reltuples float4, "
+     "relallvisible int4, reltoastrelid oid, relhasindex bool, relisshared bool, "
+     "relpersistence char, relkind char, relnatts int2, relchecks int2, relhasrules bool, "
+     "relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, "
+     "relispopulated bool, relreplident char, relispartition bool, relrewrite oid, "
+     "relfrozenxid int8, relminmxid int8, relacl text[], reloptions text[], relpartbound text",
+     FillClass, kReadsRoles, {{"oid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {1249, "pg_catalog", "pg_attribute",
+     "attrelid oid, attname name, atttypid oid, attstattarget int4, attlen int2, attnum int2, "
+     "attndims int4, attcacheoff int4, atttypmod int4, attbyval bool, attalign char, "
+     "attstorage char, attcompression char, attnotnull bool, atthasdef bool, "
+     "atthasmissing bool, attidentity char, attgenerated char, attisdropped bool, "
+     "attislocal bool, attinhcount int4, attcollation oid, attacl text[], attoptions text[], "
+     "attfdwoptions text[], attmissingval text",
+     FillAttribute, 0, {{"attrelid", ObjectWithOid}}},
+    {2604, "pg_catalog", "pg_attrdef",
+     "oid oid, adrelid oid, adnum int2, adbin text",
+     FillDefaults, 0, {{"adrelid", ObjectWithOid}}},
+    {2610, "pg_catalog", "pg_index",
+     "indexrelid oid, indrelid oid, indnatts int2, indnkeyatts int2, indisunique bool, "
+     "indnullsnotdistinct bool, indisprimary bool, indisexclusion bool, indimmediate bool, "
+     "indisclustered bool, indisvalid bool, indcheckxmin bool, indisready bool, indislive bool, "
+     "indisreplident bool, indkey int2vector, indcollation oidvector, indclass oidvector, "
+     "indoption int2vector, indexprs text, indpred text",
+     FillIndex, 0, {{"indexrelid", ObjectWithOid}, {"indrelid", ObjectWithOid}}},
+    {2618, "pg_catalog", "pg_rewrite",
+     "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled char, is_instead bool, "
+     "ev_qual text, ev_action text",
+     FillRewrite, 0, {{"ev_class", ObjectWithOid}}},
+    {2224, "pg_catalog", "pg_sequence",
+     "seqrelid oid, seqtypid oid, seqstart int8, seqincrement int8, seqmax int8, seqmin int8, "
+     "seqcache int8, seqcycle bool",
+     FillSequence, 0, {{"seqrelid", ObjectWithOid}}},
+    {12005, "pg_catalog", "pg_matviews",
+     "schemaname name, matviewname name, matviewowner name, tablespace name, hasindexes bool, "
+     "ispopulated bool, definition text",
+     FillMaterializedViews, kReadsRoles, {{"matviewname", ObjectsNamed}}},
+    {12003, "pg_catalog", "pg_tables",
+     "schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool, "
+     "hasrules bool, hastriggers bool, rowsecurity bool",
+     FillTables, kReadsRoles, {{"tablename", ObjectsNamed}}},
+    {12004, "pg_catalog", "pg_views",
+     "schemaname name, viewname name, viewowner name, definition text",
+     FillViews, kReadsRoles, {{"viewname", ObjectsNamed}}},
+    {12006, "pg_catalog", "pg_indexes",
+     "schemaname name, tablename name, indexname name, tablespace name, indexdef text",
+     FillIndexes, 0, {{"tablename", ObjectsNamed}, {"indexname", ObjectsNamed}}},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> RelationViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_class", FillClass},
-      {"pg_catalog", "pg_attribute", FillAttribute},
-      {"pg_catalog", "pg_attrdef", FillDefaults},
-      {"pg_catalog", "pg_index", FillIndex},
-      {"pg_catalog", "pg_rewrite", FillRewrite},
-      {"pg_catalog", "pg_sequence", FillSequence},
-      {"pg_catalog", "pg_matviews", FillMaterializedViews},
-      {"pg_catalog", "pg_tables", FillTables},
-      {"pg_catalog", "pg_views", FillViews},
-      {"pg_catalog", "pg_indexes", FillIndexes},
-  };
-  return kViews;
-}
+SystemViews RelationViews() { return kRelationViews; }
 
 }  // namespace sql

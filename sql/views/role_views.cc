@@ -1,11 +1,11 @@
-#include "sql/views/role_views.h"
-
+// The views of roles.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/views/view_rows.h"
+#include "sql/roles/roles.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {
@@ -58,43 +58,77 @@ void AddUser(const Role& role, const Datum& password, const Datum& config, ViewR
              {"useconfig", config}});
 }
 
-}  // namespace
-
-bool IsRoleView(const Table& view) {
-  return view.schema == "pg_catalog" &&
-         (view.name == "pg_roles" || view.name == "pg_authid" || view.name == "pg_user" ||
-          view.name == "pg_shadow" || view.name == "pg_db_role_setting");
-}
-
-std::vector<Row> ReadRoleView(const Table& view, std::vector<Role> roles,
-                              const SessionFacts& session) {
-  const std::string& user = session.user();
-  const auto own = std::find_if(roles.begin(), roles.end(),
-                                [&user](const Role& role) { return role.name == user; });
+// The session's user is always listed, as the owner of all objects, because a trusted client can
+// log in without a stored role.
+std::vector<Role> ListedRoles(const SessionFacts& session) {
+  const RolesAndComments* const stored = session.roles_and_comments();
+  std::vector<Role> roles = stored != nullptr ? *stored->roles : std::vector<Role>();
+  const auto own = std::ranges::find(roles, session.user(), &Role::name);
   if (own == roles.end()) {
-    roles.push_back({.name = user, .oid = kOwnerOid, .can_login = true});
+    roles.push_back({.name = session.user(), .oid = kOwnerOid, .can_login = true});
   } else {
     own->oid = kOwnerOid;
   }
-  ViewRows rows(view);
-  if (view.name == "pg_db_role_setting") {
-    AddDefaultsOf({.name = ""}, session.catalog(), &rows);
-    for (const Role& role : roles) AddDefaultsOf(role, session.catalog(), &rows);
-    return rows.Take();
-  }
-  const DatabaseDefinition& keeper = *session.catalog().FindDatabase(kInitialDatabase);
-  const bool shows_password = view.name == "pg_authid" || view.name == "pg_shadow";
-  for (const Role& role : roles) {
-    const Datum password = shows_password ? TextOrNull(role.verifier) : Datum(kHidden);
-    const Datum config = ConfigOf(keeper, role.name, /*every_database=*/true);
-    if (view.FindColumn("usename")) {
-      AddUser(role, password, config, &rows);
-    } else {
-      AddRole(role, password, &rows);
-      if (view.name == "pg_roles") rows.Amend({{"rolconfig", config}});
-    }
-  }
-  return rows.Take();
+  return roles;
 }
+
+Datum ConfigOfRole(const SessionFacts& session, const Role& role) {
+  return ConfigOf(*session.catalog().FindDatabase(kInitialDatabase), role.name,
+                  /*every_database=*/true);
+}
+
+void FillAuthId(const SessionFacts& session, ViewRows* rows) {
+  for (const Role& role : ListedRoles(session)) AddRole(role, TextOrNull(role.verifier), rows);
+}
+
+void FillRoles(const SessionFacts& session, ViewRows* rows) {
+  for (const Role& role : ListedRoles(session)) {
+    AddRole(role, Datum(kHidden), rows);
+    rows->Amend({{"rolconfig", ConfigOfRole(session, role)}});
+  }
+}
+
+template <bool kShowsPassword>
+void FillUsers(const SessionFacts& session, ViewRows* rows) {
+  for (const Role& role : ListedRoles(session)) {
+    AddUser(role, kShowsPassword ? TextOrNull(role.verifier) : Datum(kHidden),
+            ConfigOfRole(session, role), rows);
+  }
+}
+
+void FillRoleSettings(const SessionFacts& session, ViewRows* rows) {
+  AddDefaultsOf({.name = ""}, session.catalog(), rows);
+  for (const Role& role : ListedRoles(session)) AddDefaultsOf(role, session.catalog(), rows);
+}
+
+// clang-format off
+constexpr SystemView kRoleViews[] = {
+    {1260, "pg_catalog", "pg_authid",
+     "oid oid, rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, "
+     "rolcreatedb bool, rolcanlogin bool, rolreplication bool, rolbypassrls bool, "
+     "rolconnlimit int4, rolpassword text, rolvaliduntil timestamptz",
+     FillAuthId, kReadsRoles},
+    {12001, "pg_catalog", "pg_roles",
+     "rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, rolcreatedb bool, "
+     "rolcanlogin bool, rolreplication bool, rolconnlimit int4, rolpassword text, "
+     "rolvaliduntil timestamptz, rolbypassrls bool, rolconfig text[], oid oid",
+     FillRoles, kReadsRoles},
+    {12002, "pg_catalog", "pg_user",
+     "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
+     "usebypassrls bool, passwd text, valuntil timestamptz, useconfig text[]",
+     FillUsers<false>, kReadsRoles},
+    {12200, "pg_catalog", "pg_shadow",
+     "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
+     "usebypassrls bool, passwd text, valuntil timestamptz, useconfig text[]",
+     FillUsers<true>, kSinceLevel2 | kReadsRoles},
+    {2964, "pg_catalog", "pg_db_role_setting",
+     "setdatabase oid, setrole oid, setconfig text[]",
+     FillRoleSettings, kReadsRoles},
+};
+// clang-format on
+
+}  // namespace
+
+SystemViews RoleViews() { return kRoleViews; }
 
 }  // namespace sql

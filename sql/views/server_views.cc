@@ -90,18 +90,35 @@ void FillTimeZoneNames(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+// clang-format off
+constexpr SystemView kServerViews[] = {
+    {2615, "pg_catalog", "pg_namespace",
+     "oid oid, nspname name, nspowner oid, nspacl text[]",
+     FillNamespace, kReadsRoles},
+    {1262, "pg_catalog", "pg_database",
+     "oid oid, datname name, datdba oid, encoding int4, datlocprovider char, "
+     "datistemplate bool, datallowconn bool, datconnlimit int4, datfrozenxid int8, "
+     "datminmxid int8, dattablespace oid, datcollate text, datctype text, daticulocale text, "
+     "datcollversion text, datacl text[]",
+     FillDatabase, kReadsRoles},
+    {1213, "pg_catalog", "pg_tablespace",
+     "oid oid, spcname name, spcowner oid, spcacl text[], spcoptions text[]",
+     FillTablespace, kReadsRoles},
+    {3079, "pg_catalog", "pg_extension",
+     "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, "
+     "extversion text, extconfig oid[], extcondition text[]",
+     FillExtension, kReadsRoles},
+    {12028, "pg_catalog", "pg_available_extensions",
+     "name name, default_version text, installed_version text, comment text",
+     FillAvailableExtensions},
+    {12059, "pg_catalog", "pg_timezone_names",
+     "name text, abbrev text, utc_offset interval, is_dst bool",
+     FillTimeZoneNames},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> ServerViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_namespace", FillNamespace},
-      {"pg_catalog", "pg_database", FillDatabase},
-      {"pg_catalog", "pg_tablespace", FillTablespace},
-      {"pg_catalog", "pg_extension", FillExtension},
-      {"pg_catalog", "pg_available_extensions", FillAvailableExtensions},
-      {"pg_catalog", "pg_timezone_names", FillTimeZoneNames},
-  };
-  return kViews;
-}
+SystemViews ServerViews() { return kServerViews; }
 
 }  // namespace sql

@@ -1,5 +1,6 @@
 // The statistics views. Isochron counts no accesses by relation or database, so those counters are
-// null. Events that cannot occur here count 0. The session fills in n_live_tup and numbackends.
+// null. Events that cannot occur here count 0.
+// The views that count rows or sessions are in sql/system.
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -13,24 +14,16 @@ void AddStatisticsRow(const Table& table, ViewRows* rows) {
                {"relname", Text(table.name)}});
 }
 
-void FillTableStatistics(const SessionFacts& session, ViewRows* rows) {
-  ForEachTable(session, [&](const Table& table) {
+void FillTableStatistics(const SessionFacts&, ViewRows* rows) {
+  ForEachTable(*rows, [&](const Table& table) {
     if (table.kind == Table::Kind::kStored) AddStatisticsRow(table, rows);
   });
 }
 
-void FillIndexStatistics(const SessionFacts& session, ViewRows* rows) {
-  ForEachIndex(session, [&](const Table& table, const Index& index) {
+void FillIndexStatistics(const SessionFacts&, ViewRows* rows) {
+  ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     AddStatisticsRow(table, rows);
     rows->Amend({{"indexrelid", Number(OidOf(table, index))}, {"indexrelname", Text(index.name)}});
-  });
-}
-
-void FillDatabaseStatistics(const SessionFacts& session, ViewRows* rows) {
-  ForEachDatabase(session, [&](const Object& database, const std::string& name) {
-    rows->AddNulls();
-    rows->Amend(
-        {{"datid", Number(OidOf(database))}, {"datname", Text(name)}, {"conflicts", Number(0)}});
   });
 }
 
@@ -44,24 +37,58 @@ void FillDatabaseConflicts(const SessionFacts& session, ViewRows* rows) {
 // There is neither a pool of buffers to write nor an archive of the log.
 void FillIdleProcess(const SessionFacts&, ViewRows* rows) { rows->Add({}); }
 
+constexpr absl::string_view kIndexReadColumns =
+    "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+    "idx_blks_read int8, idx_blks_hit int8";
+
+constexpr absl::string_view kIndexStatisticsColumns =
+    "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+    "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8";
+
+// clang-format off
+constexpr SystemView kStatisticsViews[] = {
+    {12050, "pg_catalog", "pg_statio_all_tables",
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8",
+     FillTableStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12051, "pg_catalog", "pg_statio_user_tables",
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8",
+     FillTableStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12056, "pg_catalog", "pg_stat_all_indexes",
+     kIndexStatisticsColumns,
+     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12057, "pg_catalog", "pg_stat_user_indexes",
+     kIndexStatisticsColumns,
+     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12052, "pg_catalog", "pg_statio_all_indexes",
+     kIndexReadColumns,
+     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12053, "pg_catalog", "pg_statio_user_indexes",
+     kIndexReadColumns,
+     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12202, "pg_catalog", "pg_stat_database_conflicts",
+     "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, "
+     "confl_bufferpin int8, confl_deadlock int8",
+     FillDatabaseConflicts, kSinceLevel2},
+    {12203, "pg_catalog", "pg_stat_bgwriter",
+     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
+     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
+     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
+     "buffers_alloc int8, stats_reset timestamptz",
+     FillIdleProcess, kSinceLevel2},
+    {12204, "pg_catalog", "pg_stat_archiver",
+     "archived_count int8, last_archived_wal text, last_archived_time timestamptz, "
+     "failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
+     "stats_reset timestamptz",
+     FillIdleProcess, kSinceLevel2},
+};
+// clang-format on
+
 }  // namespace
 
-absl::Span<const CatalogView> StatisticsViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_stat_all_tables", FillTableStatistics},
-      {"pg_catalog", "pg_stat_user_tables", FillTableStatistics},
-      {"pg_catalog", "pg_statio_all_tables", FillTableStatistics},
-      {"pg_catalog", "pg_statio_user_tables", FillTableStatistics},
-      {"pg_catalog", "pg_stat_all_indexes", FillIndexStatistics},
-      {"pg_catalog", "pg_stat_user_indexes", FillIndexStatistics},
-      {"pg_catalog", "pg_statio_all_indexes", FillIndexStatistics},
-      {"pg_catalog", "pg_statio_user_indexes", FillIndexStatistics},
-      {"pg_catalog", "pg_stat_database", FillDatabaseStatistics},
-      {"pg_catalog", "pg_stat_database_conflicts", FillDatabaseConflicts},
-      {"pg_catalog", "pg_stat_bgwriter", FillIdleProcess},
-      {"pg_catalog", "pg_stat_archiver", FillIdleProcess},
-  };
-  return kViews;
-}
+SystemViews StatisticsViews() { return kStatisticsViews; }
 
 }  // namespace sql

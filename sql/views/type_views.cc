@@ -191,18 +191,44 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
                {"typelem", Number(OidOf(object))}});
 }
 
+ViewLookup::Objects TypeWithOid(const Catalog& catalog, const Datum& oid) {
+  const auto number = static_cast<uint32_t>(oid.integer());
+  if (const Table* const object = catalog.FindTable(TableId(number))) return std::vector{object};
+  const std::optional<Type> array = TypeOfOid(catalog, number);
+  return std::vector{
+      array ? catalog.FindTable(TableId(OidOf(Type{array->id, false, -1, array->definition})))
+            : nullptr};
+}
+
+// The name of an array type is that of its element type after an underscore.
+ViewLookup::Objects TypesNamed(const Catalog& catalog, const Datum& name) {
+  ViewLookup::Objects found = ObjectsNamed(catalog, name);
+  if (name.text().starts_with('_')) {
+    const ViewLookup::Objects elements = ObjectsNamed(catalog, Datum(name.text().substr(1)));
+    found->insert(found->end(), elements->begin(), elements->end());
+  }
+  return found;
+}
+
 void FillType(const SessionFacts& session, ViewRows* rows) {
+  const auto wanted = [rows](int64_t oid, const std::string& name) {
+    return rows->MayWant({{"oid", Number(oid)}, {"typname", Datum(name)}});
+  };
   for (const TypeRow& row : kTypes) {
     const std::string name(ShortTypeName(row.id));
-    AddType({row.id}, name, row.use, rows);
+    if (wanted(OidOf(Type{row.id}), name)) AddType({row.id}, name, row.use, rows);
     const Type array{row.id, /*array=*/true};
     const char* const category = IsPseudo(row.id) ? "P" : "A";
-    if (OidOf(array) != 0) AddType(array, "_" + name, {category, false, kArrayInput}, rows);
+    if (OidOf(array) != 0 && wanted(OidOf(array), "_" + name))
+      AddType(array, "_" + name, {category, false, kArrayInput}, rows);
   }
-  AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
-  AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
+  if (wanted(OidOf(kInt2VectorType), "int2vector"))
+    AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
+  if (wanted(OidOf(kOidVectorType), "oidvector"))
+    AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
   for (const SignatureType& type : kSignatureTypes) {
     const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});
+    if (!wanted(type.oid, name)) continue;
     AddType({TypeId::kVoid}, name, {"P", false, 0}, rows);
     rows->Amend({{"oid", Number(type.oid)},
                  {"typlen", Number(type.length)},
@@ -210,7 +236,7 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
                  {"typalign", Datum(type.length == 4 ? "i" : "d")},
                  {"typstorage", Datum(type.length > 0 ? "p" : "x")}});
   }
-  for (const auto* object : session.catalog().database_objects()) {
+  for (const auto* object : rows->ListedObjects()) {
     if (DefinesType(*object)) AddDefinedType(session, *object, rows);
   }
 }
@@ -387,7 +413,63 @@ void FillLanguages(const SessionFacts&, ViewRows* rows) {
              {"lanowner", Number(kOwnerOid)}});
 }
 
+// clang-format off
+constexpr SystemView kTypeViews[] = {
+    {1247, "pg_catalog", "pg_type",
+     "oid oid, typname name, typnamespace oid, typowner oid, typlen int2, typbyval bool, "
+     "typtype char, typcategory char, typispreferred bool, typisdefined bool, typdelim char, "
+     "typrelid oid, typsubscript regproc, typelem oid, typarray oid, typinput regproc, "
+     "typoutput regproc, typreceive regproc, typsend regproc, typmodin regproc, "
+     "typmodout regproc, typanalyze regproc, typalign char, typstorage char, typnotnull bool, "
+     "typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin text, "
+     "typdefault text, typacl text[]",
+     FillType, kReadsRoles, {{"oid", TypeWithOid}, {"typname", TypesNamed}}},
+    {1255, "pg_catalog", "pg_proc",
+     "oid oid, proname name, pronamespace oid, proowner oid, prolang oid, procost float4, "
+     "prorows float4, provariadic oid, prosupport regproc, prokind char, prosecdef bool, "
+     "proleakproof bool, proisstrict bool, proretset bool, provolatile char, proparallel char, "
+     "pronargs int2, pronargdefaults int2, prorettype oid, proargtypes oidvector, "
+     "proallargtypes oid[], proargmodes char[], proargnames text[], proargdefaults text, "
+     "protrftypes oid[], prosrc text, probin text, prosqlbody text, proconfig text[], "
+     "proacl text[]",
+     FillProc, kReadsRoles},
+    {3456, "pg_catalog", "pg_collation",
+     "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, "
+     "collisdeterministic bool, collencoding int4, collcollate text, collctype text, "
+     "colliculocale text, collversion text",
+     FillCollation, kReadsRoles},
+    {2601, "pg_catalog", "pg_am",
+     "oid oid, amname name, amhandler regproc, amtype char",
+     FillAccessMethods},
+    {2612, "pg_catalog", "pg_language",
+     "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, "
+     "laninline oid, lanvalidator oid, lanacl text[]",
+     FillLanguages, kReadsRoles},
+    {2617, "pg_catalog", "pg_operator",
+     "oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind char, oprcanmerge bool, "
+     "oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid, "
+     "oprcode regproc, oprrest regproc, oprjoin regproc",
+     FillOperator, kReadsRoles},
+    {2605, "pg_catalog", "pg_cast",
+     "oid oid, castsource oid, casttarget oid, castfunc oid, castcontext char, castmethod char",
+     FillCast},
+    {3501, "pg_catalog", "pg_enum",
+     "oid oid, enumtypid oid, enumsortorder float4, enumlabel name",
+     FillEnum},
+    {3541, "pg_catalog", "pg_range",
+     "rngtypid oid, rngsubtype oid, rngmultitypid oid, rngcollation oid, rngsubopc oid, "
+     "rngcanonical regproc, rngsubdiff regproc",
+     FillRange},
+    {2616, "pg_catalog", "pg_opclass",
+     "oid oid, opcmethod oid, opcname name, opcnamespace oid, opcowner oid, opcfamily oid, "
+     "opcintype oid, opcdefault bool, opckeytype oid",
+     FillOperatorClasses, kReadsRoles},
+};
+// clang-format on
+
 }  // namespace
+
+SystemViews TypeViews() { return kTypeViews; }
 
 std::string InternalNameOf(const Type& type) {
   if (!type.definition) return (type.array ? "_" : "") + std::string(ShortTypeName(type.id));
@@ -417,22 +499,6 @@ int64_t CollationOf(const Type& type) {
 const char* StorageOf(const Type& type) {
   if (LengthOf(type) != -1 || IsVector(type)) return "p";
   return type.id == TypeId::kNumeric && !type.array ? "m" : "x";
-}
-
-absl::Span<const CatalogView> TypeViews() {
-  static constexpr CatalogView kViews[] = {
-      {"pg_catalog", "pg_type", FillType},
-      {"pg_catalog", "pg_proc", FillProc},
-      {"pg_catalog", "pg_collation", FillCollation},
-      {"pg_catalog", "pg_am", FillAccessMethods},
-      {"pg_catalog", "pg_language", FillLanguages},
-      {"pg_catalog", "pg_operator", FillOperator},
-      {"pg_catalog", "pg_cast", FillCast},
-      {"pg_catalog", "pg_enum", FillEnum},
-      {"pg_catalog", "pg_range", FillRange},
-      {"pg_catalog", "pg_opclass", FillOperatorClasses},
-  };
-  return kViews;
 }
 
 }  // namespace sql

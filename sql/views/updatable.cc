@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/wrap.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
+#include "sql/views/catalog_rows.h"
 
 namespace sql {
 
@@ -26,7 +28,10 @@ bool IsUpdatable(const Catalog& catalog, const Table& relation, const Column* co
   return write.ok() && PlanStatement(write->front(), copy, {}).ok();
 }
 
-Datum UpdatableEvents(const Catalog& catalog, const Row& arguments) {
+namespace {
+
+Datum UpdatableEvents(const Evaluation& in, Arguments arguments) {
+  const Catalog& catalog = in.session->catalog();
   constexpr int64_t kUpdateAndInsert = 4 | 8, kDelete = 16;
   const Table* const relation =
       catalog.FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
@@ -38,7 +43,8 @@ Datum UpdatableEvents(const Catalog& catalog, const Row& arguments) {
                (std::ranges::any_of(relation->columns, is_updatable) ? kUpdateAndInsert : 0));
 }
 
-Datum ColumnIsUpdatable(const Catalog& catalog, const Row& arguments) {
+Datum ColumnIsUpdatable(const Evaluation& in, Arguments arguments) {
+  const Catalog& catalog = in.session->catalog();
   const Table* const relation =
       catalog.FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
   if (relation == nullptr) return Datum(false);
@@ -46,5 +52,16 @@ Datum ColumnIsUpdatable(const Catalog& catalog, const Row& arguments) {
       relation->FindColumn(ColumnId(static_cast<uint32_t>(arguments[1].integer())));
   return Datum(position && IsUpdatable(catalog, *relation, &relation->columns[*position]));
 }
+
+constexpr FunctionEntry kUpdatableFunctions[] = {
+    {"pg_relation_is_updatable(regclass, bool) int4", Wrap<UpdatableEvents>,
+     kStable | kSinceLevel2},
+    {"pg_column_is_updatable(regclass, int2, bool) bool", Wrap<ColumnIsUpdatable>,
+     kStable | kSinceLevel2},
+};
+
+}  // namespace
+
+FunctionEntries UpdatableFunctions() { return kUpdatableFunctions; }
 
 }  // namespace sql

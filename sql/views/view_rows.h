@@ -1,7 +1,6 @@
 // ViewRows: builds the rows of a system view, with values given by column name.
 //
-//   ViewRows rows(view);
-//   rows.Add({{"oid", Number(2)}, {"amname", Datum("heap")}});
+//   rows->Add({{"oid", Number(2)}, {"amname", Datum("heap")}});
 //
 // Omitted columns get a blank value: 0, false or "" where PostgreSQL never has null, and null for
 // texts, arrays and times. In information_schema they are all null.
@@ -19,6 +18,7 @@
 
 #include "absl/strings/string_view.h"
 #include "sql/catalog/table.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/datum.h"
 
 namespace sql {
@@ -30,22 +30,45 @@ class ViewRows {
     Datum value;
   };
 
-  // `view` must outlive this object.
-  explicit ViewRows(const Table& view);
+  // The arguments must outlive this object.
+  ViewRows(const Catalog* catalog, const ViewRequest* request);
+
+  const Table& view() const { return view_; }
+  // The relations and types to list, by id. A lookup leaves only those that it found.
+  std::vector<const Table*> ListedSystemViews() const;
+  std::vector<const Table*> ListedObjects() const;
+  // Whether the query uses this column.
+  bool Wants(std::string_view column) const;
+  // Whether the query may want a row with these values. Use it for rows that have no object.
+  bool MayWant(std::initializer_list<Field> fields) const;
 
   // CHECKs that the view has these columns.
   void Add(std::initializer_list<Field> fields);
   void AddNulls() { rows_.emplace_back(blank_.size()); }
   // Sets more columns of the row that was added last.
   void Amend(std::initializer_list<Field> fields);
+  // Adds rows that have all columns, in order.
+  void AddAll(std::vector<Row> rows);
   std::vector<Row> Take() { return std::move(rows_); }
 
  private:
+  const Catalog& catalog_;
+  const ViewRequest& request_;
   const Table& view_;
+  ViewLookup::Objects found_;
   std::map<std::string_view, size_t> positions_;
   Row blank_;
   std::vector<Row> rows_;
 };
+
+// --- Lookups ---
+
+// Finds the relation with this OID, or the table or domain that has such an index or constraint.
+ViewLookup::Objects ObjectWithOid(const Catalog& catalog, const Datum& oid);
+// Finds the relations and types of this name in all schemas, and the tables with such an index.
+ViewLookup::Objects ObjectsNamed(const Catalog& catalog, const Datum& name);
+
+// --- Values ---
 
 // Builds an integer or oid value.
 inline Datum Number(int64_t value) { return Datum(value); }

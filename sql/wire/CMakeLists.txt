@@ -13,5 +13,5 @@ add_floor(
     server_messages.cc
     startup.cc
     function_call.cc
-  FLOORS runtime sql/types sql/expression sql/roles sql/session
+  FLOORS runtime sql/types sql/expression sql/roles sql/system sql/session
   PACKAGES absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -265,23 +265,25 @@ TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
 
 // --- The shard master ---
 
-Task<void> Ask(Node* node, std::string function, std::vector<std::string> arguments,
+using shardmaster::ShardFunctions;
+
+Task<void> Ask(Node* node, ShardFunctions::Method function, std::vector<std::string> arguments,
                std::string* answer) {
-  shardmaster::ShardFunctions functions(&node->master());
+  ShardFunctions functions(&node->master());
   const sql::Catalog no_tables(1, {});
-  const auto lines = co_await functions.Call(std::move(function), std::move(arguments), &no_tables);
-  if (!lines || !lines->ok()) {
-    *answer = lines ? std::string(lines->status().message()) : "there is no such function";
+  const auto lines = co_await (functions.*function)(std::move(arguments), &no_tables);
+  if (!lines.ok()) {
+    *answer = std::string(lines.status().message());
   } else {
-    *answer = absl::StrJoin(**lines, "\n");
+    *answer = absl::StrJoin(*lines, "\n");
   }
 }
 
-std::string AskNode(Universe* universe, NodeId node, std::string function,
+std::string AskNode(Universe* universe, NodeId node, ShardFunctions::Method function,
                     std::vector<std::string> arguments) {
   std::string answer;
   SimulatedNode* const program = FindNode(universe, node);
-  program->Spawn(Ask(program->node(), std::move(function), std::move(arguments), &answer));
+  program->Spawn(Ask(program->node(), function, std::move(arguments), &answer));
   EXPECT_TRUE(universe->RunUntil([&] { return !answer.empty(); }, 30s));
   return answer;
 }
@@ -307,9 +309,11 @@ TEST(ShardMasterTest, ADrainedNodeGivesUpAllReplicasAndCanBeStopped) {
   Universe universe(5);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
-  EXPECT_THAT(AskNode(&universe, NodeId(3), "drain", {"2"}), testing::HasSubstr("the last one of"));
+  EXPECT_THAT(AskNode(&universe, NodeId(3), &ShardFunctions::Drain, {"2"}),
+              testing::HasSubstr("the last one of"));
   // Any node accepts the request.
-  EXPECT_THAT(AskNode(&universe, NodeId(3), "drain", {"1"}), testing::HasSubstr("gives all"));
+  EXPECT_THAT(AskNode(&universe, NodeId(3), &ShardFunctions::Drain, {"1"}),
+              testing::HasSubstr("gives all"));
   ExpectNode1IsReplaced(&universe);
   universe.node(NodeId(1)).Crash();
   universe.RunFor(1s);
@@ -364,15 +368,17 @@ TEST(ShardMasterTest, ANodeThatIsRemovedIsReplacedAtOnceAndStaysAway) {
   Universe universe(9);
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
-  EXPECT_THAT(AskNode(&universe, NodeId(2), "replace_after", {"1s"}), testing::HasSubstr("10 s"));
-  EXPECT_THAT(AskNode(&universe, NodeId(2), "replace_after", {"1 day"}),
+  EXPECT_THAT(AskNode(&universe, NodeId(2), &ShardFunctions::ReplaceAfter, {"1s"}),
+              testing::HasSubstr("10 s"));
+  EXPECT_THAT(AskNode(&universe, NodeId(2), &ShardFunctions::ReplaceAfter, {"1 day"}),
               testing::HasSubstr("silent"));
-  EXPECT_THAT(AskNode(&universe, NodeId(2), "remove_node", {"1"}),
+  EXPECT_THAT(AskNode(&universe, NodeId(2), &ShardFunctions::RemoveNode, {"1"}),
               testing::HasSubstr("is running"));
   universe.node(NodeId(1)).Crash();
   universe.RunFor(2s);
-  EXPECT_THAT(AskNode(&universe, NodeId(2), "remove_node", {"1"}), testing::HasSubstr("no part"));
-  EXPECT_THAT(AskNode(&universe, NodeId(2), "remove_node", {"1"}),
+  EXPECT_THAT(AskNode(&universe, NodeId(2), &ShardFunctions::RemoveNode, {"1"}),
+              testing::HasSubstr("no part"));
+  EXPECT_THAT(AskNode(&universe, NodeId(2), &ShardFunctions::RemoveNode, {"1"}),
               testing::HasSubstr("there is no node 1"));
   ExpectNode1IsReplaced(&universe);
   universe.node(NodeId(1)).Restart();
@@ -443,10 +449,11 @@ TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   Grow(&universe, 4);
   ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
   const std::string rest = "nothing: no change is needed";
-  for (int i = 0; i < 60 && AskNode(&universe, NodeId(2), "plan_rebalance", {}) != rest; ++i) {
+  for (int i = 0;
+       i < 60 && AskNode(&universe, NodeId(2), &ShardFunctions::PlanRebalance, {}) != rest; ++i) {
     universe.RunFor(1s);
   }
-  EXPECT_EQ(AskNode(&universe, NodeId(2), "plan_rebalance", {}), rest);
+  EXPECT_EQ(AskNode(&universe, NodeId(2), &ShardFunctions::PlanRebalance, {}), rest);
   // Nodes 1 and 4 share a zone, so one of them holds two of the three shards and the other holds
   // one.
   const auto shards = [&]() -> const std::map<storage::GroupId, cluster::ShardRecord>& {
@@ -465,7 +472,7 @@ TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   storage::GroupId moved(1);
   while (!has(moved, from)) moved = storage::GroupId(moved.value() + 1);
   EXPECT_THAT(
-      AskNode(&universe, NodeId(2), "move_replica",
+      AskNode(&universe, NodeId(2), &ShardFunctions::MoveReplica,
               {absl::StrCat(moved.value()), absl::StrCat(from.value()), absl::StrCat(to.value())}),
       testing::HasSubstr("goes from node"));
   const auto replica = [&] { return FindNode(&universe, to)->node()->host()->FindGroup(moved); };

@@ -109,7 +109,7 @@ Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Stateme
     if (drop != nullptr && drop->force) {
       co_await TerminateSessionsIn(old->name, database);
     } else if (change.second == nullptr || change.second->name != old->name) {
-      CO_RETURN_IF_ERROR(co_await AwaitNoSessionsIn(old->name, database, session));
+      CO_RETURN_IF_ERROR(co_await AwaitNoSessionsIn(old->name, session));
     }
   }
   co_return absl::OkStatus();
@@ -163,7 +163,6 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   RowJobContext context{.before = frame->visible_catalog(),
                         .after = nullptr,
                         .session = frame,
-                        .views = session.views,
                         .memory = frame->memory_limits(),
                         .progress = &session.record.index,
                         .lock_tables = std::bind_front(LockTablesForBuild, frame, step)};

@@ -187,7 +187,6 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
                       PlanActionOnLoop(*context_.catalog, *work->subject.reference,
                                        work->subject.kind == Kind::kUpdateAction));
   ExecutionContext run{.rows = context_.rows,
-                       .views = context_.views,
                        .session = context_.session,
                        .catalog = context_.catalog,
                        .memory = context_.memory,

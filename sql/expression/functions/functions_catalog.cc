@@ -10,7 +10,6 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/roles_and_comments.h"
-#include "sql/catalog/system_views.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
@@ -301,7 +300,7 @@ Datum ColumnComment(const Evaluation& in, int64_t table, int64_t column) {
 
 template <bool kShared>
 Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalog) {
-  const Table* const listing = FindSystemView("pg_catalog", catalog);
+  const Table* const listing = in.session->catalog().FindTable("pg_catalog", catalog);
   if (listing == nullptr) return Datum();
   const auto kind = static_cast<ObjectClass>(OidOf(*listing));
   return IsShared(kind) == kShared ? CommentOf(in, kind, oid) : Datum();
@@ -333,10 +332,10 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regproc(text) regproc", Wrap<ToRegistered>, kStable},
     {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
-    {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable},
-    {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable},
+    {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable | kReadsRoles},
+    {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable | kReadsRoles},
     {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",
-     Wrap<ExplodeAcl>, kStable | kSinceLevel2},
+     Wrap<ExplodeAcl>, kStable | kSinceLevel2 | kReadsRoles},
     {"pg_encoding_to_char(int4) name", Wrap<EncodingName>, kStable},
     {"pg_char_to_encoding(name) int4", Wrap<EncodingOfName>, kStable},
 
@@ -381,10 +380,10 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_functiondef(oid) text", Wrap<FunctionDefinition>, kStable},
     {"pg_get_function_sqlbody(oid) text", Wrap<Unknown>, kStable},
     {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
-    {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable},
-    {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable},
-    {"shobj_description(oid, name) text", Wrap<ObjectComment<true>>, kStable},
-    {"col_description(oid, int4) text", Wrap<ColumnComment>, kStable},
+    {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable | kReadsRoles},
+    {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable | kReadsRoles},
+    {"shobj_description(oid, name) text", Wrap<ObjectComment<true>>, kStable | kReadsRoles},
+    {"col_description(oid, int4) text", Wrap<ColumnComment>, kStable | kReadsRoles},
 
     {"pg_tablespace_location(oid) text", Wrap<Unknown>, kStable},
 };

@@ -201,7 +201,7 @@ FunctionEntries PrivilegeFunctions() {
     std::vector<FunctionEntry> made;
     made.reserve(signatures.size());
     for (const std::string& signature : signatures) {
-      made.push_back({signature.c_str(), Wrap<HasPrivilege>, kStable});
+      made.push_back({signature.c_str(), Wrap<HasPrivilege>, kStable | kReadsRoles});
     }
     return made;
   }();

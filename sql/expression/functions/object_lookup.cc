@@ -188,10 +188,4 @@ absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalo
   return type;
 }
 
-bool NeedsRolesOrComments(absl::string_view function) {
-  return absl::EndsWith(function, "_description") || absl::EndsWith(function, "_privilege") ||
-         absl::StartsWith(function, "acl") || function == "pg_has_role" ||
-         function == "pg_get_userbyid";
-}
-
 }  // namespace sql

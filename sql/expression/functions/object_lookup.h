@@ -44,9 +44,6 @@ Type TypeDefinedBy(const Table& object);
 // Finds a built-in or user-defined type.
 std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid);
 
-// Whether the function with this name reads SessionFacts::roles_and_comments().
-bool NeedsRolesOrComments(absl::string_view function);
-
 }  // namespace sql
 
 #endif  // SQL_EXPRESSION_FUNCTIONS_OBJECT_LOOKUP_H_

@@ -34,15 +34,22 @@ std::vector<Type> TypesOf(const std::vector<ExpressionPtr>& expressions) {
   return types;
 }
 
-std::string JoinKinds(const std::vector<Type>& types) {
-  return absl::StrJoin(types, ", ", [](std::string* out, const Type& type) {
-    absl::StrAppend(out, KindName(type));
-  });
+// `names` belong to the last arguments.
+std::string JoinKinds(const std::vector<Type>& types, const std::vector<std::string>& names) {
+  std::string list;
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (i > 0) list += ", ";
+    if (i + names.size() >= types.size())
+      absl::StrAppend(&list, names[i + names.size() - types.size()], " => ");
+    list += KindName(types[i]);
+  }
+  return list;
 }
 
 absl::Status FunctionError(Choice::Result result, absl::string_view name,
-                           const std::vector<Type>& types, int position) {
-  const std::string call = absl::StrCat("function ", name, "(", JoinKinds(types), ")");
+                           const std::vector<Type>& types, int position,
+                           const std::vector<std::string>& names = {}) {
+  const std::string call = absl::StrCat("function ", name, "(", JoinKinds(types, names), ")");
   if (result == Choice::Result::kAmbiguous) {
     return SqlError({.sqlstate = sqlstate::kAmbiguousFunction,
                      .message = absl::StrCat(call, " is not unique"),
@@ -484,7 +491,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeNamedCall(const Overloads& overloads
     if (used == arguments.size() && ordered.size() == function->arguments.size())
       return MakeCall(overloads, std::move(ordered), position);
   }
-  return FunctionError(Choice::Result::kNone, overloads.name, TypesOf(arguments), position);
+  return FunctionError(Choice::Result::kNone, overloads.name, TypesOf(arguments), position, names);
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/system_views.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/plan/system_view.h"
 
 namespace sql {
 
@@ -18,15 +18,11 @@ using runtime::Task;
 
 Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
                                                          std::vector<std::string> columns,
-                                                         LoopShared* database,
                                                          const SessionFacts* session) {
-  const Table* const view = FindSystemView("isochron", name);
-  std::vector<Row> rows;
-  if (database->cluster_views() != nullptr) {
-    CO_ASSIGN_OR_RETURN(rows, co_await database->cluster_views()->Read(view, session));
-  } else if (name == "sessions") {
-    rows = co_await database->ReadSessions();
-  }
+  const Table* const view = session->catalog().FindTable("isochron", name);
+  if (view == nullptr) co_return std::vector<Row>();
+  const ViewRequest request{.view = view};
+  CO_ASSIGN_OR_RETURN(const std::vector<Row> rows, co_await session->ReadView(&request));
   std::vector<Row> selected;
   for (const Row& row : rows) {
     Row values;
@@ -38,15 +34,14 @@ Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
 
 namespace {
 
-Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(LoopShared* database,
-                                                    const SessionFacts* session) {
+Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(const SessionFacts* session) {
   const std::vector<std::string> of_waits = {"waiter", "holder"};
   const std::vector<std::string> of_sessions = {"transaction", "node", "session"};
   CO_ASSIGN_OR_RETURN(const auto waits,
-                      co_await SelectFromCluster("lock_waits", of_waits, database, session));
+                      co_await SelectFromCluster("lock_waits", of_waits, session));
   if (waits.empty()) co_return RowLockWaits();
   CO_ASSIGN_OR_RETURN(const auto sessions,
-                      co_await SelectFromCluster("sessions", of_sessions, database, session));
+                      co_await SelectFromCluster("sessions", of_sessions, session));
   std::map<std::string, NodeAndProcess> owners;
   for (const Row& row : sessions) owners[row[0].text()] = {row[1].integer(), row[2].integer()};
   RowLockWaits edges;
@@ -59,7 +54,7 @@ Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(LoopShared* database,
 }
 
 Task<absl::StatusOr<bool>> IsInRowLockDeadlock(LoopShared* database, const SessionFacts* session) {
-  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(database, session));
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(session));
   if (row_waits.empty()) co_return false;
   CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
                       co_await database->coordination().advisory_locks().List());
@@ -93,7 +88,7 @@ Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, LoopShared* database,
                                          const SessionFacts* session) {
   const NodeAndProcess waiter(database->world().node().value(), arguments[0].integer());
   std::set<int64_t> blockers;
-  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(database, session));
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(session));
   for (const auto& [waiting, holder] : row_waits) {
     if (waiting == waiter) blockers.insert(holder.second);
   }
@@ -116,13 +111,12 @@ Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, LoopShared* database,
   co_return Datum(std::move(pids));
 }
 
-Task<absl::Status> AwaitNoSessionsIn(std::string name, LoopShared* database,
-                                     const SessionFacts* session) {
+Task<absl::Status> AwaitNoSessionsIn(std::string name, const SessionFacts* session) {
   const std::vector<std::string> columns = {"database"};
   const runtime::MonotonicTime deadline = runtime::Now() + std::chrono::seconds(5);
   while (true) {
     CO_ASSIGN_OR_RETURN(const auto sessions,
-                        co_await SelectFromCluster("sessions", columns, database, session));
+                        co_await SelectFromCluster("sessions", columns, session));
     const auto count =
         std::ranges::count_if(sessions, [&](const Row& row) { return row[0].text() == name; });
     if (count == 0) co_return absl::OkStatus();

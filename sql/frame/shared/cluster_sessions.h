@@ -16,9 +16,9 @@
 namespace sql {
 
 // Returns some columns of a view of schema isochron, for the rows in which none of them is null.
+// Without a cluster, only isochron.sessions has rows.
 runtime::Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
                                                                   std::vector<std::string> columns,
-                                                                  LoopShared* database,
                                                                   const SessionFacts* session);
 
 // Runs until it is cancelled, while `session` waits for an advisory lock under `wait`. Cancels
@@ -32,8 +32,7 @@ runtime::Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, LoopShared* dat
                                                   const SessionFacts* session);
 
 // Waits up to five seconds for the sessions of a database to end, and then fails with 55006.
-runtime::Task<absl::Status> AwaitNoSessionsIn(std::string name, LoopShared* database,
-                                              const SessionFacts* session);
+runtime::Task<absl::Status> AwaitNoSessionsIn(std::string name, const SessionFacts* session);
 // Terminates this node's sessions of a database.
 runtime::Task<void> TerminateSessionsIn(std::string name, LoopShared* database);
 

@@ -15,6 +15,7 @@ class Database;
 class RowCounter;
 class TableShards;
 class Workspace;
+struct Builtins;
 
 // A statement, or a batch of statements, that took at least DatabaseOptions::slow_after.
 struct SlowStatement {
@@ -23,6 +24,15 @@ struct SlowStatement {
   runtime::Timestamp started;
   runtime::Duration duration;
   std::string query;
+};
+
+// What a node adds to SQL: the views and functions that are about the cluster. Their bodies get
+// this object back from their frame. All loops of the node share it.
+class ClusterServices {
+ public:
+  virtual ~ClusterServices() = default;
+  // They extend SessionBuiltins().
+  virtual const Builtins& builtins() const = 0;
 };
 
 struct DatabaseOptions {

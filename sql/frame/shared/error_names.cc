@@ -79,8 +79,7 @@ Task<std::vector<Row>> SelectSoon(std::string view, std::vector<std::string> col
   const std::shared_ptr<const Catalog> kept = *session.catalog;
   if (kept == nullptr) co_return std::vector<Row>();
   absl::StatusOr<std::vector<Row>> rows = co_await runtime::WithTimeout(
-      kBlockerLookupMax,
-      SelectFromCluster(std::move(view), std::move(columns), session.database, session.facts));
+      kBlockerLookupMax, SelectFromCluster(std::move(view), std::move(columns), session.facts));
   co_return std::move(rows).value_or(std::vector<Row>());
 }
 

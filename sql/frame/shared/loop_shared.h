@@ -36,19 +36,19 @@ class LoopShared {
  public:
   // `primary` belongs to DatabaseOptions::primary.
   LoopShared(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-             SystemViews* cluster_views, DatabaseOptions options, LoopShared* primary,
-             TemporarySchemas::Dropper drop_schema)
+             ClusterServices* cluster, const Builtins* builtins, DatabaseOptions options,
+             LoopShared* primary, TemporarySchemas::Dropper drop_schema)
       : world_(*world),
         truetime_(*truetime),
         gateway_(*gateway),
-        cluster_views_(cluster_views),
+        cluster_(cluster),
         options_(options),
         primary_(primary),
         shared_(primary != nullptr ? primary->shared_ : std::make_shared<NodeShared>(world)),
         own_part_(shared_->PartOfThisLoop()),
         long_texts_(world, options.workspace),
         own_schema_lease_(MakeSchemaLease()),
-        catalogs_(world, gateway, truetime, schema_lease(), LeaseOverrun(world)),
+        catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
         schema_(gateway, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
         temporary_schemas_(this, std::move(drop_schema)),
@@ -80,7 +80,7 @@ class LoopShared {
   LongTexts& long_texts() { return long_texts_; }
   RowIds& row_ids() { return shared_->row_ids(); }
   // Returns the provider of the cluster's system views, or null if there is none.
-  SystemViews* cluster_views() { return cluster_views_; }
+  ClusterServices* cluster() { return cluster_; }
   const DatabaseOptions& options() const { return options_; }
 
   // The best estimate of the current time. It carries no ordering guarantee. A time-unsafe node
@@ -127,7 +127,7 @@ class LoopShared {
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
-  SystemViews* const cluster_views_;
+  ClusterServices* const cluster_;
   const DatabaseOptions options_;
   LoopShared* const primary_;
   const std::shared_ptr<NodeShared> shared_;

@@ -8,25 +8,46 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "runtime/event.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/function.h"
 #include "sql/frame/transaction/large_object.h"
 
 namespace sql {
 
-bool UsesLargeObjects(std::string_view function);
-bool WritesLargeObjects(std::string_view function);
-
 class LargeObjectCalls {
  public:
+  struct Call {
+    const Function* function;
+    Row arguments;  // None is null.
+    const SessionFacts* session;
+
+    int64_t integer(size_t argument) const { return arguments[argument].integer(); }
+  };
+  using Result = runtime::Task<absl::StatusOr<Datum>>;
+  using Method = Result (LargeObjectCalls::*)(const Call* call);
+
   // `rows` must outlive this object.
   explicit LargeObjectCalls(RowAccess* rows) : rows_(*rows) {}
 
-  // No argument is null.
-  runtime::Task<absl::StatusOr<Datum>> Call(std::string name, Row arguments,
-                                            const SessionFacts* session);
+  // Runs one of the methods below when it is the call's turn.
+  Result Run(Method method, const Call* call);
+
+  // The first argument of these is an OID. For Create(), 0 chooses an unused one.
+  Result CreateAny(const Call* call);
+  Result Create(const Call* call);
+  Result Get(const Call* call);
+  Result Put(const Call* call);
+  Result Unlink(const Call* call);
+  Result Open(const Call* call);
+  // The first argument of these is a descriptor.
+  Result Close(const Call* call);
+  Result Read(const Call* call);
+  Result Write(const Call* call);
+  Result Truncate(const Call* call);
+  Result Seek(const Call* call);
+  Result Tell(const Call* call);
 
   // A rollback closes the descriptors that were opened after its savepoint.
   uint64_t Save() const { return opened_; }
@@ -41,14 +62,9 @@ class LargeObjectCalls {
   };
 
   LargeObject Object(int64_t oid) const { return {&rows_, database_, oid}; }
-  runtime::Task<absl::StatusOr<Datum>> Dispatch(std::string name, Row arguments,
-                                                runtime::Random* random);
-  // Chooses an unused OID if `oid` is 0.
-  runtime::Task<absl::StatusOr<Datum>> Create(int64_t oid, std::string contents,
-                                              runtime::Random* random);
-  runtime::Task<absl::StatusOr<Datum>> Open(int64_t oid, int64_t mode);
-  runtime::Task<absl::StatusOr<Datum>> CallOnDescriptor(std::string name, Row arguments);
-  runtime::Task<absl::Status> Seek(Descriptor* descriptor, int64_t offset, int64_t whence);
+  Result CreateWith(int64_t oid, std::string contents, runtime::Random* random);
+  // Calls do not overlap, so the descriptor stays valid during the call.
+  absl::StatusOr<Descriptor*> DescriptorOf(const Call& call);
 
   RowAccess& rows_;
   TableId database_;

@@ -48,8 +48,8 @@ const Table* TargetTableOf(const Plan& plan) {
 
 void LockLearner::NoteTables(const PlannedStatement& plan, LoggedStep* step) {
   // A step that runs several queries counts as its last write, if it has one.
-  if (step->writes && !plan.writes) return;
-  step->writes = plan.writes;
+  if (step->writes && !plan.may_write()) return;
+  step->writes = plan.may_write();
   // The relations of a write include those that its foreign keys only refer to.
   if (const Table* const target = TargetTableOf(*plan.plan)) {
     step->tables.assign(1, target->id);

@@ -364,10 +364,9 @@ Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
 
 // --- Large objects and notifications ---
 
-Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(std::string name, Row arguments,
-                                                              const SessionFacts* session) {
-  if (read_only() && WritesLargeObjects(name)) co_return ReadOnlyViolation(name + "()");
-  co_return co_await large_objects_.Call(std::move(name), std::move(arguments), session);
+Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(LargeObjectCalls::Method method,
+                                                              LargeObjectCalls::Call call) {
+  co_return co_await large_objects_.Run(method, &call);
 }
 
 Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelCommands() {

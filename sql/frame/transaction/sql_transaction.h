@@ -156,8 +156,8 @@ class SqlTransaction final : public RowAccess {
 
   // --- Large objects and notifications ---
 
-  runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(std::string name, Row arguments,
-                                                         const SessionFacts* session);
+  runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(LargeObjectCalls::Method method,
+                                                         LargeObjectCalls::Call call);
   ChannelCommands& channel_commands() { return channel_commands_; }
 
   // --- The end ---

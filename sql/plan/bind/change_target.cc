@@ -101,6 +101,8 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
   ChangeTarget target(binding, named, verb);
   ASSIGN_OR_RETURN(const Table* const table, target.ResolveViews());
   ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
+  for (const ExpressionPtr& check : target.rules_->checks)
+    binding->resolver().AddTraits(TraitsOf(*check));
   if (table != named) RETURN_IF_ERROR(target.MapColumns());
   AddRelatedTables(binding->catalog(), *table, &binding->relations());
   return target;
@@ -160,10 +162,10 @@ absl::StatusOr<ExpressionPtr> ChangeTarget::DefaultOf(size_t column) const {
     const View& view = views_[level];
     for (size_t i = 0; i < view.columns.size(); ++i) {
       if (view.columns[i] == column && !view.definition->columns[i].default_value.empty())
-        return sql::DefaultOf(binding_->catalog(), *view.definition, i);
+        return binding_->Use(sql::DefaultOf(binding_->catalog(), *view.definition, i));
     }
   }
-  return sql::DefaultOf(binding_->catalog(), table(), column);
+  return binding_->Use(sql::DefaultOf(binding_->catalog(), table(), column));
 }
 
 absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,

@@ -421,19 +421,37 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
   if (kind != JoinKind::kInner && kind != JoinKind::kLeft && kind != JoinKind::kFull)
     way.rows = std::min(way.rows, left.plan->rows);
   if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, wanted);
+  if (const logical::RelationPtr rows = ViewToLookUp(kind, *left.plan, right, conditions)) {
+    return planner_.LateralJoin(kind, std::move(left), *rows, {}, wanted);
+  }
   Wanted below{.attributes = wanted};
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
   if (std::optional<Step> merged = Merge(kind, &left, right, conditions, below))
     return *std::move(merged);
   Step other;
-  if (right.scan != nullptr) {
-    other = planner_.Scan(*right.scan, right.conditions, below);
+  if (const auto* const scan = std::get_if<logical::Scan>(&right.relation->node)) {
+    other = planner_.Scan(*scan, right.conditions, below);
   } else {
     for (const ExpressionPtr& condition : right.conditions)
       AddAttributes(*condition, &below.attributes);
     other = planner_.Filter(planner_.Build(*right.relation, below), right.conditions);
   }
   return HashOrLoop(kind, std::move(left), std::move(other), std::move(conditions), way.rows);
+}
+
+logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, const Right& right,
+                                               const Conditions& conditions) const {
+  // A lookup costs little more than its rows, so a wrong estimate does little harm.
+  constexpr double kLeftRowsMax = 100;
+  const auto* const scan = std::get_if<logical::Scan>(&right.relation->node);
+  const Catalog& catalog = planner_.binding().catalog();
+  if (scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft) ||
+      left.rows > kLeftRowsMax || !ChooseViewLookup(catalog, scan->table, conditions) ||
+      ChooseViewLookup(catalog, scan->table, right.conditions))
+    return nullptr;
+  logical::Join filtered{.inputs = {logical::Make(logical::Scan(*scan))}, .conditions = conditions};
+  MoveBehind(&filtered.conditions, Conditions(right.conditions));
+  return logical::Make(std::move(filtered));
 }
 
 Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,

@@ -69,6 +69,10 @@ class JoinPlanner {
             const AttributeSet& wanted);
   Step Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
               const AttributeSet& wanted);
+  // If the right side is a system view that should be looked up for each left row, returns the rows
+  // that match one left row. Otherwise returns null.
+  logical::RelationPtr ViewToLookUp(JoinKind kind, const Plan& left, const Right& right,
+                                    const Conditions& conditions) const;
   // Plans a merge join if both sides are sorted by the join keys. Otherwise returns nullopt and
   // leaves `left` unchanged.
   std::optional<Step> Merge(JoinKind kind, Step* left, const Right& right,

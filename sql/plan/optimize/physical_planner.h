@@ -111,6 +111,9 @@ class PhysicalPlanner {
 
   Step BuildNode(const logical::Values& node, const Wanted& wanted);
   Step BuildNode(const logical::Scan& node, const Wanted& wanted);
+  // Reads a system view or a sequence.
+  Step ScanView(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                const Wanted& wanted);
   Step BuildNode(const logical::FunctionScan& node, const Wanted& wanted);
   Step BuildNode(const logical::Subquery& node, const Wanted& wanted);
   Step BuildNode(const logical::Join& node, const Wanted& wanted);

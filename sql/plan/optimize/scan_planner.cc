@@ -65,29 +65,38 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
   return plan;
 }
 
+Step PhysicalPlanner::ScanView(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                               const Wanted& wanted) {
+  const TableColumns& table = scan.table;
+  Layout layout = LayoutOf(table, wanted.attributes, conditions);
+  SystemViewPlan view{.view = table.table, .columns = {}};
+  for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
+  if (const auto keyed = ChooseViewLookup(binding_.catalog(), table, conditions)) {
+    view.lookup = keyed->lookup;
+    view.keys = Lower(keyed->test.values, {});
+    view.keys_in_array = keyed->test.array;
+  }
+  if (view.lookup != nullptr || frame_ == nullptr || !frame_->repeated || table.table->sequence ||
+      AnyWaits(conditions) || VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
+    return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
+  }
+  // Without a lookup the view is computed whole, so a correlated subquery keeps its rows from the
+  // first run. Such a scan has no index.
+  double rows = table.rows;
+  for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
+  Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}},
+                       std::move(layout), std::max(1.0, rows));
+  AddHashedScan(scan, std::move(conditions), wanted, /*cost=*/0, &step);
+  return step;
+}
+
 Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                            const Wanted& wanted) {
   const TableColumns& table = scan.table;
   AttributeSet own;
   own.AddRange(table.first, table.table->columns.size());
   GuardKeys(own, &conditions);
-  if (table.table->indexes.empty()) {
-    Layout layout = LayoutOf(table, wanted.attributes, conditions);
-    SystemViewPlan view{.view = table.table, .columns = {}};
-    for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
-    if (frame_ == nullptr || !frame_->repeated || table.table->sequence || AnyWaits(conditions) ||
-        VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
-      return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
-    }
-    // A system view is computed whole, so a correlated subquery keeps its rows from the first run.
-    // Such a scan has no index.
-    double rows = table.rows;
-    for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
-    Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}},
-                         std::move(layout), std::max(1.0, rows));
-    AddHashedScan(scan, std::move(conditions), wanted, /*cost=*/0, &step);
-    return step;
-  }
+  if (table.table->indexes.empty()) return ScanView(scan, std::move(conditions), wanted);
   AccessPath path = ChooseAccess({.table = table,
                                   .conditions = conditions,
                                   .wanted = wanted.attributes,

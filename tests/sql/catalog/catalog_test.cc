@@ -6,7 +6,6 @@
 
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/system_views.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql {
@@ -48,18 +47,6 @@ TEST(Catalog, FindsTablesByNameAndId) {
   EXPECT_EQ(catalog.FindTable("pg_catalog", "accounts"), nullptr);
   EXPECT_EQ(catalog.FindIndexOwner("", "accounts_owner_idx"), accounts);
   EXPECT_EQ(catalog.FindIndexOwner("", "accounts"), nullptr);
-}
-
-TEST(Catalog, HasTheSystemsViews) {
-  const Catalog catalog(1, {});
-  const Table* const classes = catalog.FindTable("", "pg_class");
-  ASSERT_NE(classes, nullptr);
-  EXPECT_EQ(classes->id, TableId(1259));
-  EXPECT_EQ(catalog.FindTable(TableId(1259)), classes);
-  EXPECT_EQ(classes->columns[*classes->FindColumn("relname")].type, Type{TypeId::kName});
-  EXPECT_NE(catalog.FindTable("information_schema", "columns"), nullptr);
-  EXPECT_EQ(catalog.FindTable("", "columns"), nullptr);
-  for (const auto& view : SystemViewTables()) EXPECT_LT(view->id.value(), kFirstTableId);
 }
 
 TEST(CatalogRecords, PreserveEveryFieldOfATable) {

@@ -111,7 +111,6 @@ std::string StatementRunner::Copy(const std::string& statement, std::vector<Row>
 absl::StatusOr<std::vector<Row>> StatementRunner::RunCursor(const Opener& opener, Row parameters) {
   MemoryBudget memory(limits_);
   ExecutionContext context = {.rows = &store_,
-                              .views = this,
                               .session = this,
                               .parameters = std::move(parameters),
                               .memory = &memory,
@@ -148,19 +147,6 @@ std::string StatementRunner::Shown(const Plan& plan,
   }
   if (rows_changed_ > 0) lines.push_back(absl::StrCat("(", rows_changed_, ")"));
   return absl::StrJoin(lines, "; ");
-}
-
-Task<absl::StatusOr<std::vector<Row>>> StatementRunner::Read(const Table* view,
-                                                             const SessionFacts*) {
-  Row row(view->columns.size());
-  co_return std::vector<Row>{std::move(row)};
-}
-
-Task<absl::StatusOr<std::vector<Row>>> StatementRunner::Call(std::string function, Row arguments,
-                                                             const SessionFacts*) {
-  std::vector<Row> rows(1);
-  rows[0].emplace_back(absl::StrCat(function, " of ", arguments.size()));
-  co_return rows;
 }
 
 Column MakeColumn(const std::string& name, Type type, bool not_null) {

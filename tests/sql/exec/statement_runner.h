@@ -20,7 +20,7 @@
 
 namespace sql {
 
-class StatementRunner final : public SessionFacts, public SystemViews {
+class StatementRunner final : public SessionFacts {
  public:
   // The tables must have distinct ids.
   explicit StatementRunner(std::vector<Table> tables);
@@ -54,12 +54,6 @@ class StatementRunner final : public SessionFacts, public SystemViews {
   int64_t NewRowId() const override { return ++row_id_; }
   std::optional<std::string> Setting(absl::string_view) const override { return std::nullopt; }
   const Catalog& catalog() const override { return *catalog_; }
-
-  // --- SystemViews ---
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
-                                                       const SessionFacts* session) override;
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
-                                                       const SessionFacts* session) override;
 
  private:
   using Opener = std::function<absl::StatusOr<std::unique_ptr<Cursor>>(ExecutionContext* context)>;

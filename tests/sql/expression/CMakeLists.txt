@@ -13,7 +13,7 @@ add_isochron_test(
     time_answers_test.cc
     corner_answers_test.cc
     limits_test.cc
-  LINK sql_expression)
+  LINK sql_expression sql_views)
 
 add_test(NAME sql_functions_differential
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/differential/functions_test.py

@@ -18,6 +18,7 @@
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"
+#include "sql/views/catalog_builtins.h"
 
 namespace sql {
 namespace {
@@ -316,7 +317,8 @@ absl::StatusOr<ExpressionPtr> ReadSql(absl::string_view text, Resolver* resolver
 }
 
 TestSession::TestSession()
-    : random_(std::make_unique<runtime::Random>(1)), catalog_(1, TestTables()) {}
+    : random_(std::make_unique<runtime::Random>(1)),
+      catalog_(1, ObjectSet(TestTables()).WithBuiltins(&CatalogBuiltins())) {}
 TestSession::~TestSession() = default;
 
 runtime::Random& TestSession::random() const { return *random_; }

@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/syntax/parse.h"
+#include "sql/system/session_builtins.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -71,7 +72,10 @@ void AddRowId(Table* table) {
 
 PlannerStory::PlannerStory() { Renew(); }
 
-void PlannerStory::Renew() { catalog_ = std::make_shared<const Catalog>(1, tables_); }
+void PlannerStory::Renew() {
+  catalog_ =
+      std::make_shared<const Catalog>(1, ObjectSet(tables_).WithBuiltins(&SessionBuiltins()));
+}
 
 std::string PlannerStory::Do(const std::string& line) {
   const absl::StatusOr<std::string> told = Tell(line);

@@ -6,6 +6,7 @@ add_isochron_test(
   sql_session_test
   SOURCES
     ../../txn/transaction_cluster.cc
+    builtins_test.cc
     catalog_session.cc
     commands_test.cc
     copy_format_test.cc

@@ -10,8 +10,9 @@
 #include "runtime/task_scope.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
+#include "sql/system/session_builtins.h"
 #include "sql/types/error.h"
-#include "sql/views/system_catalog.h"
+#include "sql/views/catalog_builtins.h"
 
 namespace sql {
 namespace {
@@ -56,7 +57,8 @@ std::shared_ptr<const Catalog> MakeCatalog() {
   };
   u.indexes = {{.id = IndexId(1), .name = "u_pkey", .unique = true, .columns = {{2}}}};
   return std::make_shared<const Catalog>(
-      1, std::vector{std::make_shared<const Table>(t), std::make_shared<const Table>(u)});
+      1, ObjectSet(std::vector{std::make_shared<const Table>(t), std::make_shared<const Table>(u)})
+             .WithBuiltins(&SessionBuiltins()));
 }
 
 Task<Result> ReadAll(Cursor* cursor) {
@@ -87,7 +89,7 @@ std::vector<std::string> CatalogSession::Query(const std::string& text) {
   if (!planned.ok()) return shown(planned.status());
 
   MemoryBudget memory(64 << 20);
-  ExecutionContext context = {.views = this, .session = this, .memory = &memory};
+  ExecutionContext context = {.session = this, .memory = &memory};
   absl::StatusOr<std::unique_ptr<Cursor>> cursor = Open(*planned, &context);
   if (!cursor.ok()) return shown(cursor.status());
   std::optional<Result> rows;
@@ -115,14 +117,12 @@ std::optional<std::string> CatalogSession::Setting(absl::string_view name) const
   return std::nullopt;
 }
 
-Task<absl::StatusOr<std::vector<Row>>> CatalogSession::Read(const Table* view,
-                                                            const SessionFacts* session) {
-  co_return ReadSystemCatalog(*view, *session);
-}
-
-Task<absl::StatusOr<std::vector<Row>>> CatalogSession::Call(std::string function, Row,
-                                                            const SessionFacts*) {
-  co_return SqlError(sqlstate::kUndefinedFunction, function);
+Task<absl::StatusOr<std::vector<Row>>> CatalogSession::ReadView(const ViewRequest* request) const {
+  // Without a frame, a view that needs one has no rows here.
+  if (std::holds_alternative<SystemView::WaitingFill>(
+          SystemViewOf(*catalog_, *request->view)->rows))
+    co_return std::vector<Row>();
+  co_return ReadCatalogView(*request, *this);
 }
 
 }  // namespace sql

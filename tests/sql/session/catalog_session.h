@@ -21,7 +21,7 @@
 
 namespace sql {
 
-class CatalogSession final : public SessionFacts, public SystemViews {
+class CatalogSession final : public SessionFacts {
  public:
   CatalogSession();
 
@@ -40,12 +40,8 @@ class CatalogSession final : public SessionFacts, public SystemViews {
   int64_t NewRowId() const override { return random_.Uniform(1, INT64_MAX); }
   std::optional<std::string> Setting(absl::string_view name) const override;
   const Catalog& catalog() const override { return *catalog_; }
-
-  // --- SystemViews ---
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Read(const Table* view,
-                                                       const SessionFacts* session) override;
-  runtime::Task<absl::StatusOr<std::vector<Row>>> Call(std::string function, Row arguments,
-                                                       const SessionFacts* session) override;
+  runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
+      const ViewRequest* request) const override;
 
  private:
   runtime::InlineExecutor executor_;

@@ -1,6 +1,4 @@
 // Tests that the system views describe CatalogSession's tables as PostgreSQL 15 does.
-#include "sql/views/system_catalog.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -9,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/views/catalog_builtins.h"
 #include "tests/sql/session/catalog_session.h"
 
 namespace sql {
@@ -115,9 +114,8 @@ TEST_F(SystemCatalogTest, InformationSchema) {
 
 // Clients also query views of unsupported features, which must be empty rather than fail.
 TEST_F(SystemCatalogTest, EachViewCanBeRead) {
-  for (const auto& view : session_.catalog().system_views()) {
-    if (view->schema == "isochron") continue;
-    for (const Row& row : ReadSystemCatalog(*view, session_)) {
+  for (const auto& view : CatalogBuiltins().views) {
+    for (const Row& row : ReadCatalogView({.view = view.get()}, session_)) {
       ASSERT_EQ(row.size(), view->columns.size()) << view->name;
       for (size_t i = 0; i < row.size(); ++i) {
         // A value that does not match its column's type would stop the process here.

@@ -75,7 +75,7 @@ Task<bool> WireStory::Open(WireStory* story, ClientServerOptions options) {
   if (story->database_ == nullptr) {
     story->database_ = std::make_unique<Database>(&story->cluster_.world(kNode), &node->truetime(),
                                                   node->gateway(),
-                                                  /*cluster_views=*/nullptr, DatabaseOptions());
+                                                  /*cluster=*/nullptr, DatabaseOptions());
   }
   story->server_ = std::make_unique<ClientServer>(&story->cluster_.world(kNode),
                                                   story->database_.get(), std::move(options));

@@ -1,9 +1,8 @@
-#include "sql/views/system_catalog.h"
+#include "sql/views/catalog_rows.h"
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
-#include "sql/views/catalog_rows.h"
 #include "sql/views/view_rows.h"
 
 namespace sql {
@@ -22,16 +21,16 @@ void ForEachDatabase(const SessionFacts& session,
   }
 }
 
-void ForEachTable(const SessionFacts& session, const std::function<void(const Table&)>& visit) {
-  for (const auto& table : session.catalog().system_views()) visit(*table);
-  for (const auto* table : session.catalog().database_objects()) {
+void ForEachTable(const ViewRows& rows, const std::function<void(const Table&)>& visit) {
+  for (const auto* table : rows.ListedSystemViews()) visit(*table);
+  for (const auto* table : rows.ListedObjects()) {
     if (table->is_relation()) visit(*table);
   }
 }
 
-void ForEachIndex(const SessionFacts& session,
+void ForEachIndex(const ViewRows& rows,
                   const std::function<void(const Table&, const Index&)>& visit) {
-  for (const auto* table : session.catalog().database_objects()) {
+  for (const auto* table : rows.ListedObjects()) {
     for (const Index& index : table->indexes) {
       const bool is_internal =
           IsPrimary(*table, index) && table->columns[index.columns.front().column].hidden;
@@ -40,10 +39,11 @@ void ForEachIndex(const SessionFacts& session,
   }
 }
 
-void ForEachDefault(const SessionFacts& session,
+void ForEachDefault(const SessionFacts& session, const ViewRows& rows, bool numbered,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit) {
   uint32_t oid = kFirstTableId;
-  for (const auto* table : session.catalog().database_objects()) {
+  for (const Table* const table :
+       numbered ? session.catalog().database_objects() : rows.ListedObjects()) {
     for (const Column& column : table->columns) {
       if (table->is_relation() && ShowsDefault(column)) visit(*table, column, oid++);
     }
@@ -87,17 +87,6 @@ bool IsView(const Table& table) {
   constexpr uint32_t kFirstView = 12'000;
   if (table.kind == Table::Kind::kView) return true;
   return table.kind == Table::Kind::kSystemView && OidOf(table) >= kFirstView;
-}
-
-std::vector<Row> ReadSystemCatalog(const Table& view, const SessionFacts& session) {
-  ViewRows rows(view);
-  for (const auto& views : {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(),
-                            DependencyViews(), StatisticsViews(), InformationSchema()}) {
-    for (const CatalogView& known : views) {
-      if (known.name == view.name && known.schema == view.schema) known.fill(session, &rows);
-    }
-  }
-  return rows.Take();
 }
 
 }  // namespace sql

@@ -1,0 +1,96 @@
+// The functions of schema isochron. Their arguments and results are text.
+#include "server/node_builtins.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/finalize.h"
+#include "runtime/run_on.h"
+#include "runtime/status_macros.h"
+#include "server/node_services.h"
+#include "sql/frame/frame.h"
+#include "sql/system/session_builtins.h"
+#include "sql/views/catalog_builtins.h"
+
+namespace server {
+
+using runtime::Task;
+using shardmaster::ShardFunctions;
+using sql::Datum;
+
+namespace {
+
+// Runs `work`, which has not started, on the node's first loop.
+Task<absl::StatusOr<Datum>> TextFromNode(NodeServices* node,
+                                         Task<absl::StatusOr<std::string>> work) {
+  CO_ASSIGN_OR_RETURN(std::string text, co_await runtime::RunOn(node->home, std::move(work)));
+  co_return Datum(std::move(text));
+}
+
+Task<absl::StatusOr<Datum>> FinalizeUpgrade(const sql::Function*, sql::Row, sql::Frame* frame) {
+  NodeServices& node = NodeServices::Of(*frame);
+  return TextFromNode(&node, cluster::Finalize(&node.world, &node.directory, &node.gateway));
+}
+
+template <Faults::Kind kKind>
+Task<absl::StatusOr<Datum>> InjectFault(const sql::Function*, sql::Row arguments,
+                                        sql::Frame* frame) {
+  NodeServices& node = NodeServices::Of(*frame);
+  return TextFromNode(&node, node.faults.Call(kKind, arguments[0].text(), arguments[1].text()));
+}
+
+Task<absl::StatusOr<Datum>> CallShardFunction(ShardFunctions::Method method, bool returns_set,
+                                              sql::Row arguments, sql::Frame* frame) {
+  NodeServices& node = NodeServices::Of(*frame);
+  std::vector<std::string> texts;
+  for (const Datum& argument : arguments) texts.push_back(argument.text());
+  CO_ASSIGN_OR_RETURN(const std::vector<std::string> lines,
+                      co_await runtime::RunOn(
+                          node.home, (node.shards.*method)(std::move(texts), &frame->catalog())));
+  if (!returns_set) co_return Datum(lines.front());
+  sql::Array rows;
+  for (const std::string& line : lines) rows.elements.emplace_back(line);
+  co_return Datum(std::move(rows));
+}
+
+template <ShardFunctions::Method kMethod>
+Task<absl::StatusOr<Datum>> OnShards(const sql::Function* self, sql::Row arguments,
+                                     sql::Frame* frame) {
+  return CallShardFunction(kMethod, self->returns_set, std::move(arguments), frame);
+}
+
+constexpr unsigned kOnCluster = sql::kUnrepeatable;
+constexpr sql::FunctionEntry kClusterFunctions[] = {
+    {"split_at(table any, key any) text", OnShards<&ShardFunctions::SplitAt>, kOnCluster},
+    {"merge_at(table any, key any) text", OnShards<&ShardFunctions::MergeAt>, kOnCluster},
+    {"move_replica(shard any, from any, to any) text", OnShards<&ShardFunctions::MoveReplica>,
+     kOnCluster},
+    {"transfer_leader(shard any, node any) text", OnShards<&ShardFunctions::TransferLeader>,
+     kOnCluster},
+    {"drain(node any) text", OnShards<&ShardFunctions::Drain>, kOnCluster},
+    {"undrain(node any) text", OnShards<&ShardFunctions::Undrain>, kOnCluster},
+    {"remove_node(node any) text", OnShards<&ShardFunctions::RemoveNode>, kOnCluster},
+    {"replace_after(interval any) text", OnShards<&ShardFunctions::ReplaceAfter>, kOnCluster},
+    {"set_replicas(count any) text", OnShards<&ShardFunctions::SetReplicas>, kOnCluster},
+    {"plan_rebalance() setof text", OnShards<&ShardFunctions::PlanRebalance>, kOnCluster},
+    {"finalize() text", FinalizeUpgrade, kOnCluster | sql::kSinceLevel2},
+    {"set_epsilon(node any, interval any) text", InjectFault<Faults::Kind::kEpsilon>, kOnCluster},
+    {"set_offset(node any, interval any) text", InjectFault<Faults::Kind::kOffset>, kOnCluster},
+    {"cut_off(node any, interval any) text", InjectFault<Faults::Kind::kCut>, kOnCluster},
+};
+
+}  // namespace
+
+NodeServices& NodeServices::Of(const sql::Frame& frame) {
+  return *static_cast<NodeServices*>(frame.session().database.cluster());
+}
+
+const sql::Builtins& NodeBuiltins() {
+  static const auto* const builtins = new sql::Builtins(sql::ExtendBuiltins(
+      sql::SessionBuiltins(), {{"Schema isochron", kClusterFunctions, "isochron"}},
+      ClusterViews::Records()));
+  return *builtins;
+}
+
+}  // namespace server

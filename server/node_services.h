@@ -1,0 +1,43 @@
+// NodeServices: the parts of a node that the views and functions of schema isochron use.
+//
+// Place:       one per node. The sessions of all loops reach it, and must use its parts on `home`.
+#ifndef SERVER_NODE_SERVICES_H_
+#define SERVER_NODE_SERVICES_H_
+
+#include "runtime/executor.h"
+#include "server/cluster_views.h"
+#include "server/experiments/faults.h"
+#include "server/node_builtins.h"
+#include "shardmaster/functions.h"
+#include "sql/frame/shared/database_options.h"
+
+namespace server {
+
+struct NodeServices final : sql::ClusterServices {
+  // The arguments outlive it.
+  NodeServices(runtime::World* own_world, cluster::ShardDirectory* own_directory,
+               txn::Gateway* own_gateway, shardmaster::ShardMaster* master, NodeViews* own_views,
+               Faults* own_faults)
+      : world(*own_world),
+        directory(*own_directory),
+        gateway(*own_gateway),
+        faults(*own_faults),
+        views(own_world, own_directory, master, own_views),
+        shards(master) {}
+
+  // `frame` runs on a node, as every caller of NodeBuiltins() does.
+  static NodeServices& Of(const sql::Frame& frame);
+  const sql::Builtins& builtins() const override { return NodeBuiltins(); }
+
+  runtime::Executor* const home = &runtime::Executor::Current();
+  runtime::World& world;
+  cluster::ShardDirectory& directory;
+  txn::Gateway& gateway;
+  Faults& faults;
+  ClusterViews views;
+  shardmaster::ShardFunctions shards;
+};
+
+}  // namespace server
+
+#endif  // SERVER_NODE_SERVICES_H_

@@ -1,0 +1,76 @@
+// SystemView: the one record for a view of pg_catalog, information_schema or isochron.
+//
+//   {2604, "pg_catalog", "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin text",
+//    FillDefaults, 0, {{"adrelid", ObjectWithOid}}},
+//
+// A record stands next to its function, on the floor that has what the function needs.
+#ifndef SQL_PLAN_SYSTEM_VIEW_H_
+#define SQL_PLAN_SYSTEM_VIEW_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "runtime/task.h"
+#include "sql/catalog/builtins.h"
+#include "sql/catalog/catalog.h"
+#include "sql/expression/function.h"
+
+namespace sql {
+
+class SessionFacts;
+class ViewRows;  // Defined in sql/views/view_rows.h.
+
+// A column whose value leads to the few objects that can have a row with it. The query still tests
+// its condition, so `find` may return too many, and null pointers. It returns nullopt if any object
+// may match.
+struct ViewLookup {
+  using Objects = std::optional<std::vector<const Table*>>;
+
+  absl::string_view column = {};
+  Objects (*find)(const Catalog& catalog, const Datum& key) = nullptr;
+};
+
+struct SystemView {
+  // The view of a feature that Isochron lacks has no rows, so that clients' queries still succeed.
+  struct AlwaysEmpty {};
+  using Fill = void (*)(const SessionFacts& session, ViewRows* rows);
+  // For rows that need the session's state or other nodes.
+  using WaitingFill = runtime::Task<absl::Status> (*)(Frame* frame, ViewRows* rows);
+
+  // The view's OID, which never changes. The tables of pg_catalog have PostgreSQL's.
+  uint32_t id;
+  absl::string_view schema;
+  absl::string_view name;
+  absl::string_view columns;  // Each is "name type", with PostgreSQL's short type names.
+  std::variant<AlwaysEmpty, Fill, WaitingFill> rows;
+  unsigned traits = 0;               // kSinceLevel2 and kReadsRoles, as for functions.
+  ViewLookup lookups[4] = {};        // The most selective comes first.
+  size_t columns_since_level_2 = 0;  // The number of last columns that level 1 lacks.
+};
+using SystemViews = absl::Span<const SystemView>;
+inline constexpr SystemView::AlwaysEmpty kAlwaysEmpty;
+
+// Returns null unless the table is a system view.
+inline const SystemView* SystemViewOf(const Catalog& catalog, const Table& table) {
+  if (table.kind != Table::Kind::kSystemView) return nullptr;
+  return catalog.builtins().view_records.at(table.id);
+}
+
+// What a query wants of a system view or a sequence.
+struct ViewRequest {
+  const Table* view = nullptr;
+  const std::vector<size_t>* columns = nullptr;  // Those that the query uses. If null, all.
+  // If set, only the rows that have one of `keys` in the lookup's column are needed.
+  const ViewLookup* lookup = nullptr;
+  Row keys = {};
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_SYSTEM_VIEW_H_

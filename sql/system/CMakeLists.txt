@@ -1,0 +1,14 @@
+add_floor(
+  sql/system
+  SOURCES
+    activity_views.cc
+    advisory_locks.cc
+    backends.cc
+    large_objects.cc
+    sequences.cc
+    session_builtins.cc
+    session_views.cc
+    sizes.cc
+  FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
+         sql/roles sql/views sql/coordination sql/frame sql/commands
+  PACKAGES absl::span absl::status absl::statusor absl::strings)

@@ -1,0 +1,184 @@
+// The views that monitoring tools read: the sessions of this node, their progress, and the numbers
+// of rows in tables. Isochron counts no accesses by relation or database, so those are null.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/frame/frame.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/rows/row_codec.h"
+#include "sql/system/system_tables.h"
+#include "sql/views/catalog_rows.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+auto SessionsOfNode(const Frame* frame) { return frame->session().database.shared().Sessions(); }
+
+Task<absl::Status> FillSessions(Frame* frame, ViewRows* rows) {
+  rows->AddAll(co_await frame->session().database.ReadSessions());
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
+    const bool is_running = session.state != "idle";
+    rows->Add(
+        {{"datname", Datum(session.database)},
+         {"pid", Number(session.process_id)},
+         {"leader_pid", Datum()},
+         {"usesysid", Number(kOwnerOid)},
+         {"usename", Datum(session.user)},
+         {"application_name", Datum(session.application_name)},
+         {"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
+         {"backend_start", Datum(ToTimestamptz(session.connected))},
+         {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
+         {"state_change", Datum(ToTimestamptz(session.since))},
+         {"state", Datum(session.state)},
+         {"query", Datum(session.query)},
+         {"backend_type", Datum("client backend")}});
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FillCopyProgress(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
+    if (!session.copy.running) continue;
+    rows->Add({{"pid", Number(session.process_id)},
+               {"datname", Datum(session.database)},
+               {"relid", Datum(session.copy.relation)},
+               {"command", Datum(session.copy.from ? "COPY FROM" : "COPY TO")},
+               {"type", Datum("PIPE")},
+               {"bytes_processed", Datum(session.copy.bytes)},
+               {"bytes_total", Number(0)},
+               {"tuples_processed", Datum(session.copy.rows)},
+               {"tuples_excluded", Number(0)}});
+  }
+  co_return absl::OkStatus();
+}
+
+const char* PhaseName(IndexProgress::Phase phase) {
+  switch (phase) {
+    case IndexProgress::Phase::kInitializing:
+      break;
+    case IndexProgress::Phase::kScanning:
+      return "building index: scanning table";
+    case IndexProgress::Phase::kSorting:
+      return "building index: sorting live tuples";
+    case IndexProgress::Phase::kLoading:
+      return "building index: loading tuples in tree";
+  }
+  return "initializing";
+}
+
+Task<absl::Status> FillIndexProgress(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
+    const IndexProgress& progress = session.index;
+    if (progress.table == 0) continue;
+    rows->Add({{"pid", Number(session.process_id)},
+               {"datname", Datum(session.database)},
+               {"relid", Number(progress.table)},
+               {"index_relid", Number(progress.index)},
+               {"command", Datum("CREATE INDEX")},
+               {"phase", Datum(PhaseName(progress.phase))},
+               {"tuples_total", Datum(progress.total)},
+               {"tuples_done", Datum(progress.done)}});
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FillDatabaseStatistics(Frame* frame, ViewRows* rows) {
+  const std::vector<SessionRecord> sessions = co_await SessionsOfNode(frame);
+  ForEachDatabase(*frame, [&](const Object& database, const std::string& name) {
+    rows->AddNulls();
+    rows->Amend(
+        {{"datid", Number(OidOf(database))},
+         {"datname", Text(name)},
+         {"numbackends", Number(std::ranges::count(sessions, name, &SessionRecord::database))},
+         {"conflicts", Number(0)}});
+  });
+  co_return absl::OkStatus();
+}
+
+// n_live_tup is the shards' estimate.
+Task<absl::Status> FillRowCounts(Frame* frame, ViewRows* rows) {
+  std::vector<const Table*> tables = rows->ListedObjects();
+  std::erase_if(tables, [](const Table* table) { return table->kind != Table::Kind::kStored; });
+  RowCounter* const counter = frame->session().database.options().row_counter;
+  std::vector<uint64_t> counts;
+  if (counter != nullptr && !tables.empty() && rows->Wants("n_live_tup")) {
+    std::vector<txn::KeyRange> ranges;
+    ranges.reserve(tables.size());
+    for (const Table* const table : tables)
+      ranges.push_back(IndexCodec(frame->catalog(), *table, table->primary()).All());
+    CO_ASSIGN_OR_RETURN(counts, co_await counter->Count(std::move(ranges)));
+  }
+  for (size_t i = 0; i < tables.size(); ++i) {
+    rows->AddNulls();
+    rows->Amend(
+        {{"relid", Number(OidOf(*tables[i]))},
+         {"schemaname", Text(tables[i]->schema)},
+         {"relname", Text(tables[i]->name)},
+         {"n_live_tup", counts.empty() ? Datum() : Number(static_cast<int64_t>(counts[i]))}});
+  }
+  co_return absl::OkStatus();
+}
+
+constexpr absl::string_view kTableStatisticsColumns =
+    "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
+    "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
+    "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
+    "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
+    "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
+    "autovacuum_count int8, analyze_count int8, autoanalyze_count int8";
+
+// clang-format off
+constexpr SystemView kActivityViews[] = {
+    {15008, "isochron", "sessions",
+     "node int8, session int4, user_name text, application_name text, client_address text, "
+     "state text, since timestamptz, query text, transaction text, database text, replays int8",
+     FillSessions, 0, {}, /*columns_since_level_2=*/1},
+    {12012, "pg_catalog", "pg_stat_activity",
+     "datid oid, datname name, pid int4, leader_pid int4, usesysid oid, usename name, "
+     "application_name text, client_addr text, client_hostname text, client_port int4, "
+     "backend_start timestamptz, xact_start timestamptz, query_start timestamptz, "
+     "state_change timestamptz, wait_event_type text, wait_event text, state text, "
+     "backend_xid int8, backend_xmin int8, query_id int8, query text, backend_type text",
+     FillActivity},
+    {12190, "pg_catalog", "pg_stat_progress_copy",
+     "pid int4, datid oid, datname name, relid oid, command text, type text, "
+     "bytes_processed int8, bytes_total int8, tuples_processed int8, tuples_excluded int8",
+     FillCopyProgress},
+    {12191, "pg_catalog", "pg_stat_progress_create_index",
+     "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, phase text, "
+     "lockers_total int8, lockers_done int8, current_locker_pid int8, blocks_total int8, "
+     "blocks_done int8, tuples_total int8, tuples_done int8, partitions_total int8, "
+     "partitions_done int8",
+     FillIndexProgress},
+    {12201, "pg_catalog", "pg_stat_database",
+     "datid oid, datname name, numbackends int4, xact_commit int8, xact_rollback int8, "
+     "blks_read int8, blks_hit int8, tup_returned int8, tup_fetched int8, tup_inserted int8, "
+     "tup_updated int8, tup_deleted int8, conflicts int8, temp_files int8, temp_bytes int8, "
+     "deadlocks int8, checksum_failures int8, checksum_last_failure timestamptz, "
+     "blk_read_time float8, blk_write_time float8, session_time float8, active_time float8, "
+     "idle_in_transaction_time float8, sessions int8, sessions_abandoned int8, "
+     "sessions_fatal int8, sessions_killed int8, stats_reset timestamptz",
+     FillDatabaseStatistics, kSinceLevel2},
+    {12054, "pg_catalog", "pg_stat_all_tables",
+     kTableStatisticsColumns,
+     FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12055, "pg_catalog", "pg_stat_user_tables",
+     kTableStatisticsColumns,
+     FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+};
+// clang-format on
+
+}  // namespace
+
+SystemViews ActivityViews() { return kActivityViews; }
+
+}  // namespace sql

@@ -1,0 +1,190 @@
+// nextval() and its relatives, and the view pg_sequences.
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
+#include "sql/coordination/coordination.h"
+#include "sql/expression/functions/object_text.h"
+#include "sql/frame/frame.h"
+#include "sql/system/system_tables.h"
+#include "sql/types/value_coding.h"
+#include "sql/views/catalog_rows.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+absl::StatusOr<const Table*> SequenceOfOid(const Catalog& catalog, int64_t oid) {
+  const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
+  if (!IsInPgClass(object)) {
+    return SqlError(sqlstate::kUndefinedTable,
+                    absl::StrCat("relation with OID ", oid, " does not exist"));
+  }
+  if (object.table->sequence && object.table->database == catalog.scope().database)
+    return object.table;
+  const std::string& name = object.index != nullptr ? object.index->name : object.table->name;
+  return SqlError(sqlstate::kWrongObjectType, absl::StrCat("\"", name, "\" is not a sequence"));
+}
+
+absl::Status NotYetDefined(absl::string_view what) {
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  absl::StrCat(what, " is not yet defined in this session"));
+}
+
+Sequences& SequencesOf(const Frame& frame) {
+  return frame.session().database.coordination().sequences();
+}
+
+// Describes a call for StepInputs. It names the sequence, whose OID may differ in a replay.
+StepInputs::Call SequenceCall(const Function& function, const Table& sequence,
+                              StepInputs::Call::Kind kind = StepInputs::Call::Kind::kOther) {
+  return {.kind = kind,
+          .text = absl::StrCat(function.name, " ", sequence.schema, ".", sequence.name),
+          .counter = RulesOfSequence(sequence).key};
+}
+
+absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
+                                   const Table& sequence) {
+  if (sequence.temporary() || !frame.session().read_only()) return absl::OkStatus();
+  return ReadOnlyViolation(function.name + "()");
+}
+
+Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Table* const sequence,
+                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  const TableId id = sequence->id;
+  SessionSequences& own = frame->session().sequences;
+  StepInputs& inputs = frame->session().inputs;
+  StepInputs::Call call = SequenceCall(*self, *sequence, StepInputs::Call::Kind::kNextValue);
+  if (std::optional<absl::StatusOr<Datum>> old = inputs.Recall(call)) {
+    if (old->ok()) own.drawn[own.last = id].value = (*old)->integer();
+    co_return *std::move(old);
+  }
+  absl::Status status = CheckSequenceWritable(*frame, *self, *sequence);
+  if (status.ok()) {
+    std::shared_ptr<Sequences::Block> block =
+        own.drawn.contains(id) ? own.drawn.at(id).block : nullptr;
+    const absl::StatusOr<Sequences::Drawn> drawn =
+        co_await SequencesOf(*frame).Next(RulesOfSequence(*sequence), std::move(block));
+    status = drawn.status();
+    if (drawn.ok()) {
+      own.drawn[own.last = id] = *drawn;
+      call.result = Datum(drawn->value);
+    }
+  }
+  if (!status.ok()) call.result = status;
+  co_return inputs.Note(std::move(call));
+}
+
+Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments, Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Table* const sequence,
+                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  const TableId id = sequence->id;
+  const SequencePosition position{.value = arguments[1].integer(),
+                                  .called = arguments.size() < 3 || arguments[2].boolean()};
+  SessionSequences& own = frame->session().sequences;
+  StepInputs& inputs = frame->session().inputs;
+  StepInputs::Call call = SequenceCall(*self, *sequence, StepInputs::Call::Kind::kSetValue);
+  for (size_t i = 1; i < arguments.size(); ++i) AppendDatum(arguments[i], &call.text);
+  if (std::optional<absl::StatusOr<Datum>> old = inputs.Recall(call)) {
+    if (old->ok() && position.called) own.drawn[id].value = position.value;
+    co_return *std::move(old);
+  }
+  absl::Status status = CheckSequenceWritable(*frame, *self, *sequence);
+  if (status.ok()) status = co_await SequencesOf(*frame).Set(RulesOfSequence(*sequence), position);
+  if (status.ok() && position.called) own.drawn[id] = {.value = position.value};
+  call.result = status.ok() ? absl::StatusOr<Datum>(Datum(position.value)) : status;
+  co_return inputs.Note(std::move(call));
+}
+
+Task<absl::StatusOr<Datum>> CurrentSequenceValue(const Function* self, Row arguments,
+                                                 Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Table* const sequence,
+                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  SessionState& session = frame->session();
+  StepInputs::Call call = SequenceCall(*self, *sequence);
+  if (auto old = session.inputs.Recall(call)) co_return *std::move(old);
+  if (session.sequences.drawn.contains(sequence->id)) {
+    call.result = Datum(session.sequences.drawn.at(sequence->id).value);
+  } else {
+    call.result = NotYetDefined(absl::StrCat("currval of sequence \"", sequence->name, "\""));
+  }
+  co_return session.inputs.Note(std::move(call));
+}
+
+Task<absl::StatusOr<Datum>> LastDrawnValue(const Function*, Row, Frame* frame) {
+  const SessionSequences& own = frame->session().sequences;
+  const auto found = own.drawn.find(own.last);
+  if (found == own.drawn.end() || frame->catalog().FindTable(own.last) == nullptr)
+    co_return NotYetDefined("lastval");
+  co_return Datum(found->second.value);
+}
+
+// Returns null if no value has been drawn.
+Task<absl::StatusOr<Datum>> ReadLastValue(const Table* sequence, const Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const SequencePosition position,
+                      co_await SequencesOf(*frame).Read(RulesOfSequence(*sequence)));
+  co_return position.called ? Datum(position.value) : Datum();
+}
+
+Task<absl::StatusOr<Datum>> StoredSequenceValue(const Function* self, Row arguments, Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Table* const sequence,
+                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  StepInputs::Call call = SequenceCall(*self, *sequence);
+  if (auto old = frame->session().inputs.Recall(call)) co_return *std::move(old);
+  call.result = co_await ReadLastValue(sequence, frame);
+  co_return frame->session().inputs.Note(std::move(call));
+}
+
+// The functions that take a sequence record their own calls. A gap in a sequence does no harm, so
+// nextval() has no lasting effect.
+constexpr FunctionEntry kSequenceFunctions[] = {
+    {"nextval(regclass) int8", NextValue},
+    {"currval(regclass) int8", CurrentSequenceValue},
+    {"lastval() int8", LastDrawnValue, kRecorded},
+    {"setval(regclass, int8) int8", SetSequenceValue, kLastingEffect},
+    {"setval(regclass, int8, bool) int8", SetSequenceValue, kLastingEffect},
+    {"pg_sequence_last_value(regclass) int8", StoredSequenceValue},
+};
+
+Task<absl::Status> FillSequenceValues(Frame* frame, ViewRows* rows) {
+  for (const Table* object : rows->ListedObjects()) {
+    if (!object->sequence) continue;
+    const SequenceDefinition& sequence = *object->sequence;
+    CO_ASSIGN_OR_RETURN(const Datum last, co_await ReadLastValue(object, frame));
+    rows->Add({{"schemaname", Text(object->schema)},
+               {"sequencename", Text(object->name)},
+               {"sequenceowner", OwnerNameOf(*frame, *object)},
+               {"data_type", Number(OidOf(Type{sequence.type}))},
+               {"start_value", Number(sequence.start)},
+               {"min_value", Number(sequence.min)},
+               {"max_value", Number(sequence.max)},
+               {"increment_by", Number(sequence.increment)},
+               {"cycle", Datum(sequence.cycle)},
+               {"cache_size", Number(sequence.cache)},
+               {"last_value", last}});
+  }
+  co_return absl::OkStatus();
+}
+
+// clang-format off
+constexpr SystemView kSequenceViews[] = {
+    {12007, "pg_catalog", "pg_sequences",
+     "schemaname name, sequencename name, sequenceowner name, data_type regtype, "
+     "start_value int8, min_value int8, max_value int8, increment_by int8, cycle bool, "
+     "cache_size int8, last_value int8",
+     FillSequenceValues, kReadsRoles, {{"sequencename", ObjectsNamed}}},
+};
+// clang-format on
+
+}  // namespace
+
+FunctionEntries SequenceFunctions() { return kSequenceFunctions; }
+SystemViews SequenceViews() { return kSequenceViews; }
+
+}  // namespace sql

@@ -1,0 +1,130 @@
+// pg_relation_size() and its relatives. A size counts the keys and values of the committed rows in
+// one replica, before compression and without old versions. It is exact for a small index. For a
+// large one, it is the mean size of the first rows times the estimated number of rows. An unknown
+// OID has the size null.
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
+#include "sql/frame/frame.h"
+#include "sql/rows/row_codec.h"
+#include "sql/system/system_tables.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+using MeasuredRanges = std::optional<std::vector<txn::KeyRange>>;
+
+Task<absl::StatusOr<uint64_t>> BytesIn(txn::ReadOnly* reads, RowCounter* counter,
+                                       txn::KeyRange range) {
+  constexpr uint64_t kSampleBytes = 256 << 10;
+  uint64_t rows = 0, bytes = 0;
+  while (bytes < kSampleBytes || counter == nullptr) {
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = range}));
+    rows += page.rows.size();
+    for (const txn::ScannedRow& row : page.rows) bytes += row.key.size() + row.value.size();
+    if (!page.rest) co_return bytes;
+    range = *page.rest;
+  }
+  CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> rest, co_await counter->Count({range}));
+  co_return bytes + rest.front() * bytes / rows;
+}
+
+// The primary index holds the rows. Its bytes count for the table, and the index has size 0.
+// `own` counts the relation itself, and `secondary` the other indexes of a table.
+MeasuredRanges RangesOfRelation(const Catalog& catalog, int64_t oid, bool own, bool secondary) {
+  const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
+  if (!IsInPgClass(object)) return std::nullopt;
+  std::vector<txn::KeyRange> ranges;
+  for (const Index& index : object.table->indexes) {
+    const bool is_primary = &index == &object.table->primary();
+    const bool counts = object.index != nullptr ? own && !is_primary && &index == object.index
+                                                : (is_primary ? own : secondary);
+    if (counts) ranges.push_back(IndexCodec(catalog, *object.table, index).All());
+  }
+  return ranges;
+}
+
+// Without a database, returns the ranges of the whole cluster.
+MeasuredRanges RangesOfDatabase(const Catalog& catalog, std::optional<TableId> database) {
+  std::vector<txn::KeyRange> ranges;
+  for (const auto* table : catalog.tables()) {
+    if (database && table->database != *database) continue;
+    for (const Index& index : table->indexes) {
+      if (table->interleave_in && &index == &table->primary()) continue;  // The parent covers it.
+      ranges.push_back(IndexCodec(catalog, *table, index).All());
+    }
+  }
+  return ranges;
+}
+
+template <bool kOwn, bool kSecondary>
+absl::StatusOr<MeasuredRanges> OfRelation(const Row& arguments, const SessionFacts& session) {
+  const std::string fork = arguments.size() > 1 ? arguments[1].text() : "main";
+  if (fork == "main")
+    return RangesOfRelation(session.catalog(), arguments[0].integer(), kOwn, kSecondary);
+  if (fork == "fsm" || fork == "vm" || fork == "init") return MeasuredRanges(std::in_place);
+  return SqlError(sqlstate::kInvalidParameter, "invalid fork name");
+}
+
+absl::StatusOr<MeasuredRanges> OfNamedDatabase(const Row& arguments, const SessionFacts& session) {
+  const Catalog& catalog = session.catalog();
+  RETURN_IF_ERROR(RequireDatabase(arguments[0].text(), session));
+  const DatabaseDefinition* const named = catalog.FindDatabase(arguments[0].text());
+  return RangesOfDatabase(catalog, named != nullptr ? named->id : catalog.scope().database);
+}
+
+absl::StatusOr<MeasuredRanges> OfDatabase(const Row& arguments, const SessionFacts& session) {
+  for (const DatabaseDefinition* const database : session.catalog().databases()) {
+    if (OidOf(*database) == arguments[0].integer())
+      return RangesOfDatabase(session.catalog(), database->id);
+  }
+  return MeasuredRanges();
+}
+
+absl::StatusOr<MeasuredRanges> OfTablespace(const Row&, const SessionFacts& session) {
+  return RangesOfDatabase(session.catalog(), std::nullopt);
+}
+
+Task<absl::StatusOr<Datum>> MeasureRanges(absl::StatusOr<MeasuredRanges> ranges,
+                                          LoopShared* database) {
+  CO_RETURN_IF_ERROR(ranges.status());
+  if (!*ranges) co_return Datum();
+  const std::unique_ptr<txn::ReadOnly> reads =
+      database->gateway().BeginReadOnly(txn::ReadBound::Strong());
+  uint64_t total = 0;
+  for (const txn::KeyRange& range : **ranges) {
+    CO_ASSIGN_OR_RETURN(const uint64_t bytes,
+                        co_await BytesIn(reads.get(), database->options().row_counter, range));
+    total += bytes;
+  }
+  co_return Datum(static_cast<int64_t>(total));
+}
+
+template <auto kRanges>
+Task<absl::StatusOr<Datum>> Size(const Function*, Row arguments, Frame* frame) {
+  return MeasureRanges(kRanges(arguments, *frame), &frame->session().database);
+}
+
+constexpr FunctionEntry kSizeFunctions[] = {
+    {"pg_relation_size(regclass) int8", Size<OfRelation<true, false>>, kRecorded},
+    {"pg_relation_size(regclass, text) int8", Size<OfRelation<true, false>>, kRecorded},
+    {"pg_table_size(regclass) int8", Size<OfRelation<true, false>>, kRecorded},
+    {"pg_indexes_size(regclass) int8", Size<OfRelation<false, true>>, kRecorded},
+    {"pg_total_relation_size(regclass) int8", Size<OfRelation<true, true>>, kRecorded},
+    {"pg_database_size(name) int8", Size<OfNamedDatabase>, kRecorded},
+    {"pg_database_size(oid) int8", Size<OfDatabase>, kRecorded},
+    {"pg_tablespace_size(oid) int8", Size<OfTablespace>, kRecorded},
+};
+
+}  // namespace
+
+FunctionEntries SizeFunctions() { return kSizeFunctions; }
+
+}  // namespace sql

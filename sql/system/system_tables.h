@@ -1,0 +1,27 @@
+// The tables of this floor's functions and views, which SessionBuiltins() collects.
+#ifndef SQL_SYSTEM_SYSTEM_TABLES_H_
+#define SQL_SYSTEM_SYSTEM_TABLES_H_
+
+#include "sql/expression/registry.h"
+#include "sql/plan/system_view.h"
+
+namespace sql {
+
+FunctionEntries SequenceFunctions();
+FunctionEntries AdvisoryLockFunctions();
+FunctionEntries LargeObjectFunctions();
+FunctionEntries SizeFunctions();
+FunctionEntries BackendFunctions();
+
+SystemViews SequenceViews();
+SystemViews AdvisoryLockViews();
+SystemViews LargeObjectViews();
+SystemViews SessionViews();
+SystemViews ActivityViews();
+
+// The value of type void.
+inline Datum VoidValue() { return Datum(""); }
+
+}  // namespace sql
+
+#endif  // SQL_SYSTEM_SYSTEM_TABLES_H_

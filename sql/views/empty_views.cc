@@ -1,0 +1,182 @@
+// The views of PostgreSQL's features that Isochron lacks, or keeps no record of. Clients query them
+// by name, so they have PostgreSQL 15's columns.
+#include "sql/views/catalog_rows.h"
+
+namespace sql {
+namespace {
+
+// clang-format off
+constexpr SystemView kEmptyViews[] = {
+    {1261, "pg_catalog", "pg_auth_members",
+     "roleid oid, member oid, grantor oid, admin_option bool",
+     kAlwaysEmpty},
+    {1417, "pg_catalog", "pg_foreign_server",
+     "oid oid, srvname name, srvowner oid, srvfdw oid, srvtype text, srvversion text, "
+     "srvacl text[], srvoptions text[]",
+     kAlwaysEmpty},
+    {2328, "pg_catalog", "pg_foreign_data_wrapper",
+     "oid oid, fdwname name, fdwowner oid, fdwhandler oid, fdwvalidator oid, fdwacl text[], "
+     "fdwoptions text[]",
+     kAlwaysEmpty},
+    {2600, "pg_catalog", "pg_aggregate",
+     "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, "
+     "aggfinalfn regproc, aggcombinefn regproc, aggserialfn regproc, aggdeserialfn regproc, "
+     "aggmtransfn regproc, aggminvtransfn regproc, aggmfinalfn regproc, aggfinalextra bool, "
+     "aggmfinalextra bool, aggfinalmodify char, aggmfinalmodify char, aggsortop oid, "
+     "aggtranstype oid, aggtransspace int4, aggmtranstype oid, aggmtransspace int4, "
+     "agginitval text, aggminitval text",
+     kAlwaysEmpty},
+    {2607, "pg_catalog", "pg_conversion",
+     "oid oid, conname name, connamespace oid, conowner oid, conforencoding int4, "
+     "contoencoding int4, conproc regproc, condefault bool",
+     kAlwaysEmpty},
+    {2611, "pg_catalog", "pg_inherits",
+     "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool",
+     kAlwaysEmpty},
+    {2620, "pg_catalog", "pg_trigger",
+     "oid oid, tgrelid oid, tgparentid oid, tgname name, tgfoid oid, tgtype int2, "
+     "tgenabled char, tgisinternal bool, tgconstrrelid oid, tgconstrindid oid, "
+     "tgconstraint oid, tgdeferrable bool, tginitdeferred bool, tgnargs int2, "
+     "tgattr int2vector, tgargs bytea, tgqual text, tgoldtable name, tgnewtable name",
+     kAlwaysEmpty},
+    {2753, "pg_catalog", "pg_opfamily",
+     "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid",
+     kAlwaysEmpty},
+    {3118, "pg_catalog", "pg_foreign_table",
+     "ftrelid oid, ftserver oid, ftoptions text[]",
+     kAlwaysEmpty},
+    {3256, "pg_catalog", "pg_policy",
+     "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles oid[], "
+     "polqual text, polwithcheck text",
+     kAlwaysEmpty},
+    {3350, "pg_catalog", "pg_partitioned_table",
+     "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, "
+     "partclass oidvector, partcollation oidvector, partexprs text",
+     kAlwaysEmpty},
+    {3381, "pg_catalog", "pg_statistic_ext",
+     "oid oid, stxrelid oid, stxname name, stxnamespace oid, stxowner oid, stxstattarget int4, "
+     "stxkeys int2vector, stxkind char[], stxexprs text",
+     kAlwaysEmpty},
+    {3466, "pg_catalog", "pg_event_trigger",
+     "oid oid, evtname name, evtevent name, evtowner oid, evtfoid oid, evtenabled char, "
+     "evttags text[]",
+     kAlwaysEmpty},
+    {6104, "pg_catalog", "pg_publication",
+     "oid oid, pubname name, pubowner oid, puballtables bool, pubinsert bool, pubupdate bool, "
+     "pubdelete bool, pubtruncate bool, pubviaroot bool",
+     kAlwaysEmpty},
+    {6106, "pg_catalog", "pg_publication_rel",
+     "oid oid, prpubid oid, prrelid oid, prqual text, prattrs int2vector",
+     kAlwaysEmpty},
+    {6237, "pg_catalog", "pg_publication_namespace",
+     "oid oid, pnpubid oid, pnnspid oid",
+     kAlwaysEmpty},
+    {826, "pg_catalog", "pg_default_acl",
+     "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl text[]",
+     kAlwaysEmpty},
+    {1214, "pg_catalog", "pg_shdepend",
+     "dbid oid, classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, "
+     "deptype char",
+     kAlwaysEmpty},
+    {1418, "pg_catalog", "pg_user_mapping",
+     "oid oid, umuser oid, umserver oid, umoptions text[]",
+     kAlwaysEmpty},
+    {2602, "pg_catalog", "pg_amop",
+     "oid oid, amopfamily oid, amoplefttype oid, amoprighttype oid, amopstrategy int2, "
+     "amoppurpose char, amopopr oid, amopmethod oid, amopsortfamily oid",
+     kAlwaysEmpty},
+    {2603, "pg_catalog", "pg_amproc",
+     "oid oid, amprocfamily oid, amproclefttype oid, amprocrighttype oid, amprocnum int2, "
+     "amproc regproc",
+     kAlwaysEmpty},
+    {3394, "pg_catalog", "pg_init_privs",
+     "objoid oid, classoid oid, objsubid int4, privtype char, initprivs text[]",
+     kAlwaysEmpty},
+    {3576, "pg_catalog", "pg_transform",
+     "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc",
+     kAlwaysEmpty},
+    {3592, "pg_catalog", "pg_shseclabel",
+     "objoid oid, classoid oid, provider text, label text",
+     kAlwaysEmpty},
+    {3596, "pg_catalog", "pg_seclabel",
+     "objoid oid, classoid oid, objsubid int4, provider text, label text",
+     kAlwaysEmpty},
+    {3600, "pg_catalog", "pg_ts_dict",
+     "oid oid, dictname name, dictnamespace oid, dictowner oid, dicttemplate oid, "
+     "dictinitoption text",
+     kAlwaysEmpty},
+    {3601, "pg_catalog", "pg_ts_parser",
+     "oid oid, prsname name, prsnamespace oid, prsstart regproc, prstoken regproc, "
+     "prsend regproc, prsheadline regproc, prslextype regproc",
+     kAlwaysEmpty},
+    {3602, "pg_catalog", "pg_ts_config",
+     "oid oid, cfgname name, cfgnamespace oid, cfgowner oid, cfgparser oid",
+     kAlwaysEmpty},
+    {3603, "pg_catalog", "pg_ts_config_map",
+     "mapcfg oid, maptokentype int4, mapseqno int4, mapdict oid",
+     kAlwaysEmpty},
+    {3764, "pg_catalog", "pg_ts_template",
+     "oid oid, tmplname name, tmplnamespace oid, tmplinit regproc, tmpllexize regproc",
+     kAlwaysEmpty},
+    {6000, "pg_catalog", "pg_replication_origin",
+     "roident oid, roname text",
+     kAlwaysEmpty},
+    {6100, "pg_catalog", "pg_subscription",
+     "oid oid, subdbid oid, subskiplsn text, subname name, subowner oid, subenabled bool, "
+     "subbinary bool, substream bool, subtwophasestate char, subdisableonerr bool, "
+     "subconninfo text, subslotname name, subsynccommit text, subpublications text[]",
+     kAlwaysEmpty},
+    {6102, "pg_catalog", "pg_subscription_rel",
+     "srsubid oid, srrelid oid, srsubstate char, srsublsn text",
+     kAlwaysEmpty},
+    {6243, "pg_catalog", "pg_parameter_acl",
+     "oid oid, parname text, paracl text[]",
+     kAlwaysEmpty},
+    {12023, "pg_catalog", "pg_rules",
+     "schemaname name, tablename name, rulename name, definition text",
+     kAlwaysEmpty},
+    {12024, "pg_catalog", "pg_policies",
+     "schemaname name, tablename name, policyname name, permissive text, roles name[], "
+     "cmd text, qual text, with_check text",
+     kAlwaysEmpty},
+    {12025, "pg_catalog", "pg_group",
+     "groname name, grosysid oid, grolist oid[]",
+     kAlwaysEmpty},
+    {12026, "pg_catalog", "pg_seclabels",
+     "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, "
+     "provider text, label text",
+     kAlwaysEmpty},
+    {12029, "pg_catalog", "pg_prepared_xacts",
+     "transaction int8, gid text, prepared timestamptz, owner name, database name",
+     kAlwaysEmpty},
+    {12032, "information_schema", "triggers",
+     "trigger_catalog name, trigger_schema name, trigger_name name, event_manipulation text, "
+     "event_object_catalog name, event_object_schema name, event_object_table name, "
+     "action_order int4, action_condition text, action_statement text, action_orientation text, "
+     "action_timing text, action_reference_old_table name, action_reference_new_table name, "
+     "action_reference_old_row name, action_reference_new_row name, created timestamptz",
+     kAlwaysEmpty},
+    {12058, "pg_catalog", "pg_stat_user_functions",
+     "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
+     "self_time float8",
+     kAlwaysEmpty},
+    {12205, "pg_catalog", "pg_stat_replication",
+     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
+     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin int8, "
+     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
+     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
+     "sync_state text, reply_time timestamptz",
+     kAlwaysEmpty, kSinceLevel2},
+    {12206, "pg_catalog", "pg_replication_slots",
+     "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
+     "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
+     "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
+     kAlwaysEmpty, kSinceLevel2},
+};
+// clang-format on
+
+}  // namespace
+
+SystemViews EmptyViews() { return kEmptyViews; }
+
+}  // namespace sql

@@ -1,0 +1,149 @@
+// Tests the records of functions and system views.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
+#include "sql/catalog/key_space.h"
+#include "sql/expression/function_library.h"
+#include "sql/plan/system_view.h"
+#include "sql/system/session_builtins.h"
+#include "tests/sql/session/sql_cluster.h"
+
+namespace sql {
+namespace {
+
+class BuiltinsTest : public testing::Test {
+ protected:
+  std::string Query(const std::string& text) {
+    Client& client = cluster_.Run("ada", text);
+    EXPECT_EQ(client.status(), absl::OkStatus()) << text;
+    return absl::StrJoin(client.TakeRows(), "\n");
+  }
+
+  // Creates one object of every kind that the views list.
+  void CreateSchema(const std::string& name) {
+    Query(absl::Substitute(R"(
+        CREATE SCHEMA $0;
+        CREATE TYPE $0.mood AS ENUM ('calm');
+        CREATE TYPE $0.pair AS (a int, b text);
+        CREATE DOMAIN $0.age AS int CHECK (VALUE > 0);
+        CREATE SEQUENCE $0.numbers;
+        CREATE TABLE $0.parent (id int PRIMARY KEY, name text DEFAULT 'x' UNIQUE, m $0.mood);
+        CREATE TABLE $0.child (id int REFERENCES $0.parent, n $0.age CHECK (n < 200));
+        CREATE INDEX ON $0.child (n);
+        CREATE VIEW $0.names AS SELECT name FROM $0.parent;
+        CREATE MATERIALIZED VIEW $0.kept AS SELECT 1 AS one)",
+                           name));
+  }
+
+  // Returns the lines of EXPLAIN ANALYZE that show how many rows the views computed.
+  std::vector<std::string> RowsComputed(const std::string& query) {
+    std::vector<std::string> counts;
+    for (const std::string& line : cluster_.Run("ada", "EXPLAIN ANALYZE " + query).TakeRows()) {
+      if (line.find("System View Scan") == line.npos) continue;
+      const size_t rows = line.rfind("rows=");
+      counts.push_back(line.substr(rows, line.find_first_of(" )", rows) - rows));
+    }
+    return counts;
+  }
+
+  SqlCluster cluster_;
+};
+
+TEST(BuiltinRecords, OverloadsAgreeOnTheirKind) {
+  const FunctionLibrary& library = *SessionBuiltins().functions;
+  for (const Function* const function : library.numbered()) {
+    const Function& first = *library.Named(function->schema, function->name).front();
+    EXPECT_EQ(library.Find(function->oid), function);
+    EXPECT_EQ(function->is_aggregate(), first.is_aggregate()) << function->name;
+    EXPECT_EQ(function->is_window(), first.is_window()) << function->name;
+    EXPECT_EQ(function->returns_set, first.returns_set) << function->name;
+    EXPECT_TRUE(!function->Has(kWritesRows) || function->Has(kInTransaction)) << function->name;
+  }
+}
+
+TEST(BuiltinRecords, ViewsAreInTheCatalog) {
+  const Catalog catalog(1, ObjectSet().WithBuiltins(&SessionBuiltins()));
+  const Table* const classes = catalog.FindTable("", "pg_class");
+  ASSERT_NE(classes, nullptr);
+  EXPECT_EQ(classes->id, TableId(1259));
+  EXPECT_EQ(catalog.FindTable(TableId(1259)), classes);
+  EXPECT_EQ(classes->columns[*classes->FindColumn("relname")].type, Type{TypeId::kName});
+  EXPECT_NE(catalog.FindTable("information_schema", "columns"), nullptr);
+  EXPECT_EQ(catalog.FindTable("", "columns"), nullptr);
+  for (const auto& view : catalog.system_views()) {
+    EXPECT_LT(view->id.value(), kFirstTableId);
+    EXPECT_EQ(catalog.FindTable(view->schema, view->name), view.get());
+  }
+}
+
+TEST_F(BuiltinsTest, EveryViewCanBeRead) {
+  CreateSchema("one");
+  for (const auto& view : SessionBuiltins().views)
+    Query(absl::StrCat("SELECT * FROM ", view->schema, ".", view->name));
+}
+
+TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
+  CreateSchema("one");
+  CreateSchema("two");
+  Query("CREATE TEMP TABLE parent (id int PRIMARY KEY DEFAULT 1)");
+  for (const auto& [id, view] : SessionBuiltins().view_records) {
+    for (const ViewLookup& lookup : view->lookups) {
+      if (lookup.find == nullptr) continue;
+      const auto fill_in = [&, view = view](absl::string_view text) {
+        return absl::Substitute(text, absl::StrCat(view->schema, ".", view->name), lookup.column);
+      };
+      const std::string by_key = fill_in(
+          "SELECT v::text FROM (SELECT DISTINCT $1 AS key FROM $0) k, "
+          "LATERAL (SELECT * FROM $0 WHERE $1 = key OFFSET 0) v ORDER BY 1");
+      EXPECT_THAT(Query("EXPLAIN " + by_key), testing::HasSubstr(fill_in("Lookup: $1 IN")));
+      const std::string all = Query(fill_in("SELECT v::text FROM (SELECT * FROM $0) v ORDER BY 1"));
+      EXPECT_NE(all, "") << view->name;
+      EXPECT_TRUE(Query(by_key) == all) << by_key;
+    }
+  }
+}
+
+TEST_F(BuiltinsTest, ALookupDoesNotGrowWithTheCatalog) {
+  CreateSchema("one");
+  const std::string queries[] = {
+      "SELECT * FROM pg_class WHERE oid = 'one.parent'::regclass",
+      "SELECT * FROM pg_class WHERE relname = 'parent'",
+      "SELECT * FROM pg_attribute WHERE attrelid = 'one.parent'::regclass",
+      "SELECT * FROM pg_type WHERE oid IN (23, 'one.mood[]'::regtype)",
+      "SELECT * FROM pg_index WHERE indrelid = 'one.parent'::regclass",
+      "SELECT * FROM pg_constraint WHERE conrelid = 'one.child'::regclass",
+      "SELECT adbin FROM pg_attrdef WHERE adrelid = 'one.parent'::regclass",
+      "SELECT * FROM information_schema.columns WHERE table_name = 'parent'",
+      "SELECT attname, typname FROM pg_attribute JOIN pg_class c ON attrelid = c.oid "
+      "LEFT JOIN pg_type t ON t.oid = atttypid WHERE relname = 'parent'",
+  };
+  std::vector<std::vector<std::string>> before;
+  for (const std::string& query : queries) before.push_back(RowsComputed(query));
+  Query("CREATE TABLE more (id int PRIMARY KEY DEFAULT 1 CHECK (id > 0))");
+  for (size_t i = 0; i < before.size(); ++i) {
+    EXPECT_FALSE(before[i].empty()) << queries[i];
+    EXPECT_EQ(RowsComputed(queries[i]), before[i]) << queries[i];
+  }
+  EXPECT_NE(RowsComputed("SELECT * FROM pg_class"), before[0]);
+}
+
+TEST_F(BuiltinsTest, AGuardKeepsAKeyFromFailing) {
+  EXPECT_EQ(Query("SELECT count(*) FROM pg_class WHERE to_regclass('gone') IS NOT NULL "
+                  "AND oid = 'gone'::text::regclass"),
+            "0");
+}
+
+// PostgreSQL finds these ambiguous, but programs for Isochron rely on them.
+TEST_F(BuiltinsTest, ASeriesIsOfIntegersByDefault) {
+  EXPECT_EQ(Query("SELECT pg_typeof(g) FROM generate_series('1', '1') g"), "integer");
+  EXPECT_EQ(Query("SELECT pg_typeof(g) FROM generate_series(1::int2, 1::int2) g"), "integer");
+}
+
+}  // namespace
+}  // namespace sql
