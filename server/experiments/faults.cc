@@ -119,7 +119,7 @@ Task<absl::Status> Faults::Send(Kind kind, NodeId node, Duration length) {
   }
   wire::NodeFaults faults;
   if (kind == Kind::kOffset) faults.set_offset(length.count());
-  if (function == "cut_off") faults.set_cut_for(length.count());
+  if (kind == Kind::kCut) faults.set_cut_for(length.count());
   co_return (co_await runtime::Call(network, kInject, node, faults, kInjectTimeout)).status();
 }
 
