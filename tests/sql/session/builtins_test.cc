@@ -92,10 +92,11 @@ TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
   CreateSchema("one");
   CreateSchema("two");
   Query("CREATE TEMP TABLE parent (id int PRIMARY KEY DEFAULT 1)");
-  for (const auto& [id, view] : SessionBuiltins().view_records) {
+  for (const auto& record : SessionBuiltins().view_records) {
+    const SystemView* const view = record.second;
     for (const ViewLookup& lookup : view->lookups) {
       if (lookup.find == nullptr) continue;
-      const auto fill_in = [&, view = view](absl::string_view text) {
+      const auto fill_in = [&](absl::string_view text) {
         return absl::Substitute(text, absl::StrCat(view->schema, ".", view->name), lookup.column);
       };
       const std::string by_key = fill_in(
