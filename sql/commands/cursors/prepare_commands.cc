@@ -8,13 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/function.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/plan/binding.h"
 #include "sql/types/error.h"
-#include "sql/types/type_definition.h"
 
 namespace sql {
 
@@ -46,19 +45,27 @@ struct ArgumentRow final : SinkWithoutCopy {
 };
 
 // Converts an EXECUTE argument to type `to`. Text is parsed, as it may be an untyped literal.
-absl::StatusOr<Datum> ToParameter(Type from, Datum value, const Type& to, const Frame& frame) {
+absl::StatusOr<Datum> ToParameter(size_t number, Type from, Datum value, const Type& to,
+                                  const Frame& frame) {
   if (value.is_null()) {
     from = PlainTypeOf(to);
   } else if (from == kTextType && (to.array || !IsText(to.id))) {
     ASSIGN_OR_RETURN(value, FromText(to, value.text(), frame.format()));
     from = PlainTypeOf(to);
   }
-  if (SameKind(from, to) && !HasDomainChecks(to)) return value;
-  ParameterTypes none;
-  Resolver resolver(&none, &frame.catalog());
-  ASSIGN_OR_RETURN(const ExpressionPtr cast, resolver.Cast(MakeConstant(from, std::move(value)), to,
-                                                           CastContext::kAssignment, -1));
-  return Evaluate(*cast, {.session = &frame});
+  if (SameKind(from, to) && !to.definition) return value;
+  Binding binding(frame.catalog(), {});
+  const absl::StatusOr<ExpressionPtr> cast = binding.resolver().Cast(
+      MakeConstant(from, std::move(value)), to, CastContext::kAssignment, -1);
+  if (HasState(cast.status(), sqlstate::kCannotCoerce)) {
+    return SqlError(
+        {.sqlstate = sqlstate::kDatatypeMismatch,
+         .message = absl::StrCat("parameter $", number, " of type ", TypeName(from),
+                                 " cannot be coerced to the expected type ", TypeName(to)),
+         .hint = "You will need to rewrite or cast the expression."});
+  }
+  RETURN_IF_ERROR(cast.status());
+  return Evaluate(**cast, {.session = &frame});
 }
 
 // Evaluates the arguments of the frame's EXECUTE, and makes them the parameters of `prepared`.
@@ -84,7 +91,7 @@ Task<absl::Status> BindArguments(Frame* frame, BoundStatement* prepared) {
     types = PresentTypes(frame->catalog(), std::move(types));
   }
   for (size_t i = 0; i < count; ++i) {
-    CO_ASSIGN_OR_RETURN(Datum value, ToParameter(arguments.columns[i].type,
+    CO_ASSIGN_OR_RETURN(Datum value, ToParameter(i + 1, arguments.columns[i].type,
                                                  std::move((*arguments.row)[i]), types[i], *frame));
     prepared->parameters.push_back(std::move(value));
   }
@@ -100,7 +107,8 @@ Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame, Resu
   if (!prepare.types.empty()) CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
   for (const syntax::TypeName& written : prepare.types) {
     CO_ASSIGN_OR_RETURN(Type type, BindType(frame->catalog(), written));
-    if (!IsVector(type)) type.modifier = -1;  // Parameters have no length or precision.
+    // A parameter has no length or precision, unless its domain has one.
+    if (!IsVector(type) && !type.definition) type.modifier = -1;
     inner.types.push_back(type);
   }
   CO_ASSIGN_OR_RETURN(PreparedPtr statement,
