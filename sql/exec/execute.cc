@@ -56,7 +56,7 @@ class StatementCursor final : public Cursor {
     context->working_tables.assign(statement.working_tables, nullptr);
     if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
     if (context->writes == nullptr) context->writes = context->rows;
-    context->has_several_writers = statement.holds_writes;
+    context->has_several_writers = statement.needs_read_point;
     context->constraints = &constraints_;
     context->kept = &kept_;
     context->subqueries = &subqueries_;

@@ -87,8 +87,8 @@ struct ExecutionContext {
   bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
 };
 
-// `statement` and `context` outlive the cursor. If the statement holds_writes, `context->rows` must
-// have a read point.
+// `statement` and `context` outlive the cursor. If the statement needs a read point,
+// `context->rows` must have one.
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context);
 // Opens a plan from PlanCopyFrom(): an INSERT that takes its rows from `source`.

@@ -93,7 +93,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   if (plan.changes_rows) {
     session.commands->BeforeWrite(caller);
     run->frame_.HideWritesFromCallers();
-    if (plan.holds_writes) run->frame_.read_point_ = transaction.TakeReadPoint();
+    if (plan.needs_read_point) run->frame_.read_point_ = transaction.TakeReadPoint();
   }
   if (plan.traits & kReadsRoles) {
     CO_RETURN_IF_ERROR(co_await run->frame_.LoadRolesAndComments());

@@ -112,8 +112,8 @@ class Binding {
   void NoteTarget(TableId table) { targets_.push_back(table); }
   const std::vector<TableId>& targets() const { return targets_; }
   // Records that the statement may read tables after its first write.
-  void HoldWrites() { holds_writes_ = true; }
-  bool holds_writes() const { return holds_writes_; }
+  void NeedReadPoint() { needs_read_point_ = true; }
+  bool needs_read_point() const { return needs_read_point_; }
 
   // A WITH query that runs once for all its uses.
   struct Materialized {
@@ -148,7 +148,7 @@ class Binding {
   size_t queries_ = 0;
   size_t volatile_calls_ = 0;
   bool locks_rows_ = false;
-  bool holds_writes_ = false;
+  bool needs_read_point_ = false;
   std::vector<TableId> targets_;
   std::deque<Materialized> materialized_;
   std::set<TableId> relations_;

@@ -99,7 +99,7 @@ absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable
     ASSIGN_OR_RETURN(const Step step, planner.Plan(*with[i].change));
     RETURN_IF_ERROR(planner.planner().status());
     Materialize(binding, with[i], step.plan);
-    binding->HoldWrites();
+    binding->NeedReadPoint();
   }
   return absl::OkStatus();
 }

@@ -33,7 +33,7 @@ struct PlannedStatement {
   // The statement, or a query of its WITH clause, is an INSERT, UPDATE or DELETE.
   bool changes_rows = false;
   // The statement reads tables after it has written, and those reads must not see the writes.
-  bool holds_writes = false;
+  bool needs_read_point = false;
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;

@@ -61,7 +61,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   }
   planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
   planned.targets = binding->targets();
-  planned.holds_writes = binding->holds_writes();
+  planned.needs_read_point = binding->needs_read_point();
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();
   planned.traits = binding->resolver().traits();

@@ -98,8 +98,29 @@ constexpr FunctionEntry kAdvisoryLockFunctions[] = {
     {"pg_advisory_unlock_all() void", AdvisoryUnlockAll, kLockTraits},
 };
 
-// Lists the cluster's advisory locks. Row locks are in isochron.locks.
+void AddTableLocks(const SessionRecord& session, ViewRows* rows) {
+  for (const ShownTableLock& lock : session.table_locks) {
+    rows->Add({{"locktype", Datum("relation")},
+               {"database", Number(lock.database)},
+               {"relation", Number(lock.relation)},
+               {"page", Datum()},
+               {"tuple", Datum()},
+               {"transactionid", Datum()},
+               {"classid", Datum()},
+               {"objid", Datum()},
+               {"objsubid", Datum()},
+               {"pid", Number(session.process_id)},
+               {"mode", Datum(lock.mode)},
+               {"granted", Datum(lock.granted)},
+               {"waitstart", lock.granted ? Datum() : Datum(ToTimestamptz(session.since))}});
+  }
+}
+
+// Lists the node's table locks and the cluster's advisory locks. Row locks are in isochron.locks.
 Task<absl::Status> FillLocks(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await frame->session().database.shared().Sessions()) {
+    AddTableLocks(session, rows);
+  }
   CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
                       co_await frame->session().database.coordination().advisory_locks().List());
   for (const auto& [key, queue] : queues) {

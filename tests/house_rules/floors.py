@@ -16,7 +16,7 @@ ROOMS = {
     "sql/expression": ["patterns", "casts", "functions", "json", "resolver"],
     "sql/plan": ["bind", "optimize", "write"],
     "sql/exec": ["spill", "scan", "join", "group", "write"],
-    "sql/frame": ["results", "settings", "shared", "transaction", "calls"],
+    "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors"],
     "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered"],
 }

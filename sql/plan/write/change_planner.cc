@@ -146,7 +146,7 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
   std::vector<ExpressionPtr>& output = ReturningOf(&change);
   if (!returning.found.subqueries.empty() || std::ranges::any_of(returning.checks, HasSubquery) ||
       std::ranges::any_of(returning.columns, HasSubquery, &Query::Column::value))
-    binding_.HoldWrites();
+    binding_.NeedReadPoint();
   if (returning.found.subqueries.empty() && returning.checks.empty()) {
     for (const Query::Column& column : returning.columns)
       output.push_back(planner_.Lower(column.value, layout));

@@ -254,7 +254,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   if (std::ranges::any_of(plan.update, HasSubquery) ||
       std::ranges::any_of(plan.views, HasSubquery, &ViewCondition::condition) ||
       (plan.condition != nullptr && HasSubquery(plan.condition)))
-    binding_.HoldWrites();
+    binding_.NeedReadPoint();
   plan.update = planner_.Lower(plan.update, layout);
   plan.condition = planner_.Lower(plan.condition, layout);
   for (ViewCondition& view : plan.views) view.condition = planner_.Lower(view.condition, layout);

@@ -91,7 +91,7 @@ absl::StatusOr<std::vector<Row>> StatementRunner::Rows(const PlannedStatement& p
   std::optional<MemoryRows> earlier;
   const auto open = [&](ExecutionContext* context) {
     context->writes = &store_;
-    if (planned.holds_writes) context->rows = &earlier.emplace(store_.AtReadPoint());
+    if (planned.needs_read_point) context->rows = &earlier.emplace(store_.AtReadPoint());
     return Open(planned, context);
   };
   return RunCursor(open, std::move(parameters));

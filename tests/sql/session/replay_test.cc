@@ -130,6 +130,15 @@ TEST_F(ReplayTest, AnIncrementIsRepeatedOnTheNewValue) {
   EXPECT_EQ(Replays(), "1");
 }
 
+TEST_F(ReplayTest, RepeatsInnerStatementsOnceAsPartOfTheirCaller) {
+  Begin();
+  EXPECT_EQ(Ada("SELECT run_sql('UPDATE t SET n = n + 1 WHERE id = 3 RETURNING n::text'), "
+                "(SELECT max(n) FROM t u WHERE u.id >= t.id) FROM t ORDER BY id"),
+            "31|30 32|30 33|30");
+  CommitAfterReplay();
+  EXPECT_EQ(Bob("SELECT n FROM t WHERE id = 3"), "33");
+}
+
 TEST_F(ReplayTest, AChangedRowOrCountEndsTheBlock) {
   for (const std::string statement :
        {"SELECT n FROM t WHERE id = 1", "SELECT n FROM t WHERE id = 1 FOR UPDATE",

@@ -8,7 +8,11 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/frame/run_statement.h"
+#include "sql/system/session_builtins.h"
 #include "sql/types/format.h"
+#include "sql/views/catalog_builtins.h"
 
 namespace sql {
 
@@ -90,10 +94,30 @@ Task<absl::Status> Client::EndCopyOut() { co_return absl::OkStatus(); }
 
 namespace {
 
+// run_sql(text) runs statements inside the calling query, as a stored function would. It returns
+// the first value of their result, which must be text.
+Task<absl::StatusOr<Datum>> RunSqlInQuery(const Function*, Row arguments, Frame* frame) {
+  FirstValue result;
+  CO_RETURN_IF_ERROR(co_await RunText(frame, std::string(arguments[0].text()), &result));
+  co_return result.value().value_or(Datum());
+}
+
+class ServicesForTests final : public ClusterServices {
+ public:
+  const Builtins& builtins() const override {
+    static constexpr FunctionEntry kFunctions[] = {
+        {"run_sql(text) text", RunSqlInQuery, kInTransaction | kReadsRows | kWritesRows}};
+    static const auto* const builtins =
+        new Builtins(ExtendBuiltins(SessionBuiltins(), {{"Tests", kFunctions}}, {}));
+    return *builtins;
+  }
+};
+
 Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node,
                         std::unique_ptr<Database>* database) {
+  static auto* const services = new ServicesForTests();
   *database = std::make_unique<Database>(&cluster->world(node), &cluster->program(node)->truetime(),
-                                         cluster->gateway(node), nullptr, DatabaseOptions{});
+                                         cluster->gateway(node), services, DatabaseOptions{});
   co_return true;
 }
 

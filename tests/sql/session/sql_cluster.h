@@ -1,5 +1,5 @@
 // SqlCluster: a simulated cluster (tests/txn/transaction_cluster.h) with a Database on each node,
-// and named clients.
+// and named clients. Its SQL has one more function, run_sql().
 #ifndef TESTS_SQL_SESSION_SQL_CLUSTER_H_
 #define TESTS_SQL_SESSION_SQL_CLUSTER_H_
 
