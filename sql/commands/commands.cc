@@ -39,6 +39,8 @@ struct Command {
   absl::string_view writes = {};            // It fails in a read-only transaction.
   absl::string_view needs_block = {};       // It fails outside a transaction block.
   absl::string_view refused_in_block = {};  // It fails after BEGIN.
+  // It acts on portals. A running query may be reading one, and its replay would act again.
+  absl::string_view refused_in_query = {};
 };
 
 // Has one overload for each kind of statement, so a kind without a command does not compile.
@@ -58,7 +60,8 @@ class CommandTable {
     return {copy.from ? &RunCopyFrom : &RunCopyTo};
   }
   Command operator()(const syntax::Discard&) const {
-    return {std::bind_front(&RunDiscard, statements_, portals_)};
+    return {.run = std::bind_front(&RunDiscard, statements_, portals_),
+            .refused_in_query = "DISCARD"};
   }
 
   Command operator()(const syntax::SchemaChange& change) const {
@@ -97,13 +100,16 @@ class CommandTable {
   Command operator()(const syntax::DeclareCursor& declare) const {
     return {.run = std::bind_front(&RunDeclare, portals_),
             .describe = &DescribeDeclare,
-            .needs_block = declare.hold ? "" : "DECLARE CURSOR"};
+            .needs_block = declare.hold ? "" : "DECLARE CURSOR",
+            .refused_in_query = "DECLARE CURSOR"};
   }
   Command operator()(const syntax::Fetch&) const {
-    return {std::bind_front(&RunFetch, portals_), std::bind_front(&DescribeFetch, portals_)};
+    return {.run = std::bind_front(&RunFetch, portals_),
+            .describe = std::bind_front(&DescribeFetch, portals_),
+            .refused_in_query = "FETCH or MOVE"};
   }
   Command operator()(const syntax::CloseCursor&) const {
-    return {std::bind_front(&RunClose, portals_)};
+    return {.run = std::bind_front(&RunClose, portals_), .refused_in_query = "CLOSE"};
   }
 
   // The frame runs queries itself.
@@ -118,6 +124,9 @@ class CommandTable {
 };
 
 absl::Status CheckNeeds(const Command& command, const Frame& frame) {
+  if (!command.refused_in_query.empty() && frame.transaction() != nullptr) {
+    return NotSupported(absl::StrCat(command.refused_in_query, " inside a running query"));
+  }
   if (!command.refused_in_block.empty() && frame.block().is_explicit()) {
     return SqlError(
         sqlstate::kActiveTransaction,
