@@ -65,6 +65,9 @@ bool Alike(const Expression& a, const Expression& b);
 // Like Alike(), but ignores a change of type by Relabelled().
 bool AlikeButForType(const Expression& a, const Expression& b);
 
+inline bool IsVolatile(const ExpressionPtr& expression) {
+  return VolatilityOf(*expression) == Volatility::kVolatile;
+}
 // Whether the expression is a Constant node.
 bool IsConstant(const ExpressionPtr& expression);
 

@@ -44,6 +44,12 @@ bool SameCall(const WindowCallPlan& a, const WindowCallPlan& b) {
          a.frame == b.frame && Same(a.bounds, b.bounds) && Same(a.filter, b.filter);
 }
 
+bool HasVolatileInput(const AggregateCallPlan& call) {
+  return std::ranges::any_of(call.arguments, IsVolatile) ||
+         std::ranges::any_of(call.order, IsVolatile, &SortKey::expression) ||
+         (call.filter != nullptr && IsVolatile(call.filter));
+}
+
 absl::Status NestedAggregate(int position) {
   return SqlError(sqlstate::kGroupingError, "aggregate function calls cannot be nested", position);
 }
@@ -254,8 +260,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddAggregate(
     return NotAllowed("aggregate functions", clause_.name, position);
   }
   MoveBehind(&found_.below_aggregates, std::move(subqueries));
+  const bool may_share = clause_.may_repeat_output || !HasVolatileInput(plan);
   for (const logical::Aggregation::Call& other : found_.aggregates) {
-    if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
+    if (may_share && SameCall(other.plan, plan)) return binding_.Ref(other.result);
   }
   const Attribute result = binding_.Add(plan.aggregate->name, type);
   found_.aggregates.push_back({.result = result, .plan = std::move(plan)});

@@ -32,6 +32,7 @@ struct Clause {
   bool windows = false;
   bool row_functions = false;  // Set-returning functions, such as generate_series().
   bool subqueries = true;
+  bool may_repeat_output = false;  // An expression that the select list has too means that column.
 };
 
 // The constructs extracted from expressions, which need their own steps in the logical tree.

@@ -77,6 +77,10 @@ absl::Status Grouping::Regroup(ExpressionPtr* expression) {
     return nullptr;
   });
   absl::Status status;
+  AnyPart(**expression, [&](const Expression& part) {
+    if (std::holds_alternative<SubqueryExpression>(part.node)) status = Check(AttributesOf(part));
+    return !status.ok();
+  });
   AttributesOf(**expression).ForEach([&](Attribute attribute) {
     if (!status.ok() || !input_.attributes.Has(attribute) || IsGrouped(attribute)) return;
     status = SqlError(sqlstate::kGroupingError,
@@ -98,9 +102,9 @@ absl::Status Grouping::Regroup(std::vector<SortKey>* keys) {
   return absl::OkStatus();
 }
 
-absl::Status Grouping::Check(const logical::Subquery& subquery) {
+absl::Status Grouping::Check(const AttributeSet& outer) {
   absl::Status status;
-  OuterAttributesOf(subquery).ForEach([&](Attribute attribute) {
+  outer.ForEach([&](Attribute attribute) {
     if (!status.ok() || !input_.attributes.Has(attribute) || IsGrouped(attribute)) return;
     status = SqlError(sqlstate::kGroupingError,
                       absl::StrCat("subquery uses ungrouped column \"",

@@ -28,7 +28,7 @@ class Grouping {
   absl::Status Regroup(std::vector<ExpressionPtr>* expressions);
   absl::Status Regroup(std::vector<SortKey>* keys);
   // Checks that a subquery refers only to grouped columns of the input.
-  absl::Status Check(const logical::Subquery& subquery);
+  absl::Status Check(const AttributeSet& outer);
 
   // Call after the last Regroup() and Check(), which may add keys.
   std::vector<logical::Computed> TakeGroups() { return std::move(groups_); }

@@ -147,7 +147,7 @@ bool SameSubquery(Binding* binding, const logical::Subquery& a, const logical::S
          SubqueryShape(binding, a).Matches(SubqueryShape(binding, b));
 }
 
-bool IsVolatile(Binding* binding, const logical::Subquery& subquery) {
+bool IsVolatileSubquery(Binding* binding, const logical::Subquery& subquery) {
   return SubqueryShape(binding, subquery).is_volatile();
 }
 

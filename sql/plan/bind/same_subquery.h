@@ -11,7 +11,7 @@ namespace sql {
 // and call no volatile function. They then give the same value for every outer row.
 bool SameSubquery(Binding* binding, const logical::Subquery& a, const logical::Subquery& b);
 // Whether two runs for the same outer row may differ.
-bool IsVolatile(Binding* binding, const logical::Subquery& subquery);
+bool IsVolatileSubquery(Binding* binding, const logical::Subquery& subquery);
 
 }  // namespace sql
 

@@ -161,9 +161,13 @@ absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression
   ASSIGN_OR_RETURN(const std::optional<size_t> column,
                    FindOutputColumn(columns_, expression, clause));
   if (column.has_value()) return Key{.expression = nullptr, .column = *column};
-  ExpressionBinder binder(
-      &binding_, &scope_,
-      {.name = clause, .aggregates = true, .windows = true, .row_functions = true}, &found_);
+  ExpressionBinder binder(&binding_, &scope_,
+                          {.name = clause,
+                           .aggregates = true,
+                           .windows = true,
+                           .row_functions = true,
+                           .may_repeat_output = true},
+                          &found_);
   ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(expression));
   for (size_t i = 0; i < columns_.size(); ++i) {
     if (Alike(*columns_[i].value, *bound)) return Key{.expression = nullptr, .column = i};
@@ -255,7 +259,7 @@ absl::Status SelectBinder::RegroupAll(Grouping* grouping) {
   for (logical::FunctionScan& function : found_.row_functions)
     RETURN_IF_ERROR(grouping->Regroup(&function.arguments));
   for (const logical::Subquery& subquery : found_.subqueries)
-    RETURN_IF_ERROR(grouping->Check(subquery));
+    RETURN_IF_ERROR(grouping->Check(OuterAttributesOf(subquery)));
   return absl::OkStatus();
 }
 
@@ -374,6 +378,25 @@ void SelectBinder::Deduplicate() {
   relation_ = logical::Make(std::move(distinct));
 }
 
+// ORDER BY and DISTINCT ON must see the same value of a key that both have.
+void SelectBinder::ComputeVolatileKeys() {
+  std::vector<logical::Computed> computed;
+  for (std::vector<Key>* keys : {&order_, &distinct_on_}) {
+    for (Key& key : *keys) {
+      if (key.expression == nullptr || !IsVolatile(key.expression)) continue;
+      auto same = std::ranges::find_if(computed, [&](const logical::Computed& other) {
+        return Alike(*other.value, *key.expression);
+      });
+      if (same == computed.end())
+        same = computed.insert(same, {binding_.Add("key", key.expression->type), key.expression});
+      key.expression = binding_.Ref(same->attribute);
+    }
+  }
+  if (computed.empty()) return;
+  relation_ =
+      logical::Make(logical::Extend{.input = std::move(relation_), .columns = std::move(computed)});
+}
+
 void SelectBinder::Sort() {
   relation_ = PlaceSubqueries(std::move(relation_), KeyAttributes(), &found_);
   std::vector<size_t> named;
@@ -383,6 +406,7 @@ void SelectBinder::Sort() {
     }
   }
   Compute(named);
+  if (!distinct_on_.empty()) ComputeVolatileKeys();
   logical::Sort sort;
   for (const Key& key : order_) {
     if (!IsConstant(ValueOf(key))) sort.keys.push_back({ValueOf(key), key.order});

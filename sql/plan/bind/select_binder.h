@@ -48,6 +48,7 @@ class SelectBinder {
   absl::Status CheckDistinct() const;
   void ComputeEffects();
   void Deduplicate();
+  void ComputeVolatileKeys();
   void Sort();
   // Turns these output columns into attributes, so that each is evaluated only once.
   void Compute(const std::vector<size_t>& columns);

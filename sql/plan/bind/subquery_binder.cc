@@ -42,6 +42,27 @@ std::vector<ExpressionPtr> ValuesOf(const Query& query) {
   return values;
 }
 
+// Replaces the volatile ones of `values` with new attributes, and returns their definitions.
+std::vector<logical::Computed> TakeVolatile(Binding* binding, std::vector<ExpressionPtr>* values) {
+  std::vector<logical::Computed> computed;
+  for (ExpressionPtr& value : *values) {
+    if (!IsVolatile(value)) continue;
+    computed.push_back({binding->Add("value", value->type), value});
+    value = binding->Ref(computed.back().attribute);
+  }
+  return computed;
+}
+
+// Makes the query compute each volatile column once for a row, however often it is compared.
+void ComputeVolatileColumns(Binding* binding, Query* query) {
+  std::vector<ExpressionPtr> values = ValuesOf(*query);
+  std::vector<logical::Computed> computed = TakeVolatile(binding, &values);
+  if (computed.empty()) return;
+  for (size_t i = 0; i < values.size(); ++i) query->columns[i].value = values[i];
+  query->relation = logical::Make(
+      logical::Extend{.input = std::move(query->relation), .columns = std::move(computed)});
+}
+
 // Strips Sort and Distinct steps that do not affect the set of `values`.
 RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>& values) {
   for (;;) {
@@ -114,7 +135,8 @@ Membership AsMembership(const syntax::Expression& term) {
 class WhereBinder {
  public:
   WhereBinder(Binding* binding, const Scope* scope, Clause clause, RelationPtr relation)
-      : relation_(std::move(relation)),
+      : binding_(*binding),
+        relation_(std::move(relation)),
         given_(relation_->attributes),
         binder_(binding, scope, clause, &found_) {}
 
@@ -146,6 +168,7 @@ class WhereBinder {
     const bool exists = node.kind == syntax::Subquery::Kind::kExists;
     ASSIGN_OR_RETURN(Query query, binder_.BindInnerQuery(*node.select));
     if (exists) query.relation = WithoutLimit(std::move(query.relation));
+    if (!exists) ComputeVolatileColumns(&binding_, &query);
     query.relation = WithoutOrder(std::move(query.relation),
                                   exists ? std::vector<ExpressionPtr>() : ValuesOf(query));
 
@@ -164,6 +187,8 @@ class WhereBinder {
         join.kind = JoinKind::kNullAnti;
         joins = !correlated;
       }
+      // A join would compute the left side for each pair of rows.
+      if (std::ranges::any_of(left, IsVolatile)) joins = false;
       if (joins) {
         ASSIGN_OR_RETURN(ExpressionPtr equal,
                          binder_.Compare(node.operator_name, left, right, position));
@@ -209,6 +234,7 @@ class WhereBinder {
     return true;
   }
 
+  Binding& binding_;
   RelationPtr relation_;
   const AttributeSet given_;
   Found found_;
@@ -261,7 +287,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
   }
   SubqueryExpression node{.number = binding_.inline_subqueries().size(),
                           .arguments = {},
-                          .is_volatile = !outer.empty() && IsVolatile(&binding_, subquery)};
+                          .is_volatile = !outer.empty() && IsVolatileSubquery(&binding_, subquery)};
   Binding::InlineSubquery& kept = binding_.inline_subqueries().emplace_back(std::move(subquery));
   outer.ForEach([&](Attribute attribute) {
     kept.outer.push_back(attribute);
@@ -363,7 +389,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
 absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::Subquery& node,
                                                                   Query query, int position) {
   const bool all = node.kind == syntax::Subquery::Kind::kAll;
-  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, BindRow(*node.left));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> left, BindRow(*node.left));
+  // These values are computed once for an outer row, and passed to the subquery.
+  const std::vector<logical::Computed> passed = TakeVolatile(&binding_, &left);
+  ComputeVolatileColumns(&binding_, &query);
   const std::vector<ExpressionPtr> right = ValuesOf(query);
   RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
   ASSIGN_OR_RETURN(ExpressionPtr equal, Compare(node.operator_name, left, right, position));
@@ -387,8 +416,18 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
       kBooleanType, CaseExpression{{{results[0], MakeConstant(kBooleanType, Datum(!all))},
                                     {results[1], MakeConstant(kBooleanType, Datum())}},
                                    MakeConstant(kBooleanType, Datum(all))});
-  return AddSubquery(SubqueryPlan::Kind::kScalar, logical::Make(std::move(any)), std::move(value),
-                     kBooleanType, "any");
+  const Found::Reach reach = found_.reach;
+  if (!passed.empty()) found_.reach = Found::Reach::kSometimes;  // Only this form has arguments.
+  ASSIGN_OR_RETURN(const ExpressionPtr result,
+                   AddSubquery(SubqueryPlan::Kind::kScalar, logical::Make(std::move(any)),
+                               std::move(value), kBooleanType, "any"));
+  found_.reach = reach;
+  return Rewrite(result, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const ColumnRef* const column = As<ColumnRef>(part);
+    if (column == nullptr) return nullptr;
+    const auto argument = std::ranges::find(passed, column->slot, &logical::Computed::attribute);
+    return argument == passed.end() ? nullptr : argument->value;
+  });
 }
 
 }  // namespace sql
