@@ -102,10 +102,12 @@ std::string PrintArguments(Printer* printer, const syntax::FunctionCall& call, c
   const size_t positional = call.arguments.size() - call.argument_names.size();
   std::vector<std::string> texts;
   for (size_t i = 0; i < call.arguments.size(); ++i) {
-    Piece argument = Print(printer, *call.arguments[i]);
+    const syntax::Expression* written = call.arguments[i].get();
     // A call such as date(x) is itself the conversion.
-    if (FindType(name) == result.id && call.arguments.size() == 1) argument.converted.reset();
-    argument = printer->join.Shown(std::move(argument));
+    const auto* const cast = std::get_if<syntax::Cast>(&written->node);
+    if (cast != nullptr && call.name.size() == 1 && written->type == result && FindType(name))
+      written = cast->operand.get();
+    const Piece argument = printer->join.Shown(Print(printer, *written));
     const bool bare =
         i >= untyped && argument.shape == Shape::kConstant && argument.type == kTextType;
     texts.push_back(

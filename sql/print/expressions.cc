@@ -30,7 +30,13 @@ class NodePrinter {
     return join_.Constant(node.type, node.value);
   }
   Piece operator()(const syntax::ColumnKey& node) const {
-    const ColumnText& column = printer_->columns[node];
+    // The whole row of a function that returns a scalar is its only column.
+    const bool is_scalar =
+        node.column == syntax::ColumnKey::kWholeRow && (type_.id != TypeId::kRecord || type_.array);
+    const auto first = printer_->columns.upper_bound(node);
+    const bool found =
+        is_scalar && first != printer_->columns.end() && first->first.range == node.range;
+    const ColumnText& column = found ? first->second : printer_->columns[node];
     if (column.level != nullptr) ++column.level->columns_read;
     const std::string name = column.name.empty() ? "*" : column.name;
     return {column.range.empty() ? name : absl::StrCat(column.range, ".", name), Shape::kColumn};
@@ -209,6 +215,12 @@ Piece NodePrinter::operator()(const syntax::ArrayComparison& node) const {
   Piece left = Of(*node.left);
   Piece array = Of(*node.array);
   DropWidening(node.operator_name, &left, &array);
+  // PostgreSQL reads a literal as an array of the operator's type.
+  if (array.shape == Shape::kConstant && array.type == Type{TypeId::kVarchar, /*array=*/true} &&
+      left.converted == kTextType) {
+    const Type texts = ArrayTypeOf(kTextType);
+    if (!array.converted) array = {Unlabelled(array) + join_.Label(texts), Shape::kConstant, texts};
+  }
   // Without a cast, ANY ((SELECT ...)) would compare with the subquery's rows.
   const bool is_subquery = array.shape == Shape::kTest && !array.converted &&
                            array.text.starts_with("( ") && array.text.ends_with(')');
@@ -219,8 +231,14 @@ Piece NodePrinter::operator()(const syntax::ArrayComparison& node) const {
 // PostgreSQL gives the array the common type of the operand and the values. It then converts the
 // array as a whole if that type has no operator of its own, like varchar.
 Piece NodePrinter::InArray(Piece operand, bool negated, std::vector<Piece> values) const {
-  const Type compared = values[0].converted.value_or(values[0].type);
+  Type compared = values[0].converted.value_or(values[0].type);
   const Type own = PlainTypeOf(operand.type);
+  if (IsInteger(compared.id) && IsInteger(own.id)) {  // A column of the list may have widened it.
+    compared = own;
+    for (const Piece& value : values) compared.id = std::max(compared.id, value.type.id);
+    for (Piece& value : values)
+      value.converted = value.type == compared ? std::nullopt : std::optional(compared);
+  }
   const bool borrows =
       (own.id == TypeId::kVarchar && compared == kTextType) ||
       (own.id == TypeId::kCidr && compared.id == TypeId::kInet) ||
@@ -336,8 +354,7 @@ Piece NodePrinter::operator()(const syntax::Cast& node) const {
     if (array->elements.empty()) return {"ARRAY[]" + join_.Label(to), Shape::kDelimited, to};
     // The elements have been converted already.
     const Type& element = array->elements[0]->type;
-    if (!node.implicit && to.modifier < 0 && (element == to || ArrayTypeOf(element) == to))
-      return operand;
+    if (!node.implicit && (element == to || ArrayTypeOf(element) == to)) return operand;
   }
   if (NodeOf<syntax::RowOf>(*node.operand) != nullptr && to.id == TypeId::kRecord && !IsDomain(to))
     return {operand.text + (node.implicit ? "" : join_.Label(to)), Shape::kDelimited, to};
@@ -372,8 +389,13 @@ Piece NodePrinter::operator()(const syntax::Subquery& node) const {
 Piece NodePrinter::operator()(const syntax::Subscript& node) const {
   const Piece array = Of(*node.array);
   const bool bare = node.continues || array.shape == Shape::kColumn || array.shape == Shape::kField;
-  const auto bound = [this](const syntax::ExpressionPtr& index) {
-    return index == nullptr ? "" : Hidden(*index).text;
+  const auto bound = [this](const syntax::ExpressionPtr& index) -> std::string {
+    if (index == nullptr) return "";
+    // The binder converts the position in a JSON array to text.
+    const auto* const cast = NodeOf<syntax::Cast>(*index);
+    const bool converted =
+        cast != nullptr && index->type == kTextType && IsInteger(cast->operand->type.id);
+    return Hidden(converted ? *cast->operand : *index).text;
   };
   return {absl::StrCat(bare ? array.text : Parenthesized(array.text), "[", bound(node.lower),
                        node.slice ? ":" : "", bound(node.index), "]"),
