@@ -266,8 +266,10 @@ Piece NodePrinter::InAsWritten(const syntax::InList& node, std::vector<Piece> op
   const std::string left = NodeOf<syntax::RowOf>(*node.operand) != nullptr
                                ? absl::StrCat("ROW(", List(std::move(operand)), ")")
                                : join_.Operand(join_.Shown(std::move(operand[0])), Shape::kLoose);
+  std::vector<Piece> values = All(node.values);
+  for (Piece& value : values) value.converted.reset();
   return join_.Operation(
-      absl::StrCat(left, node.negated ? " NOT IN (" : " IN (", List(All(node.values)), ")"),
+      absl::StrCat(left, node.negated ? " NOT IN (" : " IN (", List(std::move(values)), ")"),
       Shape::kLoose);
 }
 

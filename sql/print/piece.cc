@@ -147,7 +147,9 @@ Piece Joiner::Connect(std::vector<Piece> terms, Shape connective) const {
   std::string text;
   for (const Piece& term : terms) {
     if (!text.empty()) text += connective == Shape::kAnd ? " AND " : " OR ";
-    text += Operand(term, connective);
+    // A binder would otherwise merge the lists, and later show them differently.
+    const bool nested = options_.portable && term.shape == connective;
+    text += nested ? Parenthesized(term.text) : Operand(term, connective);
   }
   return Operation(std::move(text), connective);
 }
