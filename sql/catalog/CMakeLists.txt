@@ -6,6 +6,7 @@ add_floor(
     catalog_rows.cc
     catalog_uses.cc
     key_space.cc
+    legacy_rows.cc
     object.cc
     object_set.cc
     object_tree.cc

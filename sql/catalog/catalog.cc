@@ -48,6 +48,11 @@ Catalog::Catalog(const Catalog& other, NameScope scope)
   }
 }
 
+std::shared_ptr<const Catalog> Catalog::With(uint64_t version,
+                                             const CatalogChanges& changes) const {
+  return std::make_shared<const Catalog>(version, objects_.With(changes), scope_);
+}
+
 std::shared_ptr<const Catalog> Catalog::Recording(std::shared_ptr<const Catalog> original,
                                                   std::shared_ptr<CatalogUses> uses) {
   auto recording = std::make_shared<Catalog>(*original, original->scope_);
@@ -122,6 +127,24 @@ const DatabaseDefinition* Catalog::FindDatabase(std::string_view name) const {
   const Object* found = Find(wanted);
   if (found == nullptr && name != "template1") found = BuiltIns().Find(wanted);
   return ObjectAs<DatabaseDefinition>(found);
+}
+
+std::vector<const Role*> Catalog::roles() const {
+  std::vector found = objects().Listed<Role>(ObjectSet::List::OfKind(Object::Kind::kRole));
+  std::erase_if(found, [](const Role* role) { return role->id == kBuiltInOwner; });
+  return found;
+}
+
+const Role* Catalog::FindRole(std::string_view name) const {
+  return name.empty() ? nullptr : ObjectAs<Role>(Find({NameSpace::kRole, ObjectId(), "", name}));
+}
+
+const Role* Catalog::FindRole(const RoleReference& role) const {
+  return role.name.empty() ? ObjectAs<Role>(Find(role.id)) : FindRole(role.name);
+}
+
+RoleReference Catalog::ReferenceTo(const Role& role) const {
+  return holds_roles() ? RoleReference{.id = role.id} : RoleReference{.name = role.name};
 }
 
 std::vector<Catalog::Reference> Catalog::ReferencesTo(TableId table) const {

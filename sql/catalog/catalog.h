@@ -41,6 +41,8 @@ class Catalog {
   // Shares the objects of `other`.
   Catalog(const Catalog& other, NameScope scope);
 
+  // Returns a catalog with these changes, in the same scope. It shares all unchanged objects.
+  std::shared_ptr<const Catalog> With(uint64_t version, const CatalogChanges& changes) const;
   // Returns a catalog like `original` that records its lookups in `uses`.
   static std::shared_ptr<const Catalog> Recording(std::shared_ptr<const Catalog> original,
                                                   std::shared_ptr<CatalogUses> uses);
@@ -68,6 +70,14 @@ class Catalog {
   const Table* FindTable(TableId id) const { return ObjectAs<Table>(Find(id)); }
   const DatabaseDefinition* FindDatabase(ObjectId id) const;
   const DatabaseDefinition* FindDatabase(std::string_view name) const;
+
+  // Whether roles and comments are part of this version. If not, it lacks them until
+  // WithLegacyRows() adds them (legacy_rows.h).
+  bool holds_roles() const { return Find(kBuiltInOwner) != nullptr; }
+  std::vector<const Role*> roles() const;  // Without the built-in owner.
+  const Role* FindRole(std::string_view name) const;
+  const Role* FindRole(const RoleReference& role) const;
+  RoleReference ReferenceTo(const Role& role) const;
 
   struct Reference {
     const Table* table;  // The referencing table.

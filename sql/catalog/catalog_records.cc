@@ -153,6 +153,15 @@ void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
   out->set_value(setting.value);
 }
 
+void Encode(const std::vector<Grant>& grants, proto::Privileges* out) {
+  for (const Grant& grant : grants) {
+    proto::Privileges::Grant* const out_grant = out->add_grants();
+    out_grant->set_grantee(grant.grantee.value());
+    out_grant->set_grantor(grant.grantor.value());
+    out_grant->set_rights(grant.rights);
+  }
+}
+
 void EncodeBody(const Table& table, proto::Table* out) {
   for (const Column& column : table.columns) Encode(column, out->add_columns());
   for (const Index& index : table.indexes) Encode(index, table, out->add_indexes());
@@ -183,7 +192,9 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   out->set_name(object.name);
   out->set_kind(static_cast<uint32_t>(object.kind));
   if (object.database != kInitialDatabase) out->set_database(object.database.value());
-  out->set_owner(object.owner);
+  out->set_owner(object.owner.name);
+  out->set_owner_id(object.owner.id.value());
+  if (object.privileges) Encode(*object.privileges, out->mutable_privileges());
   out->set_revision(object.revision);
   if (const auto* const table = object.As<Table>()) {
     EncodeBody(*table, out);
@@ -192,6 +203,9 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
+  } else if (const auto* const role = object.As<Role>()) {
+    out->mutable_role()->set_can_login(role->can_login);
+    out->mutable_role()->set_verifier(role->verifier);
   }
 }
 
@@ -399,14 +413,22 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kDatabase));
-  return Object{.id = ObjectId(in.id()),
-                .schema = in.schema(),
-                .name = in.name(),
-                .kind = kind,
-                .database = in.has_database() ? ObjectId(in.database()) : kInitialDatabase,
-                .owner = in.owner(),
-                .revision = in.revision()};
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kRole));
+  Object head{.id = ObjectId(in.id()),
+              .schema = in.schema(),
+              .name = in.name(),
+              .kind = kind,
+              .database = in.has_database() ? ObjectId(in.database()) : kInitialDatabase,
+              .owner = {ObjectId(in.owner_id()), in.owner()},
+              .revision = in.revision()};
+  if (in.has_privileges()) {
+    std::vector<Grant>& grants = head.privileges.emplace();
+    for (const proto::Privileges::Grant& grant : in.privileges().grants()) {
+      grants.push_back({ObjectId(grant.grantee()), ObjectId(grant.grantor()), grant.rights()});
+    }
+  }
+  for (const proto::Comment& comment : in.comments()) head.comments[comment.key()] = comment.text();
+  return head;
 }
 
 absl::StatusOr<Table> Decode(const proto::Table& in) {
@@ -424,6 +446,17 @@ absl::StatusOr<proto::Table> ParseRecord(absl::string_view bytes) {
 }  // namespace
 
 std::string EncodeObject(const Object& object) {
+  proto::Table out;
+  EncodeRecord(object, &out);
+  for (const auto& [key, text] : object.comments) {
+    proto::Comment* const comment = out.add_comments();
+    comment->set_key(key);
+    comment->set_text(text);
+  }
+  return out.SerializeAsString();
+}
+
+std::string EncodeDefinition(const Object& object) {
   proto::Table out;
   EncodeRecord(object, &out);
   return out.SerializeAsString();
@@ -445,6 +478,9 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
       database->settings.push_back(
           {setting.role(), setting.every_database(), setting.name(), setting.value()});
     }
+  } else if (auto* const role = object->As<Role>()) {
+    role->can_login = in.role().can_login();
+    role->verifier = in.role().verifier();
   }
   return object;
 }

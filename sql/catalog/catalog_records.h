@@ -18,6 +18,8 @@
 namespace sql {
 
 std::string EncodeObject(const Object& object);
+// Leaves out the comments.
+std::string EncodeDefinition(const Object& object);
 // All decoders here fail with DATA_LOSS for malformed bytes.
 absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes);
 // Also fails for an object of another kind.

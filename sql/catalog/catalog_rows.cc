@@ -113,22 +113,11 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
     if (ids && ids->size() <= kChangesMax) {
       CO_ASSIGN_OR_RETURN(const CatalogChanges changes,
                           co_await ReadDefinitions(reads, *std::move(ids)));
-      co_return std::make_shared<const Catalog>(version, known->objects().With(changes));
+      co_return known->With(version, changes);
     }
   }
   CO_ASSIGN_OR_RETURN(const CatalogChanges objects, co_await ReadAllDefinitions(reads));
   co_return std::make_shared<const Catalog>(version, ObjectSet().With(objects));
-}
-
-Task<absl::StatusOr<std::map<storage::Key, std::string>>> ReadRoleRows(txn::ReadOnly* reads) {
-  std::map<storage::Key, std::string> rows;
-  txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kRoles))};
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-    for (txn::ScannedRow& row : page.rows) rows.emplace(std::move(row.key), std::move(row.value));
-    if (!page.rest) co_return rows;
-    query.range = *page.rest;
-  }
 }
 
 Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction) {
@@ -153,7 +142,7 @@ absl::Status WriteVersion(txn::Transaction* transaction, const CatalogVersion& v
 }
 
 absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
-                             const CatalogChanges& changes) {
+                             const ChangedRecords& changes) {
   if (changes.size() > kChangesMax) return transaction->Delete(ChangeListKey(version));
   std::string record;
   storage::AppendVarint(version, &record);

@@ -19,8 +19,8 @@
 
 namespace sql {
 
-// New rows of SystemRows::kRoles. Nullopt stands for a dropped role.
-using RoleChanges = std::map<storage::Key, std::optional<std::string>>;
+// New records by id. Nullopt stands for a dropped object.
+using ChangedRecords = std::map<ObjectId, std::optional<std::string>>;
 // When the schema lease of each node ends.
 using LeaseEnds = std::map<runtime::NodeId, runtime::Timestamp>;
 
@@ -31,8 +31,6 @@ runtime::Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads);
 // predecessor, only the changed definitions are read. It may be null.
 runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
     txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known);
-runtime::Task<absl::StatusOr<std::map<storage::Key, std::string>>> ReadRoleRows(
-    txn::ReadOnly* reads);
 
 // Locks the version row without wounding its holder. This must be the transaction's last lock.
 runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
@@ -42,7 +40,7 @@ runtime::Task<absl::StatusOr<CatalogVersion>> LockVersionAndLeases(txn::Transact
 // These two require the version row's lock.
 absl::Status WriteVersion(txn::Transaction* transaction, const CatalogVersion& version);
 absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
-                             const CatalogChanges& changes);
+                             const ChangedRecords& changes);
 
 // Locks the row with a node's lease, which other nodes may share, without wounding its holder. The
 // transaction may hold no other lock than that of the version row.

@@ -37,14 +37,8 @@ proto::AnnounceRequest EncodeChange(const Announcement& change) {
     definition->set_id(id.value());
     if (record) definition->set_record(*record);
   }
-  for (const auto& [key, value] : change.roles) {
-    proto::AnnounceRequest::RoleRow* const row = request.add_roles();
-    row->set_key(key);
-    if (value) row->set_value(*value);
-  }
   if (request.ByteSizeLong() > kAnnouncedBytesMax) {
     request.set_abridged(true);
-    request.clear_roles();
     for (auto& definition : *request.mutable_definitions()) definition.clear_record();
   }
   return request;

@@ -6,9 +6,6 @@
 #define SQL_CATALOG_CHANGE_ANNOUNCER_H_
 
 #include <cstdint>
-#include <map>
-#include <optional>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,9 +25,7 @@ namespace sql {
 
 struct Announcement {
   uint64_t version = 0;  // The version that the change writes.
-  // The new records, with nullopt for a dropped object.
-  std::map<TableId, std::optional<std::string>> definitions = {};
-  RoleChanges roles = {};
+  ChangedRecords definitions = {};
   LeaseEnds holders = {};  // As read under the transaction's locks.
   uint64_t id = 0;         // Announce() sets it.
 };

@@ -1,53 +1,57 @@
-// The rows that hold the texts of COMMENT ON. See docs/formats.md, "Catalog".
+// The texts of COMMENT ON, which are in the head of their object (Object::comments).
 //
-// Comments are outside the versioned catalog, because a new version aborts running transactions.
+// An object holds the comments on itself and on its parts, each under a key. An object without a
+// record has no head to write to, so a database holds its comments.
 #ifndef SQL_CATALOG_COMMENTS_H_
 #define SQL_CATALOG_COMMENTS_H_
 
 #include <map>
 #include <string>
+#include <string_view>
 
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
-#include "runtime/task.h"
-#include "sql/catalog/roles_and_comments.h"
-#include "sql/catalog/table.h"
-#include "storage/key_range.h"
-
-namespace txn {
-class ReadOnly;
-}  // namespace txn
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/oids.h"
 
 namespace sql {
 
-// The kind of object that a comment is on, stored as one byte of the key.
+// The first byte of a comment's key. The letters are stored.
 enum class CommentOn : char {
-  kTable = 't',
+  kObject = 't',
   kColumn = 'a',
-  kIndex = 'i',
+  kIndex = 'i',  // An index is known by its name, because TRUNCATE changes its id.
   kConstraint = 'c',
-  kSchema = 's',
-  kDatabase = 'd',
-  kRole = 'r',
+  // Only databases have these.
+  kBuiltInSchema = 's',
+  kUserWithoutRole = 'r',
+  kSystemView = 'v',  // The name is the view's id, a dot, and a key within the view.
 };
 
-// `table` is 0 for a role.
-// An index is known by its name, because TRUNCATE changes its id.
-storage::Key CommentKey(TableId table, CommentOn kind, absl::string_view name = {});
+std::string CommentKey(CommentOn kind = CommentOn::kObject, std::string_view name = {});
 // A column is known by its id, so that it can be renamed.
-storage::Key CommentKey(TableId table, ColumnId column);
-// The comment on a whole object of any kind. A built-in schema has one in each `database`.
-storage::Key CommentKey(const Object& object, TableId database);
+std::string CommentKey(ColumnId column);
 
-// The object and its columns, indexes and constraints, by the keys of their comments.
-std::map<storage::Key, ObjectAddress> CommentableObjects(const Object& object);
+struct CommentPlace {
+  ObjectId holder;
+  std::string key;
+};
+// Returns where the comment on an object or on its part is. A built-in schema has one in each
+// `database`.
+CommentPlace PlaceOfComment(const Object& object, ObjectId database,
+                            std::string key = CommentKey());
+CommentPlace PlaceOfRoleComment(const Catalog& catalog, std::string_view role);
 
-// The first argument of the CommentKey() call that returned `key`.
-TableId CommentedObject(absl::string_view key);
+// These return null if there is no comment. `user` is the session's (kOwnerOid).
+const std::string* FindComment(const Catalog& catalog, const CommentPlace& place);
+const std::string* FindComment(const Catalog& catalog, const ObjectAddress& address,
+                               const std::string& user);
+// Returns the comments in the catalog's database, and those on databases and roles.
+std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const std::string& user);
 
-using CommentRows = std::map<storage::Key, std::string>;
-runtime::Task<absl::StatusOr<CommentRows>> ReadComments(txn::ReadOnly* reads);
+// Erases the comments on parts that the table no longer has.
+void DropOrphanedComments(Table* table);
+// Applies the differences between `before` and `after` to `comments`, except where that differs
+// from `before` too.
+void MergeComments(const Comments& before, const Comments& after, Comments* comments);
 
 }  // namespace sql
 

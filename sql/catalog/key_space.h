@@ -36,12 +36,12 @@ inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
 enum class SystemRows : uint8_t {
   kCatalogVersion = 1,   // A single row with the catalog's version.
-  kTables = 2,           // One row per table.
+  kTables = 2,           // One row per catalog object.
   kTableIds = 3,         // One row per part: the last table id assigned.
   kRemovals = 4,         // Dropped indexes whose entries are still to be deleted.
   kClaims = 5,           // One row per claim on a pending schema change: its expiry time.
-  kRoles = 6,            // One row per role, keyed by name.
-  kComments = 8,         // One row per commented object (comments.h).
+  kRoles = 6,            // One row per role, until the takeover (legacy_rows.h).
+  kComments = 8,         // One row per comment, until the takeover.
   kAdvisoryLocks = 10,   // The holders of advisory locks.
   kAdvisoryLeases = 11,  // The leases that keep advisory locks alive.
   kCatalogChanges = 12,  // The objects that each catalog version changed.

@@ -37,9 +37,8 @@ inline constexpr runtime::Duration kLeaseReach = std::chrono::seconds(1);
 struct LeasedCatalog {
   uint64_t version = 0;
   ObjectSet objects;
-  std::map<storage::Key, std::string> roles;  // All rows of SystemRows::kRoles.
-  runtime::Timestamp from;                    // A timestamp at which this version is in force.
-  bool begins_at_from = false;                // Just before `from`, its predecessor is in force.
+  runtime::Timestamp from;      // A timestamp at which this version is in force.
+  bool begins_at_from = false;  // Just before `from`, its predecessor is in force.
 };
 
 // What a node tells its loops whenever its lease changes.

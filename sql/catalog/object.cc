@@ -21,6 +21,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<ExtensionDefinition>(whole);
     case Object::Kind::kDatabase:
       return CopyOrMake<DatabaseDefinition>(whole);
+    case Object::Kind::kRole:
+      return CopyOrMake<Role>(whole);
     default:
       return CopyOrMake<Table>(whole);
   }

@@ -6,7 +6,9 @@
 #define SQL_CATALOG_OBJECT_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +17,7 @@
 
 namespace sql {
 
-// An object's id is also its PostgreSQL OID, so it must fit in 32 bits for clients.
+// The lower 32 bits of an object's id are its PostgreSQL OID.
 using ObjectId = runtime::StrongId<struct ObjectIdTag, uint64_t>;
 using TableId = ObjectId;
 
@@ -25,6 +27,24 @@ inline constexpr ObjectId kPostgresDatabase = ObjectId(4);
 
 // The name of a temporary schema is this prefix and a number.
 inline constexpr std::string_view kTemporarySchemaPrefix = "pg_temp_";
+
+// A role, or the built-in owner (oids.h) if there is no such role.
+struct RoleReference {
+  ObjectId id = {};
+  // Set instead of `id` for a trusted user without a role, and in a catalog that does not hold its
+  // roles (legacy_rows.h).
+  std::string name = {};
+};
+
+// What one role has granted to another: an aclitem.
+struct Grant {
+  ObjectId grantee;  // 0 for PUBLIC.
+  ObjectId grantor;
+  std::string rights;  // PostgreSQL's letters, each with a star if it may be granted on: "r*w".
+};
+
+// Texts by their keys (comments.h). None is empty.
+using Comments = std::map<std::string, std::string>;
 
 struct Object {
   // The numbers are stored.
@@ -39,15 +59,18 @@ struct Object {
     kSchema,
     kExtension,
     kDatabase,
+    kRole,
   };
 
   ObjectId id;
-  std::string schema = "public";  // Empty for a schema or a database.
+  std::string schema = "public";  // Empty for a schema, a database or a role.
   std::string name;
   Kind kind = Kind::kStored;
   ObjectId database = kInitialDatabase;  // For a database, its own id.
-  std::string owner = {};                // A role's name. If empty, the built-in owner (oids.h).
-  // Changes whenever a transaction changes the definition.
+  RoleReference owner = {};
+  std::optional<std::vector<Grant>> privileges = {};  // If unset, the defaults of the kind.
+  Comments comments = {};                             // On the object and on its parts.
+  // Changes whenever a transaction changes the definition. Comments are not part of that.
   uint64_t revision = 0;
 
   // Returns the object with its body, or null if it is not a T.
@@ -106,6 +129,20 @@ struct DatabaseDefinition : Object {
   bool initial_schema = true;
   std::vector<StoredSetting> settings = {};  // In the order of their creation.
 };
+
+// An account. Roles belong to the whole cluster.
+struct Role : Object {
+  static bool HasKind(Kind kind) { return kind == Kind::kRole; }
+
+  bool can_login = false;
+  // The password's verifier, in the format of ParseScramVerifier(). Empty if there is no password.
+  std::string verifier = {};
+};
+
+// A role may have the OID of another object, so its id has one more bit.
+constexpr ObjectId IdOfRole(uint32_t oid) { return ObjectId(uint64_t{1} << 32 | oid); }
+// The built-in owner. It has no name, and its record marks a catalog that holds its roles.
+inline constexpr ObjectId kBuiltInOwner = IdOfRole(10);
 
 }  // namespace sql
 

@@ -27,6 +27,8 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
   switch (object.kind) {
     case Object::Kind::kDatabase:
       return visit({NameSpace::kDatabase, ObjectId(), "", object.name});
+    case Object::Kind::kRole:
+      return visit({NameSpace::kRole, ObjectId(), "", object.name});
     case Object::Kind::kSchema:
       return visit({NameSpace::kSchema, object.database, "", object.name});
     case Object::Kind::kExtension:

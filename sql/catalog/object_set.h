@@ -23,11 +23,11 @@ namespace sql {
 struct Builtins;
 
 // Objects in different name spaces may have the same name. kIndex leads to the index's table.
-enum class NameSpace : uint8_t { kRelation, kIndex, kType, kSchema, kExtension, kDatabase };
+enum class NameSpace : uint8_t { kRelation, kIndex, kType, kSchema, kExtension, kDatabase, kRole };
 
 struct ObjectName {
   NameSpace space;
-  ObjectId database;        // 0 for a database.
+  ObjectId database;        // 0 for a database or a role.
   std::string_view schema;  // Empty unless it is the name of a relation, an index or a type.
   std::string_view name;
 

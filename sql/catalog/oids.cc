@@ -58,6 +58,31 @@ uint32_t OidOfCheck(const Table& table, size_t check) {
 
 uint32_t OidOfArrayType(const Table& object) { return FirstOwned(object); }
 
+ObjectClass ListingOf(const Object& object) {
+  switch (object.kind) {
+    case Object::Kind::kSchema:
+      return ObjectClass::kSchema;
+    case Object::Kind::kExtension:
+      return ObjectClass::kExtension;
+    case Object::Kind::kDatabase:
+      return ObjectClass::kDatabase;
+    case Object::Kind::kRole:
+      return ObjectClass::kRole;
+    default:
+      return object.is_type() ? ObjectClass::kType : ObjectClass::kRelation;
+  }
+}
+
+uint32_t OidOfRole(const Role* role, const std::string& user) {
+  return role == nullptr || role->name == user ? kOwnerOid : OidOf(*role);
+}
+
+const std::string* NameOfRole(const Catalog& catalog, uint32_t oid, const std::string& user) {
+  if (oid == kOwnerOid) return &user;
+  const Object* const role = catalog.Find(IdOfRole(oid));
+  return role != nullptr && role->name != user ? &role->name : nullptr;
+}
+
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {
   if (const Table* const table = catalog.FindTable(TableId(oid))) return {.table = table};
   const uint32_t number = oid % kIdsPerPart;

@@ -4,8 +4,10 @@
 #ifndef SQL_CATALOG_OIDS_H_
 #define SQL_CATALOG_OIDS_H_
 
+#include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -40,6 +42,35 @@ struct CatalogObject {
 };
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
 
+// The oids of the system catalogs that list objects: pg_description.classoid.
+enum class ObjectClass : uint16_t {
+  kType = 1247,
+  kRelation = 1259,
+  kRole = 1260,
+  kDatabase = 1262,
+  kDefault = 2604,
+  kConstraint = 2606,
+  kSchema = 2615,
+  kRule = 2618,
+  kExtension = 3079,
+};
+
+// Whether comments of this class are in pg_shdescription rather than pg_description.
+inline bool IsShared(ObjectClass kind) {
+  return kind == ObjectClass::kRole || kind == ObjectClass::kDatabase;
+}
+
+struct ObjectAddress {
+  ObjectClass kind = ObjectClass::kRelation;
+  uint32_t oid = 0;
+  uint32_t column = 0;  // 0 means the whole object.
+
+  friend std::strong_ordering operator<=>(const ObjectAddress&, const ObjectAddress&) = default;
+};
+
+// Returns the system catalog that lists the object.
+ObjectClass ListingOf(const Object& object);
+
 // A built-in schema. Catalog::schemas() also has those that users created.
 struct SchemaOid {
   uint32_t oid;
@@ -51,7 +82,11 @@ uint32_t OidOfSchema(absl::string_view name);
 
 // pg_authid: the built-in role that owns every object without a recorded owner. Each session shows
 // it under the name of the session's user.
-inline constexpr uint32_t kOwnerOid = 10;
+inline constexpr uint32_t kOwnerOid = static_cast<uint32_t>(kBuiltInOwner.value());
+// These two translate for a session of `user`. A null role is the built-in one. The name is null
+// for an unknown OID.
+uint32_t OidOfRole(const Role* role, const std::string& user);
+const std::string* NameOfRole(const Catalog& catalog, uint32_t oid, const std::string& user);
 
 }  // namespace sql
 

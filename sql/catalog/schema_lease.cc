@@ -43,7 +43,7 @@ constexpr Duration kGiveBackMin = std::chrono::milliseconds(300);
 struct AnnouncedChange {
   uint64_t version = 0;
   CatalogChanges definitions = {};
-  RoleChanges roles = {};
+  std::set<ObjectId> redefined = {};  // Those that get a new revision.
   bool abridged = false;
   uint64_t arrival = 0;  // Counts the announcements.
   MonotonicTime heard = runtime::Now();
@@ -57,24 +57,16 @@ absl::StatusOr<AnnouncedChange> DecodeChange(const proto::AnnounceRequest& reque
     if (!definition.has_record()) continue;
     ASSIGN_OR_RETURN(object, DecodeObject(definition.record()));
   }
-  for (const proto::AnnounceRequest::RoleRow& row : request.roles()) {
-    change.roles[row.key()] = row.has_value() ? std::optional(row.value()) : std::nullopt;
-  }
   return change;
 }
 
 std::shared_ptr<const LeasedCatalog> CatalogAfter(const LeasedCatalog& before,
                                                   const AnnouncedChange& change, Timestamp at) {
-  LeasedCatalog after{.version = change.version,
-                      .objects = before.objects.With(change.definitions),
-                      .roles = before.roles,
-                      .from = at,
-                      .begins_at_from = true};
-  for (const auto& [key, value] : change.roles) {
-    after.roles.erase(key);
-    if (value) after.roles.emplace(key, *value);
-  }
-  return std::make_shared<const LeasedCatalog>(std::move(after));
+  return std::make_shared<const LeasedCatalog>(
+      LeasedCatalog{.version = change.version,
+                    .objects = before.objects.With(change.definitions),
+                    .from = at,
+                    .begins_at_from = true});
 }
 
 Task<Timestamp> DrainLoop(std::shared_ptr<LoopLease> loop,
@@ -229,11 +221,8 @@ Task<absl::StatusOr<std::shared_ptr<const LeasedCatalog>>> SchemaLease::Holder::
   if (catalog_ != nullptr) known = std::make_shared<Catalog>(catalog_->version, catalog_->objects);
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> read,
                       co_await ReadCatalog(reads.get(), version.version, std::move(known)));
-  CO_ASSIGN_OR_RETURN(auto roles, co_await ReadRoleRows(reads.get()));
-  co_return std::make_shared<const LeasedCatalog>(LeasedCatalog{.version = version.version,
-                                                                .objects = read->objects(),
-                                                                .roles = std::move(roles),
-                                                                .from = timestamp});
+  co_return std::make_shared<const LeasedCatalog>(
+      LeasedCatalog{.version = version.version, .objects = read->objects(), .from = timestamp});
 }
 
 Task<void> SchemaLease::Holder::Close() {
@@ -263,8 +252,14 @@ Task<absl::StatusOr<proto::AnnounceReply>> SchemaLease::Holder::Announce(
     proto::AnnounceRequest request) {
   if (inherited_ == Timestamp::Max()) co_return absl::UnavailableError("the node is starting");
   CO_ASSIGN_OR_RETURN(AnnouncedChange change, DecodeChange(request));
-  auto objects = std::make_shared<std::set<TableId>>();
-  for (const auto& [id, object] : change.definitions) objects->insert(id);
+  for (const auto& [id, object] : change.definitions) {
+    const Object* const old = catalog_ != nullptr ? catalog_->objects.Find(id).get() : nullptr;
+    // A new comment does not hold up the commits that use its object.
+    if (old == nullptr || object == nullptr || old->revision != object->revision) {
+      change.redefined.insert(id);
+    }
+  }
+  const auto objects = std::make_shared<const std::set<TableId>>(change.redefined);
   change.arrival = ++arrivals_;
   announced_.try_emplace(request.change(), std::move(change));
   Advance();
@@ -320,7 +315,7 @@ void SchemaLease::Holder::Publish() {
                    .patient_until = MonotonicTime::Max()};
   if (!truetime_.TimeSafe()) state.passed = Timestamp::Min();
   for (const auto& [id, change] : announced_) {
-    for (const auto& [object, definition] : change.definitions) state.changing.insert(object);
+    state.changing.insert(change.redefined.begin(), change.redefined.end());
     state.patient_until = std::min(state.patient_until, change.heard + Patience());
   }
   for (size_t i = 1; i < loops_.size(); ++i) {

@@ -65,7 +65,7 @@ class VersionedCatalog::Core {
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
   Task<absl::StatusOr<CatalogLease>> ReadNewest();
-  Task<absl::StatusOr<std::optional<std::string>>> NewestRoleRow(storage::Key key);
+  Task<absl::StatusOr<std::optional<LegacyRows>>> NewestLegacyRows(std::optional<std::string> role);
   ChangeAnnouncer& announcer() { return announcer_; }
   Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(Timestamp timestamp);
   uint64_t NewDraftVersion() {
@@ -207,17 +207,14 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::ReadNewest() {
   co_return co_await Read(txn::ReadBound::Strong());
 }
 
-Task<absl::StatusOr<std::optional<std::string>>> VersionedCatalog::Core::NewestRoleRow(
-    storage::Key key) {
-  co_await lease_->AwaitOutcomes();
-  if (lease_->IsCurrent()) {
-    const std::map<storage::Key, std::string>& roles = lease_->state().catalog->roles;
-    const auto found = roles.find(key);
-    co_return found == roles.end() ? std::nullopt : std::optional(found->second);
-  }
+Task<absl::StatusOr<std::optional<LegacyRows>>> VersionedCatalog::Core::NewestLegacyRows(
+    std::optional<std::string> role) {
+  if (lease_->IsCurrent() && CatalogOf(*lease_->terms().front())->holds_roles())
+    co_return std::nullopt;
+  // A takeover is final, so an older catalog can tell as well.
+  if (newest_.catalog != nullptr && newest_.catalog->holds_roles()) co_return std::nullopt;
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await reads->Get({key}));
-  co_return std::move(values.front());
+  co_return co_await ReadLegacyRows(reads.get(), std::move(role));
 }
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
@@ -322,8 +319,9 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_
 std::optional<CommitLease> VersionedCatalog::LeaseCommit(const LoopLease::ObjectIds& objects) {
   return core_->LeaseCommit(objects);
 }
-Task<absl::StatusOr<std::optional<std::string>>> VersionedCatalog::NewestRoleRow(storage::Key key) {
-  return core_->NewestRoleRow(std::move(key));
+Task<absl::StatusOr<std::optional<LegacyRows>>> VersionedCatalog::NewestLegacyRows(
+    std::optional<std::string> role) {
+  return core_->NewestLegacyRows(std::move(role));
 }
 ChangeAnnouncer& VersionedCatalog::announcer() { return core_->announcer(); }
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::At(Timestamp timestamp) {
@@ -333,5 +331,29 @@ uint64_t VersionedCatalog::NewDraftVersion() { return core_->NewDraftVersion(); 
 truetime::TrueTime& VersionedCatalog::truetime() { return core_->truetime(); }
 runtime::World& VersionedCatalog::world() { return core_->world(); }
 Task<void> VersionedCatalog::Close() { return core_->Close(); }
+
+Task<absl::StatusOr<std::optional<Role>>> VersionedCatalog::NewestRole(std::string name) {
+  CO_ASSIGN_OR_RETURN(const std::optional<LegacyRows> rows, co_await NewestLegacyRows(name));
+  CatalogLease newest;
+  if (rows) {
+    CO_ASSIGN_OR_RETURN(newest.catalog, WithLegacyRows(Catalog(0, {}), *rows));
+  } else {
+    CO_ASSIGN_OR_RETURN(newest, co_await Newest());
+  }
+  const Role* const role = newest.catalog->FindRole(name);
+  co_return role != nullptr ? std::optional(*role) : std::nullopt;
+}
+
+Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::WithNewestRolesAndComments(
+    std::shared_ptr<const Catalog> catalog) {
+  CO_ASSIGN_OR_RETURN(std::optional<LegacyRows> rows, co_await NewestLegacyRows());
+  if (!rows) {
+    CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await Newest());
+    if (newest.catalog->version() == catalog->version()) co_return catalog;
+    rows.emplace();
+    for (const Object* object : newest.catalog->objects().Listed()) AddLegacyRows(*object, &*rows);
+  }
+  co_return WithLegacyRows(*catalog, *rows);
+}
 
 }  // namespace sql

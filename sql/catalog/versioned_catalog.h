@@ -21,6 +21,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/legacy_rows.h"
 #include "sql/catalog/loop_lease.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -74,8 +75,14 @@ class VersionedCatalog {
   // Like Newest(), but `through` is a timestamp for a strong snapshot, and no change can revoke it.
   runtime::Task<absl::StatusOr<CatalogLease>> ReadNewest();
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(runtime::Timestamp timestamp);
-  // Returns the newest value of a row of SystemRows::kRoles, which the node's lease covers too.
-  runtime::Task<absl::StatusOr<std::optional<std::string>>> NewestRoleRow(storage::Key key);
+  // Returns nullopt if there is no such role. Under the schema lease it sends no message.
+  runtime::Task<absl::StatusOr<std::optional<Role>>> NewestRole(std::string name);
+  // Reads the legacy rows, or those of one role. Returns nullopt if Newest() holds the roles.
+  runtime::Task<absl::StatusOr<std::optional<LegacyRows>>> NewestLegacyRows(
+      std::optional<std::string> role = {});
+  // Returns `catalog` with the roles and comments of the present.
+  runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> WithNewestRolesAndComments(
+      std::shared_ptr<const Catalog> catalog);
 
   ChangeAnnouncer& announcer();
   // Returns a version number for an uncommitted catalog. No other catalog on this loop has it.

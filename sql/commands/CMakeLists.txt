@@ -16,10 +16,8 @@ add_floor(
     do_block.cc
     explain.cc
     listen_notify.cc
-    schema/comment.cc
     schema/maintenance.cc
     schema/on_commit.cc
-    schema/roles.cc
     schema/schema_change.cc
     schema/table_lock.cc
     set_constraints.cc

@@ -12,10 +12,8 @@
 #include "sql/commands/do_block.h"
 #include "sql/commands/explain.h"
 #include "sql/commands/listen_notify.h"
-#include "sql/commands/schema/comment.h"
 #include "sql/commands/schema/maintenance.h"
 #include "sql/commands/schema/on_commit.h"
-#include "sql/commands/schema/roles.h"
 #include "sql/commands/schema/schema_change.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/commands/set_constraints.h"
@@ -69,16 +67,6 @@ class CommandTable {
             .describe = &DescribeSchemaChange,
             .writes = change.tag,
             .refused_in_block = change.refused_in_block ? change.tag : absl::string_view()};
-  }
-  Command operator()(const syntax::Comment&) const {
-    return {.run = &RunComment, .writes = "COMMENT"};
-  }
-  Command operator()(const syntax::ChangeRole& change) const {
-    return {.run = &RunChangeRole,
-            .writes = change.create ? syntax::kCreateRole : syntax::kAlterRole};
-  }
-  Command operator()(const syntax::DropRole&) const {
-    return {.run = &RunDropRole, .writes = syntax::kDropRole};
   }
   Command operator()(const syntax::Maintenance& command) const {
     return {.run = &RunMaintenance, .refused_in_block = command.refused_in_block};

@@ -5,6 +5,7 @@ add_floor(
     alter_column.cc
     alter_hints.cc
     columns.cc
+    comment.cc
     constraints.cc
     create_table.cc
     dependencies.cc

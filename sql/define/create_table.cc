@@ -140,7 +140,7 @@ class TableCopier {
         ASSIGN_OR_RETURN(copy.generation.text,
                          ExpressionText(*editor_, source_, column.generation));
       }
-      CopyComment(CommentKey(source_.id, column.id), CommentKey(table_->id, copy.id));
+      CopyComment(CommentKey(column.id), CommentKey(copy.id));
     }
     return absl::OkStatus();
   }
@@ -158,8 +158,8 @@ class TableCopier {
       ASSIGN_OR_RETURN(StoredExpression copy,
                        StoreExpression(*editor_, text, table_, kBooleanType));
       table_->checks.push_back({check.name, std::move(copy.definition), check.no_inherit});
-      CopyComment(CommentKey(source_.id, CommentOn::kConstraint, check.name),
-                  CommentKey(table_->id, CommentOn::kConstraint, check.name));
+      CopyComment(CommentKey(CommentOn::kConstraint, check.name),
+                  CommentKey(CommentOn::kConstraint, check.name));
     }
     return absl::OkStatus();
   }
@@ -183,13 +183,16 @@ class TableCopier {
   absl::Status Copy(const Index& index) const {
     if (!like_.indexes) return absl::OkStatus();
     ASSIGN_OR_RETURN(const std::string name, CopyIndex(source_, index, table_, editor_));
-    CopyComment(CommentKey(source_.id, CommentOn::kIndex, index.name),
-                CommentKey(table_->id, CommentOn::kIndex, name));
+    CopyComment(CommentKey(CommentOn::kIndex, index.name), CommentKey(CommentOn::kIndex, name));
     return absl::OkStatus();
   }
 
-  void CopyComment(const storage::Key& from, const storage::Key& to) const {
-    if (like_.comments) editor_->result().copied_comments.emplace_back(from, to);
+  void CopyComment(const std::string& from, const std::string& to) const {
+    if (!like_.comments) return;
+    const CommentPlace place = PlaceOfComment(source_, source_.database, from);
+    if (const std::string* const text = FindComment(editor_->original(), place)) {
+      table_->comments[to] = *text;
+    }
   }
 
   const syntax::LikeClause& like_;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
+#include "sql/catalog/comments.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
@@ -81,6 +82,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
   for (Table* table : editor.Changed()) {
     RETURN_IF_ERROR(AssignOids(context, table));
+    DropOrphanedComments(table);
     NoteFeatureOfLevel2(*table, &editor);
   }
   editor.result().changes = editor.Changes();

@@ -55,6 +55,8 @@ struct RowWork {
 
 struct SchemaEdit {
   CatalogChanges changes;
+  // Objects of which only the comments change. They keep their revisions.
+  CatalogChanges annotations = {};
   std::vector<RowWork> row_work = {};
 
   // Fills an empty table or materialized view from a query.
@@ -69,10 +71,6 @@ struct SchemaEdit {
   // The dedicated shards of a new table, and the placement of a table's shards.
   std::vector<storage::KeyRange> new_shards = {};
   std::optional<std::pair<TableId, TablePlacement>> placement = {};
-  // Comments to copy from the first key to the second, before those of dropped objects are deleted.
-  std::vector<std::pair<storage::Key, storage::Key>> copied_comments = {};
-  // Roles that the statement names. It must fail with 42704 if one does not exist.
-  std::vector<std::string> required_roles = {};
   std::vector<ErrorReport> notices = {};
   // If not empty, names something in `changes` that nodes of level 1 would get wrong.
   std::string feature_of_level_2 = {};
@@ -94,6 +92,7 @@ struct EditContext {
   std::vector<std::string> database_aliases = {};
   // Checks the setting that the statement names, and returns the name and the value to store.
   std::function<absl::StatusOr<StoredSetting>(const syntax::AlterDefaults&)> check_setting = {};
+  std::string verifier = {};  // The verifier of the password that the statement sets.
 };
 
 // `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/types/type_definition.h"
 
 namespace sql::define {
 
@@ -47,14 +49,26 @@ std::vector<const T*> Editor::WithEdits(std::vector<const T*> listed,
   return listed;
 }
 
-std::vector<const Table*> Editor::DatabaseObjects() const {
-  return WithEdits(original().database_objects(), [](const Table&) { return true; });
-}
-
 std::vector<const Table*> Editor::UsersOf(ObjectId id) const {
   return WithEdits(
       original().objects().Listed<Table>(ObjectSet::List::UsersOf(id)),
       [id](const Table& table) { return std::ranges::count(table.UsedObjects(), id) > 0; });
+}
+
+std::vector<const Table*> Editor::UsersOfType(ObjectId id) const {
+  const auto contains_type = [id](const Column& column) {
+    return UsesType(column.type, static_cast<uint32_t>(id.value()));
+  };
+  std::vector<const Table*> users;
+  std::set<ObjectId> seen;
+  for (size_t next = 0; next <= users.size(); ++next) {
+    for (const Table* user : UsersOf(next == 0 ? id : users[next - 1]->id)) {
+      if (std::ranges::any_of(user->columns, contains_type) && seen.insert(user->id).second) {
+        users.push_back(user);
+      }
+    }
+  }
+  return users;
 }
 
 std::vector<const Object*> Editor::ObjectsIn(const std::string& schema) const {
@@ -82,16 +96,21 @@ CatalogChanges Editor::Changes() const {
   return changes;
 }
 
+Object* Editor::Add(Object head) {
+  std::shared_ptr<Object>& added = edited_[head.id];
+  added = NewObject(std::move(head));
+  return added.get();
+}
+
 absl::StatusOr<Object*> Editor::CreateObject(Object::Kind kind, std::string schema,
                                              std::string name, bool own_shards) {
   ASSIGN_OR_RETURN(const ObjectId id, context_.new_id(own_shards));
-  edited_[id] = NewObject({.id = id,
-                           .schema = std::move(schema),
-                           .name = std::move(name),
-                           .kind = kind,
-                           .database = original().scope().database,
-                           .owner = session().user()});
-  return edited_[id].get();
+  return Add({.id = id,
+              .schema = std::move(schema),
+              .name = std::move(name),
+              .kind = kind,
+              .database = original().scope().database,
+              .owner = ReferenceToUser(session().user())});
 }
 
 absl::StatusOr<Table*> Editor::Create(Object::Kind kind, std::string schema, std::string name,
@@ -123,9 +142,16 @@ Object* Editor::EditObject(ObjectId id) {
   return copy.get();
 }
 
-void Editor::SetOwner(const syntax::RoleName& role, Object* object) {
-  object->owner = role.empty() ? session().user() : role;
-  if (object->owner != session().user()) result_.required_roles.push_back(role);
+RoleReference Editor::ReferenceToUser(const std::string& name) const {
+  const Role* const role = original().FindRole(name);
+  return role != nullptr ? original().ReferenceTo(*role) : RoleReference{.name = name};
+}
+
+absl::Status Editor::SetOwner(const syntax::RoleName& role, Object* object) {
+  const std::string& name = role.empty() ? session().user() : role;
+  RETURN_IF_ERROR(RequireRole(name, session()));
+  object->owner = ReferenceToUser(name);
+  return absl::OkStatus();
 }
 
 void Editor::Notice(std::string message, std::string detail) {

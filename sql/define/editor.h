@@ -40,10 +40,10 @@ class Editor {
   const Table* Find(TableId id) const { return ObjectAs<Table>(FindObject(id)); }
   // Finds a relation or an index.
   CatalogObject FindRelation(const std::string& schema, const std::string& name) const;
-  // The relations and types of the session's database. This reads them all, so prefer the next two.
-  std::vector<const Table*> DatabaseObjects() const;
   // The relations and types that have the object among their UsedObjects().
   std::vector<const Table*> UsersOf(ObjectId id) const;
+  // Those with a column whose type is or contains the type that the object defines.
+  std::vector<const Table*> UsersOfType(ObjectId id) const;
   // The relations, types and extensions of a schema.
   std::vector<const Object*> ObjectsIn(const std::string& schema) const;
   // The relations and types that were created or edited, and not removed.
@@ -53,6 +53,8 @@ class Editor {
 
   // --- Changes ---
 
+  // Adds an object with this head and an empty body.
+  Object* Add(Object head);
   // Creates an object in the session's database, owned by its user.
   absl::StatusOr<Object*> CreateObject(Object::Kind kind, std::string schema, std::string name,
                                        bool own_shards = false);
@@ -67,7 +69,7 @@ class Editor {
     return EditObject(id)->As<T>();
   }
   void Remove(TableId id) { removed_.insert(id); }
-  void SetOwner(const syntax::RoleName& role, Object* object);
+  absl::Status SetOwner(const syntax::RoleName& role, Object* object);
 
   // The row work that cannot be derived from the definitions (row_work.h).
   RowWork& WorkOn(TableId table) { return work_.try_emplace(table, RowWork{table}).first->second; }
@@ -80,6 +82,7 @@ class Editor {
 
  private:
   Object* EditObject(ObjectId id);
+  RoleReference ReferenceToUser(const std::string& name) const;
   // Updates a list from the original catalog. `belongs` selects the edited objects for it.
   template <typename T, typename Belongs>
   std::vector<const T*> WithEdits(std::vector<const T*> listed, const Belongs& belongs) const;

@@ -7,10 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
-#include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/define/columns.h"
-#include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 
@@ -24,33 +22,6 @@ absl::StatusOr<const Table*> RequireOfKind(const syntax::Name& name, bool index,
   if ((found.index != nullptr) == index) return found.table;
   return SqlError(sqlstate::kWrongObjectType,
                   absl::StrCat("\"", name.back(), "\" is not ", index ? "an index" : "a table"));
-}
-
-syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
-  using Kind = syntax::Comment::Kind;
-  switch (kind) {
-    case Kind::kDomainConstraint:
-    case Kind::kDomain:
-      return syntax::ObjectKind::kDomain;
-    case Kind::kIndex:
-      return syntax::ObjectKind::kIndex;
-    case Kind::kView:
-      return syntax::ObjectKind::kView;
-    case Kind::kMaterializedView:
-      return syntax::ObjectKind::kMaterializedView;
-    case Kind::kSequence:
-      return syntax::ObjectKind::kSequence;
-    case Kind::kType:
-      return syntax::ObjectKind::kType;
-    case Kind::kSchema:
-      return syntax::ObjectKind::kSchema;
-    case Kind::kExtension:
-      return syntax::ObjectKind::kExtension;
-    case Kind::kDatabase:
-      return syntax::ObjectKind::kDatabase;
-    default:
-      return syntax::ObjectKind::kTable;
-  }
 }
 
 absl::Status MissingFromTable(absl::string_view kind, absl::string_view name, const Table& table) {
@@ -71,44 +42,6 @@ absl::Status CheckAnalyzedColumns(const syntax::Maintenance::Target& target, con
 }
 
 }  // namespace
-
-absl::StatusOr<storage::Key> FindCommentKey(const syntax::Comment& comment,
-                                            const SessionFacts& session) {
-  using Kind = syntax::Comment::Kind;
-  if (comment.kind == Kind::kRole) return CommentKey(TableId(0), CommentOn::kRole, comment.name);
-  const Catalog& catalog = session.catalog();
-  const TableId database = catalog.scope().database;
-  // The session may know its database under an alias.
-  if (comment.kind == Kind::kDatabase && comment.name == session.database() &&
-      database == kInitialDatabase) {
-    return CommentKey(*catalog.Find(database), database);
-  }
-  const EditContext context{&catalog, &session};
-  const syntax::ObjectKind kind = CommentedKind(comment.kind);
-  const define::Editor editor(&context);
-  const syntax::Name name =
-      comment.relation.empty() ? syntax::Name{comment.name} : comment.relation;
-  if (!define::IsInSchema(kind)) {
-    ASSIGN_OR_RETURN(const Object* const named,
-                     define::ResolveUnqualified(editor, kind, name.back()));
-    return CommentKey(*named, database);
-  }
-  ASSIGN_OR_RETURN(const CatalogObject found, define::Resolve(editor, kind, name));
-  const Table& object = *found.table;
-  if (comment.kind == Kind::kColumn && found.index == nullptr) {
-    ASSIGN_OR_RETURN(const size_t column, define::RequireColumn(object, comment.name));
-    return CommentKey(object.id, object.columns[column].id);
-  }
-  RETURN_IF_ERROR(define::CheckKind(found, kind));
-  if (found.index != nullptr) return CommentKey(object.id, CommentOn::kIndex, found.index->name);
-  if (comment.kind != Kind::kConstraint && comment.kind != Kind::kDomainConstraint) {
-    return CommentKey(object, database);
-  }
-  if (!define::HasConstraint(object, comment.name)) {
-    return MissingFromTable("constraint", comment.name, object);
-  }
-  return CommentKey(object.id, CommentOn::kConstraint, comment.name);
-}
 
 absl::Status CheckMaintenanceTarget(const syntax::Maintenance::Target& target,
                                     const SessionFacts& session) {

@@ -126,8 +126,7 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
                                                  : RenameDatabase(rename->to, object, editor);
   }
   if (const auto* const set = std::get_if<AlterTable::SetOwner>(&action)) {
-    editor->SetOwner(set->owner, object);
-    return absl::OkStatus();
+    return editor->SetOwner(set->owner, object);
   }
   ASSIGN_OR_RETURN(object->schema,
                    TargetSchema(*editor, std::get<AlterTable::SetSchema>(action), *object));
@@ -142,8 +141,7 @@ absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
                           free);
   }
   ASSIGN_OR_RETURN(Object* const schema, editor->CreateObject(Object::Kind::kSchema, "", name));
-  editor->SetOwner(written.owner, schema);
-  return absl::OkStatus();
+  return editor->SetOwner(written.owner, schema);
 }
 
 absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor) {
@@ -151,14 +149,18 @@ absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor) {
   RemoveObject(object, editor);
   ASSIGN_OR_RETURN(Object* const schema,
                    editor->CreateObject(Object::Kind::kSchema, "", object.name));
-  editor->result().copied_comments.emplace_back(CommentKey(object, schema->database),
-                                                CommentKey(*schema, schema->database));
+  const CommentPlace place = PlaceOfComment(object, schema->database);
+  if (const std::string* const text = FindComment(editor->original(), place)) {
+    schema->comments[CommentKey()] = *text;
+  }
   return schema;
 }
 
 void RemoveObject(const Object& object, Editor* editor) {
   if (IsInitialSchema(object)) {
-    editor->Edit<DatabaseDefinition>(editor->original().scope().database)->initial_schema = false;
+    auto* const database = editor->Edit<DatabaseDefinition>(editor->original().scope().database);
+    database->initial_schema = false;
+    database->comments.erase(PlaceOfComment(object, database->id).key);
   } else {
     editor->Remove(object.id);
   }
@@ -171,7 +173,7 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
   database->database = database->id;
   for (const syntax::StorageParameter& option : written.options) {
     if (option.name == "owner") {
-      editor->SetOwner(option.value, database);
+      RETURN_IF_ERROR(editor->SetOwner(option.value, database));
     } else {
       RETURN_IF_ERROR(CheckDatabaseOption(option));
     }

@@ -36,10 +36,9 @@ absl::Status MoveIfFree(const std::string& schema, const std::string& name, Tabl
   return absl::OkStatus();
 }
 
-void MoveComment(const Table& table, CommentOn kind, const std::string& from, const std::string& to,
-                 Editor* editor) {
-  editor->result().copied_comments.emplace_back(CommentKey(table.id, kind, from),
-                                                CommentKey(table.id, kind, to));
+void MoveComment(CommentOn kind, const std::string& from, const std::string& to, Table* table) {
+  Comments::node_type comment = table->comments.extract(CommentKey(kind, from));
+  if (!comment.empty()) table->comments[CommentKey(kind, to)] = std::move(comment.mapped());
 }
 
 template <typename T>
@@ -83,7 +82,7 @@ absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* ed
 }
 
 absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor) {
-  editor->SetOwner(action.owner, table);
+  RETURN_IF_ERROR(editor->SetOwner(action.owner, table));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
     editor->Edit(owned->id)->owner = table->owner;
   }
@@ -105,9 +104,9 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
   RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, to));
   if (table->FindIndex(from)->constraint) {
     RETURN_IF_ERROR(CheckConstraintNameFree(*table, to));
-    MoveComment(*table, CommentOn::kConstraint, from, to, editor);
+    MoveComment(CommentOn::kConstraint, from, to, table);
   }
-  MoveComment(*table, CommentOn::kIndex, from, to, editor);
+  MoveComment(CommentOn::kIndex, from, to, table);
   RenameIn(&table->indexes, from, to);
   return absl::OkStatus();
 }
@@ -122,7 +121,7 @@ absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Edi
       !RenameIn(&table->foreign_keys, action.from, action.to)) {
     return RenameIndex(action.from, action.to, table, editor);
   }
-  MoveComment(*table, CommentOn::kConstraint, action.from, action.to, editor);
+  MoveComment(CommentOn::kConstraint, action.from, action.to, table);
   return absl::OkStatus();
 }
 

@@ -1,14 +1,70 @@
-// The stored defaults of settings, and the names of roles in the catalog. The session changes the
-// roles themselves, which are not part of the catalog.
+// CREATE, ALTER and DROP ROLE, and the stored defaults of settings for roles and databases.
 #include <algorithm>
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/catalog/key_space.h"
 #include "sql/define/commands.h"
+#include "sql/define/errors.h"
 #include "sql/define/names.h"
 
 namespace sql::define {
 namespace {
+
+absl::Status CheckRoleNameFree(const Editor& editor, const std::string& name) {
+  if (name.starts_with("pg_") || name == "public" || name == "none") {
+    return Error(sqlstate::kReservedName, "role name ", Quoted(name), " is reserved");
+  }
+  if (editor.original().FindRole(name) == nullptr) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateObject, "role ", Quoted(name), " already exists");
+}
+
+// A role inherits the comment on a trusted user of its name.
+void AdoptComment(Role* role, Editor* editor) {
+  const CommentPlace place = PlaceOfRoleComment(editor->original(), role->name);
+  if (const std::string* const text = FindComment(editor->original(), place)) {
+    role->comments.try_emplace(CommentKey(), *text);
+    editor->Edit<Object>(place.holder)->comments.erase(place.key);
+  }
+}
+
+absl::StatusOr<Role*> CreateRole(const std::string& name, Editor* editor) {
+  RETURN_IF_ERROR(CheckRoleNameFree(*editor, name));
+  ObjectId id;
+  // An OID must not come back after a DROP ROLE, because objects may still have it as their owner.
+  // Release 0.1.0 numbers its roles from kFirstTableId on, so these lie above.
+  do {
+    ASSIGN_OR_RETURN(const ObjectId unused, editor->context().new_id(/*own_shards=*/false));
+    id = IdOfRole(static_cast<uint32_t>(unused.value()) + kTableIdsEnd);
+  } while (editor->FindObject(id) != nullptr);
+  Role* const role =
+      editor->Add({.id = id, .schema = "", .name = name, .kind = Object::Kind::kRole})->As<Role>();
+  AdoptComment(role, editor);
+  return role;
+}
+
+absl::StatusOr<Role*> EditRole(const std::string& name, Editor* editor) {
+  if (const Role* const role = editor->original().FindRole(name)) {
+    return editor->Edit<Role>(role->id);
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kUndefinedObject,
+       .message = absl::StrCat("role ", Quoted(name), " does not exist"),
+       .hint = "A trusted client can log in without a role. Create the role with CREATE ROLE."});
+}
+
+// Returns the databases that keep defaults of the role, ready for editing.
+std::vector<DatabaseDefinition*> EditKeepersOfDefaults(const std::string& role, Editor* editor) {
+  std::vector<DatabaseDefinition*> keepers;
+  for (const DatabaseDefinition* database : editor->original().databases()) {
+    if (std::ranges::count(database->settings, role, &StoredSetting::role) == 0) continue;
+    keepers.push_back(editor->Edit<DatabaseDefinition>(database->id));
+  }
+  return keepers;
+}
 
 // Returns the database that keeps the defaults. It may be named by an alias.
 absl::StatusOr<const Object*> KeeperOfDefaults(const Editor& editor, const std::string& name) {
@@ -20,7 +76,68 @@ absl::StatusOr<const Object*> KeeperOfDefaults(const Editor& editor, const std::
   return ResolveUnqualified(editor, syntax::ObjectKind::kDatabase, name);
 }
 
+// The edit of the role makes a concurrent DROP ROLE or RENAME conflict. A trusted user gets a role
+// with its first default, so that others can see and drop that default.
+absl::Status EditRoleOfDefault(const std::string& name, bool resets, Editor* editor) {
+  if (name != editor->session().user() || editor->original().FindRole(name) != nullptr) {
+    return EditRole(name, editor).status();
+  }
+  if (resets) return absl::OkStatus();
+  ASSIGN_OR_RETURN(Role* const role, CreateRole(name, editor));
+  role->can_login = true;
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status Apply(const syntax::ChangeRole& written, Editor* editor) {
+  const std::string& name = written.name.empty() ? editor->session().user() : written.name;
+  ASSIGN_OR_RETURN(Role* const role,
+                   written.create ? CreateRole(name, editor) : EditRole(name, editor));
+  if (written.can_login.has_value()) role->can_login = *written.can_login;
+  if (written.password.has_value()) role->verifier = editor->context().verifier;
+  return absl::OkStatus();
+}
+
+absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
+  if (written.from == editor->session().user()) {
+    return Error(sqlstate::kFeatureNotSupported, "session user cannot be renamed");
+  }
+  ASSIGN_OR_RETURN(Role* const role, EditRole(written.from, editor));
+  RETURN_IF_ERROR(CheckRoleNameFree(*editor, written.to));
+  role->name = written.to;
+  AdoptComment(role, editor);
+  for (const Object* object : editor->original().objects().Listed()) {
+    if (object->owner.name != written.from) continue;
+    editor->Edit<Object>(object->id)->owner = editor->original().ReferenceTo(*role);
+  }
+  for (DatabaseDefinition* keeper : EditKeepersOfDefaults(written.from, editor)) {
+    for (StoredSetting& setting : keeper->settings) {
+      if (setting.role == written.from) setting.role = written.to;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The role's objects pass to the built-in owner.
+absl::Status Apply(const syntax::DropRole& written, Editor* editor) {
+  for (const std::string& name : written.names) {
+    if (name.empty() || name == editor->session().user()) {
+      return Error(sqlstate::kObjectInUse, "current user cannot be dropped");
+    }
+    const Role* const role = editor->original().FindRole(name);
+    if (role == nullptr || editor->FindObject(role->id) == nullptr) {
+      RETURN_IF_ERROR(editor->SkipIf(written.if_exists, Error(sqlstate::kUndefinedObject, "role ",
+                                                              Quoted(name), " does not exist")));
+      continue;
+    }
+    editor->Remove(role->id);
+    for (DatabaseDefinition* keeper : EditKeepersOfDefaults(name, editor)) {
+      std::erase_if(keeper->settings, [&](const StoredSetting& one) { return one.role == name; });
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Object* const keeper, KeeperOfDefaults(*editor, written.database));
@@ -28,7 +145,10 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   if (!written.setting.empty()) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
   }
-  if (written.role) setting.role = written.role->empty() ? editor->session().user() : *written.role;
+  if (written.role) {
+    setting.role = written.role->empty() ? editor->session().user() : *written.role;
+    RETURN_IF_ERROR(EditRoleOfDefault(setting.role, written.resets(), editor));
+  }
   setting.every_database = written.database.empty();
   const auto is_named = [&setting](const StoredSetting& other) {
     return other.role == setting.role && other.every_database == setting.every_database &&
@@ -40,22 +160,11 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
     }
     return absl::OkStatus();
   }
+  editor->result().feature_of_level_2 =
+      written.role || written.database.empty() ? "ALTER ROLE ... SET" : "ALTER DATABASE ... SET";
   std::vector<StoredSetting>& settings = editor->Edit<DatabaseDefinition>(keeper->id)->settings;
   const auto old = std::ranges::find_if(settings, is_named);
   (old != settings.end() ? *old : settings.emplace_back()) = setting;
-  return absl::OkStatus();
-}
-
-absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
-  for (const Object* object : editor->original().objects().Listed()) {
-    if (object->owner == written.from) editor->Edit<Object>(object->id)->owner = written.to;
-  }
-  for (const DatabaseDefinition* database : editor->original().databases()) {
-    for (size_t i = 0; i < database->settings.size(); ++i) {
-      if (database->settings[i].role != written.from) continue;
-      editor->Edit<DatabaseDefinition>(database->id)->settings[i].role = written.to;
-    }
-  }
   return absl::OkStatus();
 }
 

@@ -76,7 +76,7 @@ bool IsOfDomain(const Type& type, const Table& domain) {
 // Has every stored column of the domain checked against a condition on VALUE.
 absl::Status ValidateDomain(const Table& domain, const Definition& condition, const char* state,
                             const char* offenders, Editor* editor) {
-  for (const Table* table : editor->DatabaseObjects()) {
+  for (const Table* table : editor->UsersOfType(domain.id)) {
     if (table->kind != Table::Kind::kStored) continue;
     for (const Column& column : table->columns) {
       if (column.hidden || !UsesType(column.type, OidOf(domain))) continue;

@@ -76,7 +76,7 @@ absl::Status RedefineColumn(const Type& type, Column* column) {
 // Returns whether any column changed.
 absl::StatusOr<bool> RedefineColumns(const Type& type, Editor* editor) {
   bool changed = false;
-  for (const Table* user : editor->DatabaseObjects()) {
+  for (const Table* user : editor->UsersOfType(TableId(type.definition->oid))) {
     for (size_t i = 0; i < user->columns.size(); ++i) {
       const Type& old = user->columns[i].type;
       if (!UsesType(old, type.definition->oid) || Redefined(old, type) == old) continue;
@@ -153,8 +153,8 @@ bool HasColumnOfType(const Table& object, TableId type) {
 }
 
 absl::Status RefuseStoredValues(const Editor& editor, const Table& object) {
-  for (const Table* user : editor.DatabaseObjects()) {
-    if (user->is_type() || !HasColumnOfType(*user, object.id)) continue;
+  for (const Table* user : editor.UsersOfType(object.id)) {
+    if (user->is_type()) continue;
     return Error(sqlstate::kFeatureNotSupported, "cannot alter ", NameOf(KindOf(object)), " ",
                  Quoted(object.name), " because a column of ", Quoted(user->name), " uses it");
   }

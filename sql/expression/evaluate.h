@@ -27,7 +27,6 @@ class ArrayCache;  // Defined in array_search.h.
 class Catalog;
 struct ViewRequest;  // Defined in sql/plan/system_view.h.
 class Subqueries;    // Defined in evaluator.h.
-struct RolesAndComments;
 
 // The session state that functions can read. It must outlive the statement.
 class SessionFacts {
@@ -48,9 +47,6 @@ class SessionFacts {
   // Returns a setting as SHOW prints it, or nullopt for an unknown setting.
   virtual std::optional<std::string> Setting(absl::string_view name) const = 0;
   virtual const Catalog& catalog() const = 0;
-  // The session loads these before each statement that needs them (object_lookup.h). Returns null
-  // outside a client's session.
-  virtual const RolesAndComments* roles_and_comments() const { return nullptr; }
 
   // Runs a function that waits. A strict function gets no null argument. These two may be called
   // beside the loop, and fail with 0A000 outside a client's session.

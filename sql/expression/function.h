@@ -163,7 +163,8 @@ enum FunctionTrait : unsigned {
   kRecorded = 1 << 17,      // A replay of the block reuses the result instead of calling again.
   kUnrepeatable = 1 << 18,  // After a call, the statement is not retried, nor the block replayed.
 
-  kReadsRoles = 1 << 24,  // It reads the catalog's roles or comments.
+  kReadsRoles = 1 << 24,   // It reads the catalog's roles or comments.
+  kReadsOwners = 1 << 25,  // It reads only the roles that own objects.
 };
 
 struct Function {

@@ -9,7 +9,6 @@
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/settings/exact_time.h"
-#include "sql/views/comment_views.h"
 
 namespace sql {
 
@@ -53,6 +52,13 @@ runtime::Task<absl::Status> Frame::UseCatalogOfTransaction() {
   co_return absl::OkStatus();
 }
 
+runtime::Task<absl::Status> Frame::UseCatalogWithRoles() {
+  CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog,
+                      co_await transaction_->CatalogWithRoles());
+  UseCatalog(std::move(catalog));
+  co_return absl::OkStatus();
+}
+
 const std::shared_ptr<const Catalog>& Frame::stored_catalog() const {
   const Frame* frame = this;
   while (frame->catalog_ == nullptr && frame->parent_ != nullptr) frame = frame->parent_;
@@ -91,14 +97,6 @@ MemoryLimits Frame::memory_limits() const {
   return {.bytes_max = options.statement_memory_max,
           .workspace = options.workspace,
           .work_mem = settings().effects().work_mem};
-}
-
-runtime::Task<absl::Status> Frame::LoadRolesAndComments() const {
-  const txn::WriteBuffer* const uncommitted = transaction_ ? transaction_->writes() : nullptr;
-  CO_ASSIGN_OR_RETURN(
-      session_.roles_and_comments,
-      co_await ReadRolesAndComments(&session_.database.gateway(), this, uncommitted));
-  co_return absl::OkStatus();
 }
 
 // A plan sees its frame as constant facts, but a body may run statements above it.

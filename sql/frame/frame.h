@@ -70,6 +70,8 @@ class Frame final : public SessionFacts {
   void UseCatalog(std::shared_ptr<const Catalog> catalog);
   // Takes the catalog of transaction().
   runtime::Task<absl::Status> UseCatalogOfTransaction();
+  // Makes sure that this catalog has the roles and comments (SqlTransaction::CatalogWithRoles()).
+  runtime::Task<absl::Status> UseCatalogWithRoles();
   // The catalog without a search path. Null until a statement of the session has used one.
   const std::shared_ptr<const Catalog>& stored_catalog() const;
   // The catalog with the session's database and search path.
@@ -83,7 +85,6 @@ class Frame final : public SessionFacts {
   void Warn(absl::string_view sqlstate, absl::string_view message) const;
 
   MemoryLimits memory_limits() const;
-  runtime::Task<absl::Status> LoadRolesAndComments() const;
 
   // --- The SessionFacts interface ---
 
@@ -100,9 +101,6 @@ class Frame final : public SessionFacts {
     return session_.Setting(name);
   }
   const Catalog& catalog() const override { return *visible_catalog(); }
-  const RolesAndComments* roles_and_comments() const override {
-    return &session_.roles_and_comments;
-  }
   runtime::Task<absl::StatusOr<Datum>> Call(const Function* function, Row arguments) const override;
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
       const ViewRequest* request) const override;

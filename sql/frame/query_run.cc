@@ -57,6 +57,14 @@ absl::Status CheckDatabaseExists(const Frame& frame) {
   return SqlError(sqlstate::kAdminShutdown, "the session's database was dropped");
 }
 
+bool NeedsRoles(const PlannedStatement& plan, const Frame& frame) {
+  if (plan.traits & kReadsRoles) return true;
+  if (!(plan.traits & kReadsOwners) || frame.catalog().holds_roles()) return false;
+  return frame.catalog().objects().FindIn(ObjectSet::List::All(), [&frame](const Object& object) {
+    return !object.owner.name.empty() && object.owner.name != frame.user();
+  }) != nullptr;
+}
+
 }  // namespace
 
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
@@ -95,8 +103,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     run->frame_.HideWritesFromCallers();
     if (plan.needs_read_point) run->frame_.read_point_ = transaction.TakeReadPoint();
   }
-  if (plan.traits & kReadsRoles) {
-    CO_RETURN_IF_ERROR(co_await run->frame_.LoadRolesAndComments());
+  if (NeedsRoles(plan, run->frame_)) {
+    CO_RETURN_IF_ERROR(co_await run->frame_.UseCatalogWithRoles());
   }
   if (plan.single_read && !session.block.open()) {
     transaction.ExpectOneRead();
@@ -137,7 +145,8 @@ void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
   frame_.parent_ = caller;
   frame_.depth_ = caller->depth_;
   frame_.statement_ = caller->statement_;
-  frame_.catalog_ = caller->stored_catalog();
+  // The caller's catalog may lack the roles.
+  if (!(plan_->traits & (kReadsRoles | kReadsOwners))) frame_.catalog_ = caller->stored_catalog();
   frame_.notices_ = caller->notices_;
 }
 

@@ -13,7 +13,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
-#include "sql/catalog/roles_and_comments.h"
 #include "sql/coordination/held_locks.h"
 #include "sql/frame/command_runner.h"
 #include "sql/frame/replayer.h"
@@ -76,7 +75,6 @@ struct SessionState {
   StepInputs inputs{database.world().random().Fork()};
   SessionChannels channels{&database.coordination().notifications(),
                            database.world().node().value(), scope.database()};
-  RolesAndComments roles_and_comments;
 
   // The client's current request. Inner statements add to it, and only the Session resets it.
   struct Request {

@@ -7,7 +7,6 @@
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
@@ -152,13 +151,13 @@ void Migration::Apply(const SchemaStep& step) {
   CatalogChanges changes = step.changes;
   AddUnchanged(*step.before, step.affected, &changes);
   catalog_.Change(changes);
+  catalog_.Annotate(step.edit.annotations);
 }
 
 Task<absl::Status> Migration::Execute(const SchemaStep* step, RowJobContext context,
                                       size_t online_rows) {
   CO_RETURN_IF_ERROR(co_await CreateShards(step));
   CO_RETURN_IF_ERROR(co_await WorkOnRows(step, &context, online_rows));
-  CO_RETURN_IF_ERROR(co_await UpdateComments(step));
   co_return RecordRemovals(*step);
 }
 
@@ -265,25 +264,6 @@ absl::Status Migration::RecordRemovals(const SchemaStep& step) {
     }
   }
   return absl::OkStatus();
-}
-
-// --- Comments ---
-
-Task<absl::Status> Migration::UpdateComments(const SchemaStep* step) {
-  for (const auto& [from, to] : step->edit.copied_comments) {
-    CO_ASSIGN_OR_RETURN(const txn::Values text, co_await rows_.Get({from}, RowLock::kShared));
-    if (text.front()) CO_RETURN_IF_ERROR(rows_.Put(to, *text.front()));
-  }
-  for (const auto& [id, object] : step->changes) {
-    const Object* const old = step->before->Find(id);
-    if (old == nullptr) continue;
-    std::map<storage::Key, ObjectAddress> gone = CommentableObjects(*old);
-    if (object != nullptr) {
-      for (const auto& [key, address] : CommentableObjects(*object)) gone.erase(key);
-    }
-    for (const auto& [key, address] : gone) CO_RETURN_IF_ERROR(rows_.Delete(key));
-  }
-  co_return absl::OkStatus();
 }
 
 // --- The end of the transaction ---

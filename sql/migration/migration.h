@@ -76,7 +76,6 @@ class Migration {
   runtime::Task<absl::StatusOr<bool>> SuitsOnlineBuild(const RowJob* job, size_t online_rows);
   runtime::Task<absl::Status> RunInTransaction(RowJob* job);
   bool HasWritten(const Table& table);
-  runtime::Task<absl::Status> UpdateComments(const SchemaStep* step);
   absl::Status RecordRemovals(const SchemaStep& step);
 
   SchemaService& service_;

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
 #include "sql/migration/claims.h"
 #include "sql/migration/commits.h"
 #include "sql/migration/transaction_catalog.h"
@@ -29,6 +31,15 @@ Task<absl::Status> ClearClaim(uint64_t claim, TransactionCatalog* catalog,
   }
   catalog->Change(claimed);
   co_return (co_await catalog->PrepareCommit(transaction, /*build_claim=*/0)).status();
+}
+
+// Any change takes the legacy rows over, also one that changes nothing.
+Task<absl::Status> TakeOverLegacyRows(TransactionCatalog* catalog, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await catalog->Refresh());
+  if (catalog->committed()->holds_roles()) co_return absl::OkStatus();
+  catalog->Annotate(
+      {{kInitialDatabase, CopyObject(*catalog->committed()->Find(kInitialDatabase))}});
+  co_return (co_await catalog->PrepareCommit(transaction)).status();
 }
 
 }  // namespace
@@ -81,6 +92,11 @@ Task<absl::Status> SchemaService::Sweep() {
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
   for (const auto* table : lease.catalog->tables()) {
     if (table->build_claim != 0) Supervise(table->build_claim);
+  }
+  // A new cluster leaves this to its first change.
+  if (lease.catalog->version() > 0 && !lease.catalog->holds_roles() &&
+      catalogs_.world().level().Allows(runtime::Level::k2)) {
+    (co_await RunChangeExactlyOnce(&gateway_, &catalogs_, TakeOverLegacyRows)).IgnoreError();
   }
   CO_RETURN_IF_ERROR(co_await removals_.TakeOver());
   co_return co_await DeleteExpiredClaims(&gateway_, &catalogs_.truetime());

@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
+#include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/dependencies.h"
 #include "txn/gateway/write_buffer.h"
@@ -26,6 +29,41 @@ std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
   const Object* const object = catalog.Find(id);
   if (object == nullptr) return std::nullopt;
   return object->revision;
+}
+
+// Returns `edited`, which was made from `base`, as if it had been made from `stored`. These two
+// differ at most in their comments, and in what a build of this transaction has reserved.
+std::shared_ptr<const Object> Rebased(const Object& edited, const Object& base,
+                                      const Object& stored) {
+  const std::shared_ptr<Object> object = CopyObject(edited);
+  MergeComments(base.comments, stored.comments, &object->comments);
+  if (Table* const table = object->As<Table>()) {
+    DropOrphanedComments(table);
+    // A build that was rolled back has left entries under the index ids that it reserved.
+    table->next_index = std::max(table->next_index, stored.As<Table>()->next_index);
+  }
+  return object;
+}
+
+// Returns the records that replace the legacy rows, which `catalog` includes.
+CatalogChanges RecordsOfTakeover(const Catalog& catalog) {
+  CatalogChanges records;
+  for (const Object* old : catalog.objects().Listed()) {
+    const Role* const owner = catalog.FindRole(old->owner);
+    if (old->kind != Object::Kind::kRole && old->comments.empty() && owner == nullptr) continue;
+    const std::shared_ptr<Object> object = CopyObject(*old);
+    if (owner != nullptr) object->owner = {.id = owner->id};
+    records[object->id] = object;
+  }
+  return records;
+}
+
+// The lock on the version row protects this record, so concurrent first changes do not conflict.
+absl::Status WriteMarkOfTakeover(txn::Transaction* transaction, Announcement* change) {
+  const std::string record = EncodeObject(
+      Role{{.id = kBuiltInOwner, .schema = "", .name = "", .kind = Object::Kind::kRole}});
+  change->definitions[kBuiltInOwner] = record;
+  return transaction->Put(DefinitionKey(kBuiltInOwner), record);
 }
 
 }  // namespace
@@ -59,12 +97,29 @@ Task<absl::Status> TransactionCatalog::Refresh() {
 
 absl::Status TransactionCatalog::Advance(std::shared_ptr<const Catalog> newest) {
   if (committed_ != nullptr && newest->version() <= committed_->version()) return absl::OkStatus();
+  return Rebase(std::move(newest));
+}
+
+Task<absl::Status> TransactionCatalog::LoadLegacyRows() {
+  if (committed_->holds_roles()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(std::optional<LegacyRows> rows, co_await catalogs_.NewestLegacyRows());
+  if (!rows) co_return co_await Refresh();
+  if (rows == legacy_rows_) co_return absl::OkStatus();
+  legacy_rows_ = std::move(rows);
+  co_return Rebase(committed_);
+}
+
+absl::Status TransactionCatalog::Rebase(std::shared_ptr<const Catalog> newest) {
+  if (legacy_rows_ && !newest->holds_roles()) {
+    ASSIGN_OR_RETURN(newest, WithLegacyRows(*newest, *legacy_rows_));
+  }
   for (const Usage& usage : uses_) {
     if (RevisionIn(*newest, usage.id) != usage.revision) return Changed(usage.id);
   }
   if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
+  const Edits edits = Save();
   committed_ = std::move(newest);
-  Rebuild();
+  RollBackTo(edits);
   return absl::OkStatus();
 }
 
@@ -100,44 +155,41 @@ absl::Status TransactionCatalog::CheckEditsAgainst(const Catalog& newest) const 
   return absl::OkStatus();
 }
 
-void TransactionCatalog::Change(const CatalogChanges& changes) {
+CatalogChanges TransactionCatalog::changes() const {
+  return current()->objects().ChangesSince(committed_->objects());
+}
+
+bool TransactionCatalog::HasChanged(ObjectId id) const {
+  return has_changes() && edited_ids_.contains(id) && edited_->Find(id) != committed_->Find(id);
+}
+
+void TransactionCatalog::Annotate(const CatalogChanges& changes) {
   if (changes.empty()) return;
+  for (const auto& [id, object] : changes) Use(id);
+  edited_ = current()->With(catalogs_.NewDraftVersion(), changes);
+}
+
+void TransactionCatalog::Change(const CatalogChanges& changes) {
+  Annotate(changes);
   for (const auto& [id, object] : changes) {
     edited_ids_.insert(id);
-    changes_[id] = object;
-    if (!Use(id).revision && object == nullptr) changes_.erase(id);
-  }
-  Rebuild();
-  for (const auto& [id, object] : changes) {
     if (object == nullptr) continue;
     edited_names_.merge(TakenNames(*object));
     for (const TableId needed : DependenciesOf(*edited_, *object)) Use(needed);
   }
 }
 
-void TransactionCatalog::RollBackTo(CatalogChanges changes) {
-  if (changes == changes_) return;
-  changes_ = std::move(changes);
-  Rebuild();
-}
-
-void TransactionCatalog::NoteSystemWrite(const txn::Key& key) {
-  if (key.starts_with(SystemPrefix(SystemRows::kRoles))) role_keys_.insert(key);
-}
-
-void TransactionCatalog::Rebuild() {
-  if (changes_.empty()) return;
-  for (auto& [id, object] : changes_) {
-    // A build that was rolled back has left entries under the index ids that it reserved.
-    const Table* const stored = committed_->FindTable(id);
-    const Table* const table = ObjectAs<Table>(object.get());
-    if (table == nullptr || stored == nullptr || stored->next_index <= table->next_index) continue;
-    auto raised = std::make_shared<Table>(*table);
-    raised->next_index = stored->next_index;
-    object = std::move(raised);
+void TransactionCatalog::RollBackTo(const Edits& edits) {
+  edited_ = edits.edited;
+  if (edits.edited == nullptr || edits.base == committed_) return;
+  CatalogChanges changes = edits.edited->objects().ChangesSince(edits.base->objects());
+  for (auto& [id, object] : changes) {
+    const Object* const base = edits.base->Find(id);
+    const Object* const stored = committed_->Find(id);
+    if (object == nullptr || base == nullptr || stored == nullptr || base == stored) continue;
+    object = Rebased(*object, *base, *stored);
   }
-  edited_ = std::make_shared<const Catalog>(catalogs_.NewDraftVersion(),
-                                            committed_->objects().With(changes_));
+  edited_ = committed_->With(catalogs_.NewDraftVersion(), changes);
 }
 
 // --- Commits ---
@@ -146,7 +198,7 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transacti
                                                                   uint64_t build_claim) {
   // A reopened change has written its rows already, and holds their locks again.
   if (announced_ != nullptr) co_return Timestamp::Max();
-  if (!changes_.empty() || !role_keys_.empty()) {
+  if (has_changes() && !changes().empty()) {
     const absl::Status written = co_await WriteChanges(transaction, build_claim);
     if (written.ok()) co_return Timestamp::Max();
     AfterCommit(absl::AbortedError("the commit was not requested"));
@@ -210,48 +262,79 @@ Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transac
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> TransactionCatalog::WriteRecords(txn::Transaction* transaction,
-                                                    uint64_t build_claim, Announcement* change) {
-  for (const auto& [id, object] : changes_) {
+// SC-TAKEOVER. Below level 2 it only checks a change of roles against the newest rows.
+Task<absl::Status> TransactionCatalog::LockAndTakeOver(txn::Transaction* transaction,
+                                                       bool takes_over) {
+  const auto is_role = [](const auto& change) { return change.first >= IdOfRole(0); };
+  if (!takes_over && std::ranges::none_of(changes(), is_role)) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const LegacyRows rows, co_await LockLegacyRows(transaction));
+  CO_RETURN_IF_ERROR(co_await Refresh());
+  if (committed_->holds_roles()) co_return absl::OkStatus();
+  legacy_rows_ = rows;
+  CO_RETURN_IF_ERROR(Rebase(committed_));
+  if (!takes_over) co_return absl::OkStatus();
+  Annotate(RecordsOfTakeover(*current()));
+  co_return WriteLegacyRows(transaction, rows, {});
+}
+
+absl::Status TransactionCatalog::WriteRecords(txn::Transaction* transaction, uint64_t build_claim,
+                                              bool uses_legacy_rows, Announcement* change) {
+  LegacyRows rows_before;
+  LegacyRows rows_after;
+  for (const auto& [id, object] : changes()) {
+    const Object* const old = committed_->Find(id);
+    const bool redefined = edited_ids_.contains(id);
+    if (uses_legacy_rows) {
+      if (old != nullptr) AddLegacyRows(*old, &rows_before);
+      if (object != nullptr) AddLegacyRows(*object, &rows_after);
+      if (!redefined || id >= IdOfRole(0)) continue;
+    }
     std::optional<std::string>& encoded = change->definitions[id];
     if (object == nullptr) {
-      CO_RETURN_IF_ERROR(transaction->Delete(DefinitionKey(id)));
+      RETURN_IF_ERROR(transaction->Delete(DefinitionKey(id)));
       continue;
     }
     const std::shared_ptr<Object> record = CopyObject(*object);
-    record->revision = Use(id).revision.value_or(0) + 1;
-    if (Table* const table = record->As<Table>()) table->build_claim = build_claim;
-    encoded = EncodeObject(*record);
-    CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *encoded));
+    if (redefined) {
+      record->revision = Use(id).revision.value_or(0) + 1;
+      if (Table* const table = record->As<Table>()) table->build_claim = build_claim;
+    }
+    encoded = uses_legacy_rows ? EncodeDefinition(*record) : EncodeObject(*record);
+    RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *encoded));
   }
-  if (role_keys_.empty()) co_return absl::OkStatus();
-  // A savepoint may have undone some of these writes.
-  const std::vector<txn::Key> keys(role_keys_.begin(), role_keys_.end());
-  CO_ASSIGN_OR_RETURN(txn::Values rows, co_await transaction->Get(keys, txn::LockMode::kShared));
-  for (size_t i = 0; i < keys.size(); ++i) change->roles[keys[i]] = std::move(rows[i]);
-  co_return absl::OkStatus();
+  return WriteLegacyRows(transaction, rows_before, rows_after);
 }
 
 Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transaction,
                                                     uint64_t build_claim) {
+  const bool may_take_over = catalogs_.world().level().Allows(runtime::Level::k2);
+  if (!committed_->holds_roles()) {
+    CO_RETURN_IF_ERROR(co_await LockAndTakeOver(transaction, may_take_over));
+  }
+  const bool uses_legacy_rows = !may_take_over && !committed_->holds_roles();
   Announcement change;
-  CO_RETURN_IF_ERROR(co_await WriteRecords(transaction, build_claim, &change));
+  CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
   CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   // From here to the commit, no other change commits and no lease is extended.
   CO_ASSIGN_OR_RETURN(const CatalogVersion last,
                       co_await LockVersionAndLeases(transaction, &change.holders));
-  if (committed_ == nullptr || last.version != committed_->version()) {
-    CO_RETURN_IF_ERROR(co_await Refresh());
-  }
   if (last.version != committed_->version()) {
-    co_return absl::AbortedError("the catalog changed during the commit");
+    CO_RETURN_IF_ERROR(co_await Refresh());
+    if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles())) {
+      co_return absl::AbortedError("the catalog changed during the commit");
+    }
+    // SC-COMMENT: the records now have the comments that others have committed meanwhile.
+    CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
+  }
+  if (may_take_over && !committed_->holds_roles()) {
+    CO_RETURN_IF_ERROR(WriteMarkOfTakeover(transaction, &change));
   }
   truetime::TrueTime& truetime = catalogs_.truetime();
   CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-SHORT-LEASE
   change.version = last.version + 1;
   announced_ = std::make_unique<Announcement>(std::move(change));
   CO_RETURN_IF_ERROR(co_await catalogs_.announcer().Announce(announced_.get()));  // SC-LEASE
-  CO_RETURN_IF_ERROR(WriteChangeList(transaction, last.version + 1, changes_));
+  CO_RETURN_IF_ERROR(WriteChangeList(transaction, last.version + 1, announced_->definitions));
   co_return WriteVersion(transaction,
                          {.version = last.version + 1, .in_force_from = truetime.Now().earliest});
 }

@@ -38,9 +38,12 @@ class TransactionCatalog {
   runtime::Task<absl::Status> Refresh();
   // The same, with a version that the caller has obtained.
   absl::Status Advance(std::shared_ptr<const Catalog> newest);
+  // Unless the committed catalog holds the roles and comments, reads them anew and adds them. Call
+  // it before they are read or edited.
+  runtime::Task<absl::Status> LoadLegacyRows();
   const std::shared_ptr<const Catalog>& committed() const { return committed_; }
   const std::shared_ptr<const Catalog>& current() const {
-    return changes_.empty() ? committed_ : edited_;
+    return edited_ != nullptr ? edited_ : committed_;
   }
 
   // --- Used objects ---
@@ -58,13 +61,20 @@ class TransactionCatalog {
 
   // --- Own changes ---
 
-  const CatalogChanges& changes() const { return changes_; }
+  bool has_changes() const { return edited_ != nullptr; }
+  bool HasChanged(ObjectId id) const;
   void Change(const CatalogChanges& changes);
-  // Returns to an earlier value of changes().
-  void RollBackTo(CatalogChanges changes);
-  // Call for each write of a system row. The nodes cache the roles with the catalog, so a write of
-  // one commits as a change does.
-  void NoteSystemWrite(const txn::Key& key);
+  // Like Change(), for objects that keep their revisions. That aborts none of their users, and the
+  // comments of concurrent transactions are merged.
+  void Annotate(const CatalogChanges& changes);
+
+  // The changes are the differences between the two catalogs.
+  struct Edits {
+    std::shared_ptr<const Catalog> base = {};
+    std::shared_ptr<const Catalog> edited = {};  // Null if there are none.
+  };
+  Edits Save() const { return {committed_, edited_}; }
+  void RollBackTo(const Edits& edits);
 
   // The last step before a commit. It writes the changes, and returns the latest timestamp at which
   // the transaction may commit. The changed tables get `build_claim`. After an error, the
@@ -82,22 +92,23 @@ class TransactionCatalog {
 
   absl::Status Changed(TableId id) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
-  void Rebuild();
+  absl::Status Rebase(std::shared_ptr<const Catalog> newest);
+  CatalogChanges changes() const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitions(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockDefinitions(txn::Transaction* transaction);
-  runtime::Task<absl::Status> WriteRecords(txn::Transaction* transaction, uint64_t build_claim,
-                                           Announcement* change);
+  runtime::Task<absl::Status> LockAndTakeOver(txn::Transaction* transaction, bool takes_over);
+  absl::Status WriteRecords(txn::Transaction* transaction, uint64_t build_claim,
+                            bool uses_legacy_rows, Announcement* change);
   runtime::Task<absl::Status> WriteChanges(txn::Transaction* transaction, uint64_t build_claim);
 
   VersionedCatalog& catalogs_;
   std::shared_ptr<const Catalog> committed_;
-  std::shared_ptr<const Catalog> edited_;  // `committed_` with `changes_`, if there are any.
+  std::shared_ptr<const Catalog> edited_;  // `committed_` with the changes, if there are any.
   absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
-  CatalogChanges changes_;
-  // The objects and names of all changes so far, since a rollback can bring any of them back.
+  std::optional<LegacyRows> legacy_rows_;  // Those that `committed_` includes.
+  // The objects and names of all calls of Change() so far, since a rollback can bring any back.
   std::set<TableId> edited_ids_;
   std::set<Name> edited_names_;
-  std::set<txn::Key> role_keys_;
 
   // The commit, between PrepareCommit() and AfterCommit().
   int leased_commits_ = 0;

@@ -49,8 +49,8 @@ struct SystemView {
   absl::string_view name;
   absl::string_view columns;  // Each is "name type", with PostgreSQL's short type names.
   std::variant<AlwaysEmpty, Fill, WaitingFill> rows;
-  unsigned traits = 0;               // kSinceLevel2 and kReadsRoles, as for functions.
-  ViewLookup lookups[4] = {};        // The most selective comes first.
+  unsigned traits = 0;         // kSinceLevel2, kReadsRoles and kReadsOwners, as for functions.
+  ViewLookup lookups[4] = {};  // The most selective comes first.
   size_t columns_since_level_2 = 0;  // The number of last columns that level 1 lacks.
 };
 using SystemViews = absl::Span<const SystemView>;

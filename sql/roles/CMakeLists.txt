@@ -2,7 +2,6 @@ find_package(ICU REQUIRED COMPONENTS uc)
 
 add_floor(
   sql/roles
-  SOURCES roles.cc scram.cc saslprep.cc
-  PROTOS role.proto
-  FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/exec
+  SOURCES passwords.cc scram.cc saslprep.cc
+  FLOORS runtime sql/types
   PACKAGES absl::status absl::statusor absl::strings ICU::uc OpenSSL::Crypto)

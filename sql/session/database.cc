@@ -54,7 +54,7 @@ Task<void> Database::Close() {
 }
 
 Task<absl::StatusOr<std::optional<Role>>> Database::FindRole(std::string name) {
-  co_return co_await FindNewestRole(&core_->catalogs(), std::move(name));
+  co_return co_await core_->catalogs().NewestRole(std::move(name));
 }
 
 const DatabaseOptions& Database::options() const { return core_->options(); }

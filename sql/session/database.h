@@ -17,8 +17,8 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "sql/catalog/object.h"
 #include "sql/frame/shared/database_options.h"
-#include "sql/roles/roles.h"
 #include "sql/types/datum.h"
 
 namespace runtime {

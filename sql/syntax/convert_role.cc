@@ -1,6 +1,7 @@
 // CREATE ROLE, ALTER ROLE and DROP ROLE.
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -88,14 +89,13 @@ DropRole ToDropRole(const PgQuery__DropRoleStmt& drop) {
 
 absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
                                                 Conversion* conversion) {
-  switch (statement.node_case) {
-    case PG_QUERY__NODE__NODE_CREATE_ROLE_STMT:
-      return ToChangeRole(*statement.create_role_stmt, conversion);
-    case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
-      return ToChangeRole(*statement.alter_role_stmt, conversion);
-    default:
-      return ToDropRole(*statement.drop_role_stmt);
+  if (statement.node_case == PG_QUERY__NODE__NODE_DROP_ROLE_STMT) {
+    return MakeSchemaChange(kDropRole, {ToDropRole(*statement.drop_role_stmt)});
   }
+  const bool create = statement.node_case == PG_QUERY__NODE__NODE_CREATE_ROLE_STMT;
+  ASSIGN_OR_RETURN(ChangeRole role, create ? ToChangeRole(*statement.create_role_stmt, conversion)
+                                           : ToChangeRole(*statement.alter_role_stmt, conversion));
+  return MakeSchemaChange(create ? kCreateRole : kAlterRole, {std::move(role)});
 }
 
 }  // namespace sql::syntax

@@ -138,8 +138,10 @@ absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::strin
       return ToSetConstraints(*node.constraints_set_stmt, conversion);
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
       return Maintenance{.tag = "CHECKPOINT"};
-    case PG_QUERY__NODE__NODE_COMMENT_STMT:
-      return ToComment(*node.comment_stmt, text, conversion);
+    case PG_QUERY__NODE__NODE_COMMENT_STMT: {
+      ASSIGN_OR_RETURN(Comment comment, ToComment(*node.comment_stmt, text, conversion));
+      return MakeSchemaChange("COMMENT", {std::move(comment)});
+    }
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
     case PG_QUERY__NODE__NODE_REINDEX_STMT:
     case PG_QUERY__NODE__NODE_CLUSTER_STMT:

@@ -3,11 +3,14 @@
 #define SQL_SYNTAX_SCHEMA_STATEMENT_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "sql/syntax/role_statement.h"
 #include "sql/syntax/statement.h"
 
 namespace sql::syntax {
@@ -367,13 +370,40 @@ struct Truncate {
   int position = -1;
 };
 
+struct Comment {
+  enum class Kind : uint8_t {
+    kTable,
+    kColumn,
+    kIndex,
+    kConstraint,
+    kSchema,
+    kDatabase,
+    kRole,
+    kView,
+    kMaterializedView,
+    kSequence,
+    kType,
+    kDomain,
+    kDomainConstraint,
+    kExtension,
+  };
+  Kind kind = Kind::kTable;
+  Name relation = {};     // The relation or type.
+  std::string name = {};  // The column, constraint, schema, database, role or extension.
+  std::string text = {};  // An empty text removes the comment.
+};
+
 struct SchemaCommand {
-  using Node =
-      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
-                   CreateView, CreateSequence, CreateEnum, CreateComposite, CreateDomain,
-                   CreateSchema, CreateDatabase, CreateExtension, AlterDefaults, RenameRole>;
+  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
+                            Refresh, CreateView, CreateSequence, CreateEnum, CreateComposite,
+                            CreateDomain, CreateSchema, CreateDatabase, CreateExtension,
+                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
   Node node;
 };
+
+inline SchemaChange MakeSchemaChange(std::string tag, SchemaCommand command) {
+  return {std::move(tag), std::make_shared<SchemaCommand>(std::move(command))};
+}
 
 // Returns null unless the statement is a schema change of type T.
 template <typename T>

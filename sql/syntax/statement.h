@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "sql/syntax/expression.h"
-#include "sql/syntax/role_statement.h"
 
 namespace sql::syntax {
 
@@ -211,7 +210,7 @@ enum class ObjectKind : uint8_t {
 
 struct SchemaCommand;  // Defined in schema_statement.h.
 
-// CREATE, ALTER or DROP of anything but a role; also TRUNCATE, REFRESH and SELECT INTO.
+// CREATE, ALTER or DROP of any object; also COMMENT, TRUNCATE, REFRESH and SELECT INTO.
 struct SchemaChange {
   std::string tag;  // The command's name, such as "CREATE TABLE".
   std::shared_ptr<const SchemaCommand> command;
@@ -336,30 +335,7 @@ struct SetConstraints {
   bool deferred = false;
 };
 
-// --- Comments and maintenance ---
-
-struct Comment {
-  enum class Kind : uint8_t {
-    kTable,
-    kColumn,
-    kIndex,
-    kConstraint,
-    kSchema,
-    kDatabase,
-    kRole,
-    kView,
-    kMaterializedView,
-    kSequence,
-    kType,
-    kDomain,
-    kDomainConstraint,
-    kExtension,
-  };
-  Kind kind = Kind::kTable;
-  Name relation = {};     // The relation or type.
-  std::string name = {};  // The column, constraint, schema, database, role or extension.
-  std::string text = {};  // An empty text removes the comment.
-};
+// --- Maintenance ---
 
 // VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
 struct Maintenance {
@@ -381,10 +357,10 @@ struct Maintenance {
 // --- One statement ---
 
 struct Statement {
-  using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
-                            Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
-                            CloseCursor, Explain, Discard, ChannelCommand, LockTable,
-                            SetConstraints, Comment, Maintenance, ChangeRole, DropRole, Do>;
+  using Node =
+      std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl, Set,
+                   Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch, CloseCursor, Explain,
+                   Discard, ChannelCommand, LockTable, SetConstraints, Maintenance, Do>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

@@ -178,7 +178,7 @@ constexpr SystemView kSequenceViews[] = {
      "schemaname name, sequencename name, sequenceowner name, data_type regtype, "
      "start_value int8, min_value int8, max_value int8, increment_by int8, cycle bool, "
      "cache_size int8, last_value int8",
-     FillSequenceValues, kReadsRoles, {{"sequencename", ObjectsNamed}}},
+     FillSequenceValues, kReadsOwners, {{"sequencename", ObjectsNamed}}},
 };
 // clang-format on
 

@@ -1,8 +1,10 @@
 #include "sql/views/catalog_rows.h"
 
+#include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/views/view_rows.h"
 
 namespace sql {
@@ -50,26 +52,40 @@ void ForEachDefault(const SessionFacts& session, const ViewRows& rows, bool numb
   }
 }
 
-ObjectClass ListingOf(const Object& object) {
-  if (object.is_type()) return ObjectClass::kType;
-  if (object.is_relation()) return ObjectClass::kRelation;
-  if (object.kind == Table::Kind::kSchema) return ObjectClass::kSchema;
-  return object.kind == Table::Kind::kExtension ? ObjectClass::kExtension : ObjectClass::kDatabase;
-}
-
 Datum SchemaOidOf(const SessionFacts& session, const Object& object) {
   const Object* const schema = session.catalog().FindSchema(object.schema);
   return Number(schema != nullptr ? OidOf(*schema) : 0);
 }
 
 Datum OwnerOidOf(const SessionFacts& session, const Object& object) {
-  const RolesAndComments* const stored = session.roles_and_comments();
-  const bool known = stored != nullptr && stored->role_oids.contains(object.owner);
-  return Number(known ? stored->role_oids.at(object.owner) : kOwnerOid);
+  return Number(OidOfRole(session.catalog().FindRole(object.owner), session.user()));
 }
 
 Datum OwnerNameOf(const SessionFacts& session, const Object& object) {
-  return Text(OwnerOidOf(session, object).integer() == kOwnerOid ? session.user() : object.owner);
+  const Role* const owner = session.catalog().FindRole(object.owner);
+  return Text(owner != nullptr ? owner->name : session.user());
+}
+
+Datum PrivilegesOf(const SessionFacts& session, const Object& object) {
+  const auto name_of = [&session](ObjectId id) {
+    const Role* const role = id == kBuiltInOwner ? nullptr : session.catalog().FindRole({.id = id});
+    return QuoteIdentifier(role != nullptr ? role->name : session.user());
+  };
+  Array items;
+  if (object.privileges) {
+    for (const Grant& grant : *object.privileges) {
+      items.elements.emplace_back(
+          absl::StrCat(grant.grantee == ObjectId() ? "" : name_of(grant.grantee), "=", grant.rights,
+                       "/", name_of(grant.grantor)));
+    }
+  } else if (object.kind == Object::Kind::kSchema && object.name == "public") {
+    // Every role may use this schema. Without the list, pg_dump would revoke that right.
+    const std::string owner = QuoteIdentifier(OwnerNameOf(session, object).text());
+    items.elements = {Datum(absl::StrCat(owner, "=UC/", owner)), Datum("=U/" + owner)};
+  } else {
+    return Datum();
+  }
+  return Datum(std::move(items));
 }
 
 Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns) {

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "sql/catalog/oids.h"
-#include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/registry.h"
 #include "sql/views/view_rows.h"
@@ -60,11 +59,11 @@ struct ListedConstraint {
 };
 std::vector<ListedConstraint> ListConstraints(const ViewRows& rows);
 
-// Returns the system catalog that lists the object.
-ObjectClass ListingOf(const Object& object);
 Datum SchemaOidOf(const SessionFacts& session, const Object& object);
 Datum OwnerOidOf(const SessionFacts& session, const Object& object);
 Datum OwnerNameOf(const SessionFacts& session, const Object& object);
+// Returns the value of relacl and similar columns, which is null for the default privileges.
+Datum PrivilegesOf(const SessionFacts& session, const Object& object);
 // Returns the values of pg_attribute.attnum for positions in a table; 0 for an index expression.
 Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns);
 

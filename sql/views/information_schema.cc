@@ -311,7 +311,7 @@ constexpr SystemView kInformationSchema[] = {
      "catalog_name name, schema_name name, schema_owner name, "
      "default_character_set_catalog name, default_character_set_schema name, "
      "default_character_set_name name, sql_path text",
-     FillSchemata, kReadsRoles},
+     FillSchemata, kReadsOwners},
     {12014, "information_schema", "tables",
      "table_catalog name, table_schema name, table_name name, table_type text, "
      "self_referencing_column_name name, reference_generation text, "
@@ -320,10 +320,10 @@ constexpr SystemView kInformationSchema[] = {
      FillSchemaTables, 0, {{"table_name", ObjectsNamed}}},
     {12060, "information_schema", "table_privileges",
      kTablePrivilegeColumns,
-     FillTablePrivileges, 0, {{"table_name", ObjectsNamed}}},
+     FillTablePrivileges, kReadsOwners, {{"table_name", ObjectsNamed}}},
     {12061, "information_schema", "role_table_grants",
      kTablePrivilegeColumns,
-     FillTablePrivileges, 0, {{"table_name", ObjectsNamed}}},
+     FillTablePrivileges, kReadsOwners, {{"table_name", ObjectsNamed}}},
     {12016, "information_schema", "views",
      "table_catalog name, table_schema name, table_name name, view_definition text, "
      "check_option text, is_updatable text, is_insertable_into text, is_trigger_updatable text, "

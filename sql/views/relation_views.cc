@@ -58,6 +58,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relnamespace", SchemaOidOf(session, table)},
                {"reltype", Number(DefinesType(table) ? OidOf(table) : 0)},
                {"relowner", OwnerOidOf(session, table)},
+               {"relacl", PrivilegesOf(session, table)},
                {"relam", Number(has_rows ? kHeap : 0)},
                {"relfilenode", Number(has_rows ? OidOf(table) : 0)},
                {"reltuples", Datum(kNotCounted)},
@@ -291,7 +292,7 @@ constexpr SystemView kRelationViews[] = {
      "relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, "
      "relispopulated bool, relreplident char, relispartition bool, relrewrite oid, "
      "relfrozenxid int8, relminmxid int8, relacl text[], reloptions text[], relpartbound text",
-     FillClass, kReadsRoles, {{"oid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+     FillClass, kReadsOwners, {{"oid", ObjectWithOid}, {"relname", ObjectsNamed}}},
     {1249, "pg_catalog", "pg_attribute",
      "attrelid oid, attname name, atttypid oid, attstattarget int4, attlen int2, attnum int2, "
      "attndims int4, attcacheoff int4, atttypmod int4, attbyval bool, attalign char, "
@@ -321,14 +322,14 @@ constexpr SystemView kRelationViews[] = {
     {12005, "pg_catalog", "pg_matviews",
      "schemaname name, matviewname name, matviewowner name, tablespace name, hasindexes bool, "
      "ispopulated bool, definition text",
-     FillMaterializedViews, kReadsRoles, {{"matviewname", ObjectsNamed}}},
+     FillMaterializedViews, kReadsOwners, {{"matviewname", ObjectsNamed}}},
     {12003, "pg_catalog", "pg_tables",
      "schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool, "
      "hasrules bool, hastriggers bool, rowsecurity bool",
-     FillTables, kReadsRoles, {{"tablename", ObjectsNamed}}},
+     FillTables, kReadsOwners, {{"tablename", ObjectsNamed}}},
     {12004, "pg_catalog", "pg_views",
      "schemaname name, viewname name, viewowner name, definition text",
-     FillViews, kReadsRoles, {{"viewname", ObjectsNamed}}},
+     FillViews, kReadsOwners, {{"viewname", ObjectsNamed}}},
     {12006, "pg_catalog", "pg_indexes",
      "schemaname name, tablename name, indexname name, tablespace name, indexdef text",
      FillIndexes, 0, {{"tablename", ObjectsNamed}, {"indexname", ObjectsNamed}}},

@@ -4,7 +4,6 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
-#include "sql/roles/roles.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -13,7 +12,7 @@ namespace {
 constexpr char kHidden[] = "********";
 
 void AddRole(const Role& role, const Datum& password, ViewRows* rows) {
-  rows->Add({{"oid", Number(role.oid)},
+  rows->Add({{"oid", Number(OidOf(role))},
              {"rolname", Text(role.name)},
              {"rolsuper", Datum(true)},
              {"rolinherit", Datum(true)},
@@ -41,7 +40,7 @@ void AddDefaultsOf(const Role& role, const Catalog& catalog, ViewRows* rows) {
       const Datum config = ConfigOf(*database, role.name, every_database);
       if (config.is_null()) continue;
       rows->Add({{"setdatabase", Number(every_database ? 0 : OidOf(*database))},
-                 {"setrole", Number(role.oid)},
+                 {"setrole", Number(OidOf(role))},
                  {"setconfig", config}});
     }
   }
@@ -50,7 +49,7 @@ void AddDefaultsOf(const Role& role, const Catalog& catalog, ViewRows* rows) {
 void AddUser(const Role& role, const Datum& password, const Datum& config, ViewRows* rows) {
   if (!role.can_login) return;
   rows->Add({{"usename", Text(role.name)},
-             {"usesysid", Number(role.oid)},
+             {"usesysid", Number(OidOf(role))},
              {"usecreatedb", Datum(true)},
              {"usesuper", Datum(true)},
              {"usebypassrls", Datum(true)},
@@ -61,14 +60,13 @@ void AddUser(const Role& role, const Datum& password, const Datum& config, ViewR
 // The session's user is always listed, as the owner of all objects, because a trusted client can
 // log in without a stored role.
 std::vector<Role> ListedRoles(const SessionFacts& session) {
-  const RolesAndComments* const stored = session.roles_and_comments();
-  std::vector<Role> roles = stored != nullptr ? *stored->roles : std::vector<Role>();
-  const auto own = std::ranges::find(roles, session.user(), &Role::name);
-  if (own == roles.end()) {
-    roles.push_back({.name = session.user(), .oid = kOwnerOid, .can_login = true});
-  } else {
-    own->oid = kOwnerOid;
+  std::vector<Role> roles;
+  for (const Role* role : session.catalog().roles()) roles.push_back(*role);
+  if (session.catalog().FindRole(session.user()) == nullptr) {
+    roles.push_back({{.id = kBuiltInOwner, .name = session.user()}, /*can_login=*/true});
   }
+  std::ranges::sort(roles, {}, &Role::name);
+  std::ranges::find(roles, session.user(), &Role::name)->id = kBuiltInOwner;
   return roles;
 }
 
@@ -97,7 +95,7 @@ void FillUsers(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillRoleSettings(const SessionFacts& session, ViewRows* rows) {
-  AddDefaultsOf({.name = ""}, session.catalog(), rows);
+  AddDefaultsOf(Role(), session.catalog(), rows);
   for (const Role& role : ListedRoles(session)) AddDefaultsOf(role, session.catalog(), rows);
 }
 

@@ -2,9 +2,7 @@
 #include <optional>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "sql/catalog/oids.h"
-#include "sql/expression/functions/identifier.h"
 #include "sql/types/zone_list.h"
 #include "sql/views/catalog_rows.h"
 
@@ -13,21 +11,12 @@ namespace {
 
 constexpr int64_t kDefaultTablespace = 1663, kUtf8 = 6;
 
-// Every role may use the schema public. Without this list, pg_dump would revoke that right.
-Datum PublicSchemaPrivileges(const std::string& owner) {
-  const std::string role = QuoteIdentifier(owner);
-  Array items;
-  items.elements = {Datum(absl::StrCat(role, "=UC/", role)), Datum(absl::StrCat("=U/", role))};
-  return Datum(std::move(items));
-}
-
 void FillNamespace(const SessionFacts& session, ViewRows* rows) {
   for (const Object* const schema : session.catalog().schemas()) {
     rows->Add({{"oid", Number(OidOf(*schema))},
                {"nspname", Text(schema->name)},
-               {"nspowner", OwnerOidOf(session, *schema)}});
-    if (schema->name != "public") continue;
-    rows->Amend({{"nspacl", PublicSchemaPrivileges(OwnerNameOf(session, *schema).text())}});
+               {"nspowner", OwnerOidOf(session, *schema)},
+               {"nspacl", PrivilegesOf(session, *schema)}});
   }
 }
 
@@ -36,6 +25,7 @@ void FillDatabase(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"oid", Number(OidOf(database))},
                {"datname", Text(name)},
                {"datdba", OwnerOidOf(session, database)},
+               {"datacl", PrivilegesOf(session, database)},
                {"datistemplate", Datum(database.id == kTemplateDatabase)},
                {"encoding", Number(kUtf8)},
                {"datlocprovider", Datum("c")},
@@ -94,20 +84,20 @@ void FillTimeZoneNames(const SessionFacts& session, ViewRows* rows) {
 constexpr SystemView kServerViews[] = {
     {2615, "pg_catalog", "pg_namespace",
      "oid oid, nspname name, nspowner oid, nspacl text[]",
-     FillNamespace, kReadsRoles},
+     FillNamespace, kReadsOwners},
     {1262, "pg_catalog", "pg_database",
      "oid oid, datname name, datdba oid, encoding int4, datlocprovider char, "
      "datistemplate bool, datallowconn bool, datconnlimit int4, datfrozenxid int8, "
      "datminmxid int8, dattablespace oid, datcollate text, datctype text, daticulocale text, "
      "datcollversion text, datacl text[]",
-     FillDatabase, kReadsRoles},
+     FillDatabase, kReadsOwners},
     {1213, "pg_catalog", "pg_tablespace",
      "oid oid, spcname name, spcowner oid, spcacl text[], spcoptions text[]",
-     FillTablespace, kReadsRoles},
+     FillTablespace},
     {3079, "pg_catalog", "pg_extension",
      "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, "
      "extversion text, extconfig oid[], extcondition text[]",
-     FillExtension, kReadsRoles},
+     FillExtension, kReadsOwners},
     {12028, "pg_catalog", "pg_available_extensions",
      "name name, default_version text, installed_version text, comment text",
      FillAvailableExtensions},

@@ -168,6 +168,7 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
   rows->Amend({{"oid", Number(OidOf(object))},
                {"typelem", Number(0)},
                {"typarray", Number(OidOfArrayType(object))}});
+  if (object.is_type()) rows->Amend({{"typacl", PrivilegesOf(session, object)}});
   if (object.is_relation()) {
     rows->Amend({{"typtype", Datum("c")}, {"typrelid", Number(OidOf(object))}});
   } else if (object.kind == Table::Kind::kEnum) {
@@ -423,7 +424,7 @@ constexpr SystemView kTypeViews[] = {
      "typmodout regproc, typanalyze regproc, typalign char, typstorage char, typnotnull bool, "
      "typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin text, "
      "typdefault text, typacl text[]",
-     FillType, kReadsRoles, {{"oid", TypeWithOid}, {"typname", TypesNamed}}},
+     FillType, kReadsOwners, {{"oid", TypeWithOid}, {"typname", TypesNamed}}},
     {1255, "pg_catalog", "pg_proc",
      "oid oid, proname name, pronamespace oid, proowner oid, prolang oid, procost float4, "
      "prorows float4, provariadic oid, prosupport regproc, prokind char, prosecdef bool, "
@@ -432,24 +433,24 @@ constexpr SystemView kTypeViews[] = {
      "proallargtypes oid[], proargmodes char[], proargnames text[], proargdefaults text, "
      "protrftypes oid[], prosrc text, probin text, prosqlbody text, proconfig text[], "
      "proacl text[]",
-     FillProc, kReadsRoles},
+     FillProc},
     {3456, "pg_catalog", "pg_collation",
      "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, "
      "collisdeterministic bool, collencoding int4, collcollate text, collctype text, "
      "colliculocale text, collversion text",
-     FillCollation, kReadsRoles},
+     FillCollation},
     {2601, "pg_catalog", "pg_am",
      "oid oid, amname name, amhandler regproc, amtype char",
      FillAccessMethods},
     {2612, "pg_catalog", "pg_language",
      "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, "
      "laninline oid, lanvalidator oid, lanacl text[]",
-     FillLanguages, kReadsRoles},
+     FillLanguages},
     {2617, "pg_catalog", "pg_operator",
      "oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind char, oprcanmerge bool, "
      "oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid, "
      "oprcode regproc, oprrest regproc, oprjoin regproc",
-     FillOperator, kReadsRoles},
+     FillOperator},
     {2605, "pg_catalog", "pg_cast",
      "oid oid, castsource oid, casttarget oid, castfunc oid, castcontext char, castmethod char",
      FillCast},
@@ -463,7 +464,7 @@ constexpr SystemView kTypeViews[] = {
     {2616, "pg_catalog", "pg_opclass",
      "oid oid, opcmethod oid, opcname name, opcnamespace oid, opcowner oid, opcfamily oid, "
      "opcintype oid, opcdefault bool, opckeytype oid",
-     FillOperatorClasses, kReadsRoles},
+     FillOperatorClasses},
 };
 // clang-format on
 

@@ -124,6 +124,23 @@ class Levels(unittest.TestCase):
             self.check_level(node, 2)
             self.assertIn("format: 2\n", identity(node))
 
+    def test_roles_comments_and_owners_outlast_the_finalize(self):
+        [node] = self.old_nodes(1)
+        node.start()
+        until("the first shard serves", lambda: self.ask(node, "TABLE parent"))
+        node.sql("ALTER TABLE parent OWNER TO r_group; COMMENT ON ROLE r_group IS 'owns'")
+        facts = ("SELECT obj_description('shop.items'::regclass), pg_get_userbyid(relowner), "
+                 "shobj_description(relowner, 'pg_authid'), (SELECT rolcanlogin AND "
+                 "rolpassword LIKE 'SCRAM%' FROM pg_authid WHERE rolname = 'r_login') "
+                 "FROM pg_class WHERE relname = 'parent'")
+        self.assertEqual(["for sale|r_group|owns|t"], node.sql(facts))
+        self.check_level(node, 1)
+        self.assertEqual(0, finalize(node)[0])
+        node.sql("ALTER ROLE r_group RENAME TO r_team")
+        node.stop()
+        node.start()
+        self.assertEqual(["for sale|r_team|owns|t"], node.sql(facts))
+
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)

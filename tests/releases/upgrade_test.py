@@ -110,6 +110,13 @@ class Upgrade(unittest.TestCase):
         until(f"the versions {expected}",
               lambda: at.sql("SELECT version FROM isochron.nodes ORDER BY node") == expected)
 
+    def check_roles_and_comments(self):
+        for node in self.nodes:
+            self.assertEqual(["by new|by old|of_old|2"], node.sql(
+                "SELECT obj_description(oid), col_description(oid, 1), pg_get_userbyid(relowner), "
+                "(SELECT count(*) FROM pg_roles WHERE rolname LIKE 'of%') "
+                "FROM pg_class WHERE relname = 'mixed'"))
+
     def check_old_release_is_locked_out(self):
         first, _, last = self.nodes
         last.stop()
@@ -133,6 +140,10 @@ class Upgrade(unittest.TestCase):
         self.check_versions(first)
         self.check_refusal(first, second, third)
         first.sql("CREATE TABLE mixed (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        first.sql("CREATE ROLE of_new; COMMENT ON TABLE mixed IS 'by new'")
+        second.sql("CREATE ROLE of_old; COMMENT ON COLUMN mixed.id IS 'by old'")
+        first.sql("ALTER TABLE mixed OWNER TO of_old")
+        self.check_roles_and_comments()
         for node in (second, third):
             self.replace(node, NEW)
         self.check_versions(first)
@@ -160,6 +171,8 @@ class Upgrade(unittest.TestCase):
         for node in self.nodes:
             self.assertEqual(["t"], node.sql(
                 "SELECT level = newest_level FROM isochron.cluster_level"))
+        first.sql("CREATE TABLE finalized ()")
+        self.check_roles_and_comments()
         self.check_old_release_is_locked_out()
         self.wait_for_transfers(third)
         self.bank.send_signal(signal.SIGINT)

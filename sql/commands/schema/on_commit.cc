@@ -20,11 +20,8 @@ namespace {
 std::string OnCommitStatements(const Catalog& catalog) {
   std::vector<std::string> deletions;
   std::vector<std::string> dropped;
-  for (const auto* table : catalog.database_objects()) {
-    if (table->on_commit == Table::OnCommit::kPreserveRows ||
-        table->schema != catalog.scope().temporary_schema) {
-      continue;
-    }
+  for (const Table* table : catalog.objects().Listed<Table>(ObjectSet::List::WithCommitAction())) {
+    if (table->schema != catalog.scope().temporary_schema) continue;
     const std::string name = "pg_temp." + QuoteIdentifier(table->name);
     if (table->on_commit == Table::OnCommit::kDrop) {
       dropped.push_back(name);

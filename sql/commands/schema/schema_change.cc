@@ -12,10 +12,11 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
+#include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/commands/schema/roles.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
@@ -23,6 +24,7 @@
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/transact.h"
 #include "sql/plan/planner.h"
+#include "sql/roles/passwords.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
@@ -115,8 +117,16 @@ Task<absl::Status> VacateDatabases(const SchemaStep* step, const syntax::Stateme
   co_return absl::OkStatus();
 }
 
+Task<absl::StatusOr<std::string>> HashPassword(runtime::World* world, std::string password) {
+  std::string salt;  // It must be unique, but need not be secret.
+  for (int i = 0; i < 16; ++i) salt.push_back(static_cast<char>(world->random().Uniform(0, 255)));
+  return runtime::RunBlocking(&world->blocking(), [password = std::move(password), salt] {
+    return VerifierOf(password, salt);
+  });
+}
+
 // Waits while another transaction runs an online build on one of the statement's tables.
-Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame) {
+Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) {
   SessionState& session = frame->session();
   SqlTransaction* const transaction = frame->transaction();
   const BoundStatement& bound = frame->statement();
@@ -127,10 +137,11 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame) {
                           .parameter_types = PresentTypes(frame->catalog(), bound.types),
                           .temporary_schema = [&session] { return session.TemporarySchema(); },
                           .database_aliases = session.database_aliases,
-                          .check_setting = std::bind_front(CheckStoredDefault, frame)});
+                          .check_setting = std::bind_front(CheckStoredDefault, frame),
+                          .verifier = verifier});
   };
   // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
-  if (transaction->begun() && !transaction->migration().catalog().changes().empty()) {
+  if (transaction->begun() && transaction->migration().catalog().has_changes()) {
     const TransactionCatalog& known = transaction->migration().catalog();
     frame->UseCatalog(known.current());
     absl::StatusOr<SchemaStep> step = co_await define();
@@ -140,6 +151,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame) {
   const std::optional<runtime::Duration> timeout = session.settings.effects().lock_timeout;
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
+    CO_RETURN_IF_ERROR(co_await frame->UseCatalogWithRoles());
     Migration& migration = transaction->migration();
     CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());
     const Table* const busy = migration.FindBusyTable(step);
@@ -203,21 +215,24 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
   // The claim of an online build must differ from an earlier attempt's.
   session.inputs.UseFreshRandom();
   frame->transaction()->SetLockTimeout(session.settings.effects().lock_timeout);
-  CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(frame));
+  std::string verifier;
+  if (const auto* const role = syntax::CommandAs<syntax::ChangeRole>(*statement);
+      role != nullptr && role->password) {
+    CO_ASSIGN_OR_RETURN(verifier,
+                        co_await HashPassword(&session.database.world(), *role->password));
+  }
+  CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(frame, std::move(verifier)));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
   if (const std::string& feature = step.edit.feature_of_level_2; !feature.empty()) {
     CO_RETURN_IF_ERROR(
         co_await session.database.world().level().Require(runtime::Level::k2, feature));
   }
-  CO_RETURN_IF_ERROR(co_await UpdateRoles(frame));
-  for (const std::string& role : step.edit.required_roles) {
-    CO_RETURN_IF_ERROR(co_await RequireRole(frame, role));
-  }
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
 
   std::string tag = frame->node<syntax::SchemaChange>().tag;
-  if (!step.changes.empty() || !step.affected.empty() || step.edit.placement) {
+  if (!step.changes.empty() || !step.edit.annotations.empty() || !step.affected.empty() ||
+      step.edit.placement) {
     CO_RETURN_IF_ERROR(co_await ExecuteStep(frame, &step));
     if (const auto& population = step.edit.population) {
       CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await Populate(frame, population->insert.get()));

@@ -186,7 +186,7 @@ std::string ScanProgram::ToBytes() const {
   std::string out;
   storage::AppendVarint(parts_.catalog->tables().size(), &out);
   for (const auto* table : parts_.catalog->tables()) {
-    storage::AppendBytes(EncodeObject(*table), &out);
+    storage::AppendBytes(EncodeDefinition(*table), &out);
   }
   storage::AppendVarint(parts_.table->id.value(), &out);
   storage::AppendVarint(parts_.index->id.value(), &out);

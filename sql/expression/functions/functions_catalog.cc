@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
-#include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
@@ -49,13 +49,9 @@ Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) 
 
 // The built-in role that owns all objects is shown under the name of the session's user.
 std::string UserOfId(const Evaluation& in, int64_t oid) {
-  if (oid == kOwnerOid) return in.session->user();
-  if (const RolesAndComments* const stored = in.session->roles_and_comments()) {
-    for (const auto& [name, role] : stored->role_oids) {
-      if (role == oid) return name;
-    }
-  }
-  return absl::StrCat("unknown (OID=", oid, ")");
+  const std::string* const name =
+      NameOfRole(in.session->catalog(), static_cast<uint32_t>(oid), in.session->user());
+  return name != nullptr ? *name : absl::StrCat("unknown (OID=", oid, ")");
 }
 
 // Implements acldefault(): the privileges on an object for which nothing was granted or revoked.
@@ -87,8 +83,7 @@ absl::StatusOr<int64_t> RoleOfAclItem(const Evaluation& in, absl::string_view qu
   if (quoted.empty()) return 0;
   ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(quoted));
   RETURN_IF_ERROR(RequireRole(name.back(), *in.session));
-  if (name.back() == in.session->user()) return kOwnerOid;
-  return in.session->roles_and_comments()->role_oids.at(name.back());
+  return OidOfRole(in.session->catalog().FindRole(name.back()), in.session->user());
 }
 
 // Implements aclexplode(): a row for each privilege of items such as "ada=r*w/ben".
@@ -287,11 +282,9 @@ Array NoRelations(int64_t) { return {}; }
 // --- Comments ---
 
 Datum CommentOf(const Evaluation& in, ObjectClass kind, int64_t oid, int64_t column = 0) {
-  const RolesAndComments* const stored = in.session->roles_and_comments();
-  if (stored == nullptr) return Datum();
-  const auto found =
-      stored->comments.find({kind, static_cast<uint32_t>(oid), static_cast<uint32_t>(column)});
-  return found == stored->comments.end() ? Datum() : Datum(found->second);
+  const ObjectAddress address{kind, static_cast<uint32_t>(oid), static_cast<uint32_t>(column)};
+  const std::string* const text = FindComment(in.session->catalog(), address, in.session->user());
+  return text != nullptr ? Datum(*text) : Datum();
 }
 
 Datum ColumnComment(const Evaluation& in, int64_t table, int64_t column) {

@@ -12,7 +12,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/roles_and_comments.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -70,10 +69,7 @@ absl::StatusOr<bool> IsRole(const NameOrNumber& role, const SessionFacts& sessio
     RETURN_IF_ERROR(RequireRole(*role.name, session));
     return true;
   }
-  const RolesAndComments* const stored = session.roles_and_comments();
-  if (stored == nullptr) return role.number == kOwnerOid;
-  return std::any_of(stored->role_oids.begin(), stored->role_oids.end(),
-                     [&role](const auto& known) { return known.second == role.number; });
+  return NameOfRole(session.catalog(), role.number, session.user()) != nullptr;
 }
 
 absl::StatusOr<bool> ColumnExists(const Table& table, const NameOrNumber& column) {

@@ -9,7 +9,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/roles_and_comments.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
@@ -110,8 +109,7 @@ absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session
 }
 
 absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
-  const RolesAndComments* const stored = session.roles_and_comments();
-  if (name == session.user() || (stored != nullptr && stored->role_oids.contains(name))) {
+  if (name == session.user() || session.catalog().FindRole(name) != nullptr) {
     return absl::OkStatus();
   }
   return NoSuchObject(sqlstate::kUndefinedObject, "role", name);

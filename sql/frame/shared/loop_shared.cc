@@ -33,10 +33,4 @@ Task<std::vector<Row>> LoopShared::ReadSessions() {
   co_return rows;
 }
 
-Task<absl::StatusOr<std::vector<Role>>> LoopShared::Roles() {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  SnapshotRows rows(reads.get());
-  co_return co_await ReadRoles(&rows, RowLock::kShared);
-}
-
 }  // namespace sql

@@ -25,7 +25,6 @@
 #include "sql/frame/shared/statement_cache.h"
 #include "sql/frame/shared/temporary_schemas.h"
 #include "sql/migration/schema_service.h"
-#include "sql/roles/roles.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -93,8 +92,6 @@ class LoopShared {
   // Counts and logs an XX000 error, whose detail holds the stack.
   void RecordInternalError(const ErrorReport& report);
 
-  // Reads the current list of roles.
-  runtime::Task<absl::StatusOr<std::vector<Role>>> Roles();
   // Returns this node's sessions as rows of isochron.sessions.
   runtime::Task<std::vector<Row>> ReadSessions();
 

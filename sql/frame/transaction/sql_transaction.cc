@@ -173,7 +173,7 @@ Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
   }
   for (const TableId id : plan->relations) {
     const Table* const then = snapshot_catalog_->FindTable(id);
-    if (then == nullptr || catalog_.changes().contains(id)) continue;
+    if (then == nullptr || catalog_.HasChanged(id)) continue;
     const Table* const now = newest->FindTable(id);
     if (now == nullptr || now->revision != then->revision) co_return DefinitionOutdated(*then);
   }
@@ -207,6 +207,15 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
     CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.ReadNewest());
   }
   co_return lease_.catalog;
+}
+
+Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::CatalogWithRoles() {
+  if (!is_snapshot()) {
+    CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.LoadLegacyRows()));
+    co_return catalog_.current();
+  }
+  if (lease_.catalog->holds_roles() && !past_.has_value()) co_return lease_.catalog;
+  co_return co_await schema_.catalogs().WithNewestRolesAndComments(lease_.catalog);
 }
 
 void SqlTransaction::Use(TableId object) {
@@ -281,7 +290,6 @@ void SqlTransaction::NoteRead(const txn::Key& key) {
 
 absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
   const TableId table = TableOfKey(key);
-  if (table == TableId(0)) catalog_.NoteSystemWrite(key);
   if (catalog_.committed() == nullptr || table.value() < kFirstTableId) return absl::OkStatus();
   TransactionCatalog::Usage& usage = catalog_.Use(table);
   usage.written = true;
@@ -303,8 +311,7 @@ void SqlTransaction::ReadForUpdate(bool on) {
 
 // A schema change works on the newest rows, so its index entries fit no snapshot.
 bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
-  return lock == RowLock::kPlain && takes_snapshots() &&
-         !catalog_.changes().contains(TableOfKey(key));
+  return lock == RowLock::kPlain && takes_snapshots() && !catalog_.HasChanged(TableOfKey(key));
 }
 
 template <typename T, typename Call>
@@ -401,7 +408,7 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   if (!channel_commands_.empty()) {
     CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
   }
-  if (!catalog_.changes().empty()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
+  if (catalog_.has_changes()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
   co_return LimitCommit(lease);
 }
@@ -456,7 +463,7 @@ void SqlTransaction::KeepTimeline() {
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {
-  Savepoint savepoint{.definitions = catalog_.changes(),
+  Savepoint savepoint{.definitions = catalog_.Save(),
                       .checks = pending_checks_.Save(),
                       .channel_commands = channel_commands_.Save(),
                       .large_objects = large_objects_.Save()};

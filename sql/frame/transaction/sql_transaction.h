@@ -111,6 +111,9 @@ class SqlTransaction final : public RowAccess {
 
   // Returns the catalog with which to plan the next statement.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Catalog();
+  // Returns the last result of Catalog() or BeginQuery(), with the roles and comments if it lacks
+  // them. A read of the past gets those of the present, so that it shows no former password.
+  runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> CatalogWithRoles();
   // Declares that a statement relies on this definition. Reading or writing a table implies that.
   void Use(TableId object);
   // Requires a read-write transaction, and an earlier call of Catalog().
@@ -171,7 +174,7 @@ class SqlTransaction final : public RowAccess {
   // The default value is the beginning of the transaction.
   struct Savepoint {
     std::optional<txn::Transaction::Savepoint> writes = {};
-    CatalogChanges definitions = {};
+    TransactionCatalog::Edits definitions = {};
     Migration::State migration = {};
     PendingChecks::Mark checks = {};
     size_t channel_commands = 0;

@@ -6,8 +6,10 @@ add_isochron_test(
   sql_session_test
   SOURCES
     ../../txn/transaction_cluster.cc
+    ../exec/work_meter.cc
     builtins_test.cc
     catalog_session.cc
+    change_cost_test.cc
     commands_test.cc
     copy_format_test.cc
     counted_tables_test.cc
@@ -19,8 +21,10 @@ add_isochron_test(
     printed_views_test.cc
     replay_test.cc
     retry_test.cc
+    roles_and_comments_test.cc
     settings_test.cc
     sql_cluster.cc
+    statement_cache_test.cc
     stored_defaults_test.cc
     system_catalog_test.cc
     failure_hint_test.cc

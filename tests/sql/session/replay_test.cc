@@ -413,7 +413,6 @@ TEST_F(ReplayTest, RowsThatWereSentAreCheckedAndNotSentAgain) {
 TEST_F(ReplayTest, TheErrorNamesWhatCannotBeRepeated) {
   const std::pair<const char*, const char*> cases[] = {
       {"EXPLAIN ANALYZE DELETE FROM t", "it ran \"EXPLAIN ANALYZE DELETE FROM t\""},
-      {"CREATE ROLE r", "it ran \"CREATE ROLE r\""},
       {"DISCARD SEQUENCES", "it ran DISCARD SEQUENCES"},
       {"SELECT repeat('x', 17000000)", "its results exceed 16 MB"}};
   for (const auto& [statement, why] : cases) {

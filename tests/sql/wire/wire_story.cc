@@ -14,8 +14,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/catalog/legacy_rows.h"
 #include "sql/exec/scan/scan_program.h"
-#include "sql/roles/roles.h"
+#include "sql/roles/passwords.h"
 #include "sql/roles/scram.h"
 #include "tests/sql/wire/message_text.h"
 
@@ -43,14 +44,15 @@ std::string ClientKey(absl::string_view password, const std::string& salt, int i
   return HmacSha256(std::string(salted.begin(), salted.end()), "Client Key");
 }
 
-// Creates the role ada with the password kPassword. No node may have cached the roles yet.
+// Creates the role ada with the password kPassword. The catalog must not have changed yet.
 Task<bool> MakeAda(txn::Gateway* gateway) {
-  const syntax::ChangeRole ada{
-      .create = true, .name = "ada", .can_login = true, .password = kPassword};
-  const std::string verifier = *VerifierOf(kPassword, "sixteen bytes ok");
+  LegacyRows rows;
+  AddLegacyRows(Role{{.id = IdOfRole(16384), .name = "ada", .kind = Object::Kind::kRole},
+                     /*can_login=*/true,
+                     *VerifierOf(kPassword, "sixteen bytes ok")},
+                &rows);
   const std::unique_ptr<txn::Transaction> transaction = gateway->Begin();
-  TransactionRows rows(transaction.get());
-  CHECK((co_await ChangeRole(&rows, &ada, &verifier)).ok());
+  CHECK(WriteLegacyRows(transaction.get(), {}, rows).ok());
   CHECK((co_await transaction->Commit()).ok());
   co_return true;
 }

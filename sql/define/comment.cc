@@ -1,0 +1,96 @@
+// COMMENT ON: finds the object, and edits the head that holds its comments.
+#include <memory>
+#include <string>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/comments.h"
+#include "sql/define/columns.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/names.h"
+#include "sql/expression/functions/object_lookup.h"
+
+namespace sql::define {
+namespace {
+
+syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
+  using Kind = syntax::Comment::Kind;
+  switch (kind) {
+    case Kind::kDomainConstraint:
+    case Kind::kDomain:
+      return syntax::ObjectKind::kDomain;
+    case Kind::kIndex:
+      return syntax::ObjectKind::kIndex;
+    case Kind::kView:
+      return syntax::ObjectKind::kView;
+    case Kind::kMaterializedView:
+      return syntax::ObjectKind::kMaterializedView;
+    case Kind::kSequence:
+      return syntax::ObjectKind::kSequence;
+    case Kind::kType:
+      return syntax::ObjectKind::kType;
+    case Kind::kSchema:
+      return syntax::ObjectKind::kSchema;
+    case Kind::kExtension:
+      return syntax::ObjectKind::kExtension;
+    case Kind::kDatabase:
+      return syntax::ObjectKind::kDatabase;
+    default:
+      return syntax::ObjectKind::kTable;
+  }
+}
+
+absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& comment,
+                                                   const Editor& editor) {
+  using Kind = syntax::Comment::Kind;
+  const syntax::ObjectKind kind = CommentedKind(comment.kind);
+  ASSIGN_OR_RETURN(const CatalogObject found, Resolve(editor, kind, comment.relation));
+  const Table& table = *found.table;
+  if (comment.kind == Kind::kColumn && found.index == nullptr) {
+    ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, comment.name));
+    return PlaceOfComment(table, table.database, CommentKey(table.columns[column].id));
+  }
+  RETURN_IF_ERROR(CheckKind(found, kind));
+  if (found.index != nullptr) {
+    return CommentPlace{table.id, CommentKey(CommentOn::kIndex, found.index->name)};
+  }
+  if (comment.kind != Kind::kConstraint && comment.kind != Kind::kDomainConstraint) {
+    return PlaceOfComment(table, table.database);
+  }
+  if (!HasConstraint(table, comment.name)) {
+    return Error(sqlstate::kUndefinedObject, "constraint ", Quoted(comment.name), " for table ",
+                 Quoted(table.name), " does not exist");
+  }
+  return CommentPlace{table.id, CommentKey(CommentOn::kConstraint, comment.name)};
+}
+
+absl::StatusOr<CommentPlace> FindCommented(const syntax::Comment& comment, const Editor& editor) {
+  const Catalog& catalog = editor.original();
+  if (comment.kind == syntax::Comment::Kind::kRole) {
+    RETURN_IF_ERROR(RequireRole(comment.name, editor.session()));
+    return PlaceOfRoleComment(catalog, comment.name);
+  }
+  const syntax::ObjectKind kind = CommentedKind(comment.kind);
+  if (IsInSchema(kind)) return FindCommentedInSchema(comment, editor);
+  const ObjectId database = catalog.scope().database;
+  // The session may know its database under an alias.
+  if (kind == syntax::ObjectKind::kDatabase && comment.name == editor.session().database()) {
+    return CommentPlace{database, CommentKey()};
+  }
+  ASSIGN_OR_RETURN(const Object* const object, ResolveUnqualified(editor, kind, comment.name));
+  return PlaceOfComment(*object, database);
+}
+
+}  // namespace
+
+absl::Status Apply(const syntax::Comment& written, Editor* editor) {
+  ASSIGN_OR_RETURN(const CommentPlace place, FindCommented(written, *editor));
+  const std::shared_ptr<Object> holder = CopyObject(*editor->FindObject(place.holder));
+  Comments& comments = holder->comments;
+  comments.erase(place.key);
+  if (!written.text.empty()) comments[place.key] = written.text;
+  editor->result().annotations[holder->id] = holder;
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define
