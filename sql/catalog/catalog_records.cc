@@ -52,6 +52,7 @@ void Encode(const ForeignKey& key, proto::ForeignKey* out) {
   out->set_oid(key.oid);
   out->set_referencing_side_disabled(!key.referencing_side_enabled);
   out->set_referenced_side_disabled(!key.referenced_side_enabled);
+  out->set_rank(key.rank);
 }
 
 void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
@@ -240,7 +241,8 @@ absl::StatusOr<ForeignKey> Decode(const proto::ForeignKey& in) {
                  .validated = !in.not_valid(),
                  .oid = in.oid(),
                  .referencing_side_enabled = !in.referencing_side_disabled(),
-                 .referenced_side_enabled = !in.referenced_side_disabled()};
+                 .referenced_side_enabled = !in.referenced_side_disabled(),
+                 .rank = in.rank()};
   if (key.columns.size() != key.referenced_columns.size()) return Garbage("an invalid foreign key");
   ASSIGN_OR_RETURN(key.on_update, DecodeEnum(in.on_update(), ForeignKey::Action::kSetDefault));
   ASSIGN_OR_RETURN(key.on_delete, DecodeEnum(in.on_delete(), ForeignKey::Action::kSetDefault));

@@ -121,6 +121,8 @@ struct ForeignKey {
   // DISABLE TRIGGER ALL turns off one side: writes to that table then ignore the key.
   bool referencing_side_enabled = true;
   bool referenced_side_enabled = true;
+  // Above that of each older key to the same table. Their actions run in this order.
+  uint32_t rank = 0;
 };
 
 // The parameters of a sequence. Its current value is stored outside the catalog.

@@ -114,6 +114,14 @@ absl::Status AddForeignKey(const Editor& editor, const Constraint& written, Tabl
   }
   RETURN_IF_ERROR(CheckActions(*table, key));
   RETURN_IF_ERROR(CheckForeignKeyTypes(editor, *table, key));
+  std::vector<const Table*> children = editor.UsersOf(key.referenced_table);
+  children.push_back(table);
+  for (const Table* const child : children) {
+    for (const ForeignKey& older : child->foreign_keys) {
+      if (older.referenced_table == key.referenced_table)
+        key.rank = std::max(key.rank, older.rank + 1);
+    }
+  }
   table->foreign_keys.push_back(std::move(key));
   return absl::OkStatus();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -59,6 +60,10 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
     if (!from.key->referenced_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
   }
+  std::ranges::sort(rules.children, {}, [](const BoundReference& reference) {
+    return std::tuple(reference.definition->rank, reference.child->id,
+                      reference.definition - reference.child->foreign_keys.data());
+  });
   return rules;
 }
 
