@@ -142,6 +142,7 @@ void JoinPlanner::Collect(const logical::Join& join) {
     inputs_.push_back(std::move(input));
   }
   for (const ExpressionPtr& expression : join.conditions) {
+    if (runtime::Interrupted()) return;
     if (RunsAfterJoin(*expression, join)) continue;
     const AttributeSet wanted = Common(AttributesOf(*expression), all);
     const auto alone = std::find_if(inputs_.begin(), inputs_.end(), [&](const Input& input) {
@@ -168,6 +169,7 @@ Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
 }
 
 Step JoinPlanner::JoinAll(const Wanted& wanted) {
+  if (runtime::Interrupted()) return Abandon();
   if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
   for (Input& input : inputs_) {
     const Right& right = input.right;
@@ -188,10 +190,17 @@ Step JoinPlanner::JoinAll(const Wanted& wanted) {
   }
   Step step = Begin(&first, below);
   for (size_t i = 1; i < inputs_.size(); ++i) {
+    if (runtime::Interrupted()) return Abandon();
     Input& next = inputs_[ChooseNext(step.plan->rows)];
     step = Add(std::move(step), &next, wanted.attributes);
   }
   return step;
+}
+
+Step JoinPlanner::Abandon() {
+  AttributeSet all;
+  for (const Input& input : inputs_) all.AddAll(input.right.relation->attributes);
+  return planner_.Abandon(all);
 }
 
 bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {

@@ -52,6 +52,7 @@ class JoinPlanner {
 
   void Collect(const logical::Join& join);
   Step JoinAll(const Wanted& wanted);
+  Step Abandon();
   // Whether all columns of the wanted order belong to this input's table.
   static bool GivesOrder(const Input& input, const Wanted& wanted);
   size_t ChooseFirst(const Wanted& wanted) const;

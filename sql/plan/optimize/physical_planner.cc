@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
 #include "sql/types/internal_error.h"
 
@@ -196,7 +197,15 @@ Step PhysicalPlanner::MakeStep(Plan::Node node, Layout layout, double rows, Orde
   return {.plan = std::move(plan), .layout = std::move(layout), .ordering = std::move(ordering)};
 }
 
+Step PhysicalPlanner::Abandon(const AttributeSet& attributes) {
+  if (mistake_.ok()) mistake_ = runtime::InterruptReason();
+  Layout layout;
+  attributes.ForEach([&](Attribute attribute) { layout.push_back(attribute); });
+  return MakeStep(ValuesPlan{}, std::move(layout), 1);
+}
+
 Step PhysicalPlanner::Build(const logical::Relation& relation, const Wanted& wanted) {
+  if (runtime::Interrupted()) return Abandon(relation.attributes);
   return std::visit([&](const auto& node) { return BuildNode(node, wanted); }, relation.node);
 }
 

@@ -79,6 +79,8 @@ class PhysicalPlanner {
   }
 
   Step MakeStep(Plan::Node node, Layout layout, double rows, Ordering ordering = {});
+  // Ends the planning of an interrupted statement. The result has these attributes and no rows.
+  Step Abandon(const AttributeSet& attributes);
   Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
   Step Project(Step input, const std::vector<Query::Column>& columns);
   std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;

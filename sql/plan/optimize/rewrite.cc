@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/interrupt.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/expression/shared_operands.h"
@@ -311,6 +312,7 @@ RelationPtr PushDown::operator()(logical::Join node) {
 
   RelationPtr joined;
   for (RelationPtr& input : node.inputs) {
+    if (runtime::Interrupted()) return Nothing(all);  // The planner will fail.
     AttributeSet others = all;
     others.Remove(input->attributes);
     for (size_t i = 0, written = terms.size(); i < written; ++i) {

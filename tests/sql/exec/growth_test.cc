@@ -16,6 +16,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/simulated/memory_scratch.h"
 #include "sql/exec/spill/workspace.h"
+#include "sql/syntax/parse.h"
 #include "tests/sql/exec/statement_runner.h"
 #include "tests/sql/exec/work_meter.h"
 
@@ -192,6 +193,39 @@ TEST_P(GrowthTest, IsLinearOnDisk) { ExpectLinear(size_t{8} << 10); }
 
 INSTANTIATE_TEST_SUITE_P(Steps, GrowthTest, testing::ValuesIn(kGrowthCases),
                          [](const auto& test) { return test.param.name; });
+
+// Reports an interrupt from a given check on.
+class LateInterrupt final : public runtime::Pacer {
+ public:
+  explicit LateInterrupt(int checks) : checks_left_(checks) {}
+  ~LateInterrupt() = default;
+
+  bool Interrupted() override { return checks_left_-- <= 0; }
+  absl::Status Reason() override { return absl::CancelledError("interrupted"); }
+  int checks_since() const { return -checks_left_; }
+
+ private:
+  int checks_left_;
+};
+
+// Views and NOT MATERIALIZED queries that each use the one before twice do grow exponentially.
+TEST(ExponentialPlan, StopsSoonAfterAnInterrupt) {
+  const StatementRunner runner(GrowthTables());
+  const auto parsed = syntax::Parse(
+      StatementOfSize("with s0 as not materialized (table items)<<, s# as not materialized "
+                      "(select a.id, b.n from s^ a join s^ b on a.n = b.id)>> table s@",
+                      5));
+  ASSERT_TRUE(parsed.ok());
+  int stops = 0;
+  for (int checks = 0;; checks += 1 + checks / 4, ++stops) {
+    LateInterrupt interrupt(checks);
+    const absl::Status status = PlanStatement(parsed->front(), runner.tables(), {}).status();
+    if (status.ok()) break;
+    EXPECT_EQ(status.message(), "interrupted") << checks;
+    EXPECT_LT(interrupt.checks_since(), 32) << checks;
+  }
+  EXPECT_GT(stops, 20);
+}
 
 constexpr bool EachStepHasAGrowthCase() {
   for (size_t step = 0; step < std::variant_size_v<Plan::Node>; ++step) {
