@@ -45,6 +45,7 @@ CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
 // The oids of the system catalogs that list objects: pg_description.classoid.
 enum class ObjectClass : uint16_t {
   kType = 1247,
+  kFunction = 1255,
   kRelation = 1259,
   kRole = 1260,
   kDatabase = 1262,

@@ -2,6 +2,7 @@
 // the sequence of a column.
 #include <string>
 
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/views/catalog_rows.h"
 
@@ -116,6 +117,10 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   dependencies.Add({ObjectClass::kSchema, OidOfSchema("isochron")}, isochron, kMember);
   for (const auto& view : catalog.system_views()) {
     if (view->schema == "isochron") dependencies.Add(AddressOf(*view), isochron, kMember);
+  }
+  for (const Function* const function : LibraryOf(&catalog).numbered()) {
+    if (function->schema == "isochron")
+      dependencies.Add({ObjectClass::kFunction, function->oid}, isochron, kMember);
   }
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);

@@ -302,7 +302,7 @@ void ExpectNode1IsReplaced(Universe* universe) {
     return HasNothing(universe, NodeId(1), NodeId(2)) && AllHaveVoters(universe, NodeId(2), 3);
   };
   EXPECT_TRUE(universe->RunUntil(replaced, kLimit))
-      << AskNode(universe, NodeId(2), "plan_rebalance", {});
+      << AskNode(universe, NodeId(2), &ShardFunctions::PlanRebalance, {});
 }
 
 TEST(ShardMasterTest, ADrainedNodeGivesUpAllReplicasAndCanBeStopped) {

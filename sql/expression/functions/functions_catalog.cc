@@ -157,6 +157,12 @@ bool IsVisible(int64_t) { return true; }
 
 // --- Functions ---
 
+std::optional<bool> FunctionIsVisible(const Evaluation& in, int64_t oid) {
+  const Function* const function = LibraryOf(in).Find(oid);
+  if (function == nullptr) return std::nullopt;
+  return std::ranges::count(in.session->catalog().lookup_path(), function->schema) > 0;
+}
+
 std::optional<std::string> FunctionArguments(const Evaluation& in, int64_t oid) {
   const Function* const function = LibraryOf(in).Find(oid);
   if (function == nullptr) return std::nullopt;
@@ -336,7 +342,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_type_is_visible(oid) bool", Wrap<TypeIsVisible>, kStable},
     {"pg_my_temp_schema() oid", Wrap<OwnTemporarySchema>, kStable},
     {"pg_is_other_temp_schema(oid) bool", Wrap<IsOtherTemporarySchema>, kStable},
-    {"pg_function_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_function_is_visible(oid) bool", Wrap<FunctionIsVisible>, kStable},
     {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},

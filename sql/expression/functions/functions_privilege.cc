@@ -4,7 +4,9 @@
 // PostgreSQL's default privileges. An unknown name is an error, and an unknown oid gives null.
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -137,11 +139,8 @@ absl::StatusOr<bool> PublicHasAny(const PrivilegeInquiry& inquiry, absl::string_
   return has;
 }
 
-absl::StatusOr<Datum> HasPrivilege(const Function& self, const Evaluation& in,
-                                   Arguments arguments) {
-  PrivilegeInquiry inquiry =
-      *std::find_if(std::begin(kInquiries), std::end(kInquiries),
-                    [&self](const PrivilegeInquiry& known) { return known.function == self.name; });
+absl::StatusOr<Datum> HasPrivilege(PrivilegeInquiry inquiry, const Function& self,
+                                   const Evaluation& in, Arguments arguments) {
   const auto given = [&](size_t i) -> NameOrNumber {
     if (IsText(self.arguments[i].id)) return {.name = &arguments[i].text()};
     return {.number = static_cast<uint32_t>(arguments[i].integer())};
@@ -172,9 +171,23 @@ absl::StatusOr<Datum> HasPrivilege(const Function& self, const Evaluation& in,
   return exists ? Datum(superuser || of_public) : Datum();
 }
 
-std::vector<std::string> PrivilegeSignatures() {
-  std::vector<std::string> signatures;
-  for (const PrivilegeInquiry& inquiry : kInquiries) {
+template <size_t kInquiry>
+absl::StatusOr<Datum> Inquire(const Function& self, const Evaluation& in, Arguments arguments) {
+  return HasPrivilege(kInquiries[kInquiry], self, in, arguments);
+}
+
+// Has an entry for each way to name the role and the object.
+class PrivilegeTable {
+ public:
+  template <size_t... kInquiry>
+  explicit PrivilegeTable(std::index_sequence<kInquiry...>) {
+    (Add(kInquiries[kInquiry], Wrap<Inquire<kInquiry>>), ...);
+  }
+
+  FunctionEntries entries() const { return entries_; }
+
+ private:
+  void Add(const PrivilegeInquiry& inquiry, PlainBody body) {
     std::vector<absl::string_view> objects = {"text", "oid"};
     if (inquiry.object == Securable::kRole) objects = {"name", "oid"};
     if (inquiry.object == Securable::kColumn) {
@@ -182,26 +195,21 @@ std::vector<std::string> PrivilegeSignatures() {
     }
     for (const char* const role : {"", "name, ", "oid, "}) {
       for (const absl::string_view object : objects) {
-        signatures.push_back(absl::StrCat(inquiry.function, "(", role, object, ", text) bool"));
+        signatures_.push_back(absl::StrCat(inquiry.function, "(", role, object, ", text) bool"));
+        entries_.push_back({signatures_.back().c_str(), body, kStable | kReadsRoles});
       }
     }
   }
-  return signatures;
-}
+
+  std::deque<std::string> signatures_;
+  std::vector<FunctionEntry> entries_;
+};
 
 }  // namespace
 
 FunctionEntries PrivilegeFunctions() {
-  static const std::vector<std::string> signatures = PrivilegeSignatures();
-  static const std::vector<FunctionEntry> entries = [] {
-    std::vector<FunctionEntry> made;
-    made.reserve(signatures.size());
-    for (const std::string& signature : signatures) {
-      made.push_back({signature.c_str(), Wrap<HasPrivilege>, kStable | kReadsRoles});
-    }
-    return made;
-  }();
-  return entries;
+  static const PrivilegeTable table{std::make_index_sequence<std::size(kInquiries)>()};
+  return table.entries();
 }
 
 }  // namespace sql
