@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/types/error.h"
+#include "sql/types/stack_depth.h"
 
 namespace sql {
 
@@ -24,6 +25,8 @@ class CommonTableCursor final : public Cursor {
       : plan_(*plan), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
+    // Each query of a chain is planned on its own, so the planner has not seen the whole depth.
+    CO_RETURN_IF_ERROR(CheckStackDepth());
     CO_ASSIGN_OR_RETURN(Batch batch, co_await context_.kept->Of(plan_, &context_).Read(next_));
     next_ += batch.size();
     co_return batch;
