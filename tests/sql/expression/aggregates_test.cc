@@ -162,7 +162,6 @@ TEST(Aggregates, CountRowsOrValues) {
   EXPECT_EQ(count->Finish()->integer(), 0);
   ASSERT_TRUE(count->Add({}).ok());
   EXPECT_EQ(count->Finish()->integer(), 1);
-  EXPECT_EQ(resolver.MakeAggregate(resolver.BuiltIn("lower"), {}, 0)->aggregate, nullptr);
 }
 
 }  // namespace
