@@ -55,6 +55,10 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
 }
 
 void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
+  for (const Column& column : changed.columns) {
+    if (column.type.id == TypeId::kRegrole)
+      editor->result().feature_of_level_2 = "the type regrole";
+  }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
   tables.push_back(&changed);
   for (const Table* const table : tables) {

@@ -31,7 +31,7 @@ constexpr TypeId kElementTypes[] = {
     TypeId::kEnum,         TypeId::kRecord,       TypeId::kTimetz,   TypeId::kInet,
     TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,      TypeId::kVarbit,
     TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange, TypeId::kDateRange,
-    TypeId::kTsRange,      TypeId::kTstzRange,
+    TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,
 };
 
 // Parses a type in a signature, substituting `element` for T, V and R.

@@ -140,6 +140,13 @@ absl::StatusOr<int64_t> FindSchema(const Catalog& catalog, absl::string_view tex
   return SqlError(sqlstate::kInvalidSchema, absl::StrCat("schema \"", text, "\" does not exist"));
 }
 
+absl::StatusOr<int64_t> FindRoleOid(const SessionFacts& session, absl::string_view text) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text));
+  if (name.size() != 1) return SqlError("42602", "invalid name syntax");
+  RETURN_IF_ERROR(RequireRole(name[0], session));
+  return OidOfRole(session.catalog().FindRole(name[0]), session.user());
+}
+
 std::string RelationName(const Catalog& catalog, int64_t oid) {
   const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
   return IsInPgClass(object) ? ShownName(catalog, object) : absl::StrCat(oid);
@@ -166,6 +173,7 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   if (type == TypeId::kRegproc) return FindFunction(LibraryOf(in), text);
   if (type == TypeId::kRegprocedure) return FindProcedure(LibraryOf(in), text);
   if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
+  if (type == TypeId::kRegrole) return FindRoleOid(*in.session, text);
   return FindRelation(*in.session, text);
 }
 
@@ -193,11 +201,15 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
     return numbered == nullptr ? absl::StrCat(oid)
                                : RegisteredName(LibraryOf(&catalog), type, *numbered);
   }
-  return RelationName(catalog, oid);
+  return type == TypeId::kRegrole ? absl::StrCat(oid) : RelationName(catalog, oid);
 }
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
-  return WriteRegistered(type, oid, NamingCatalog(in));
+  const std::string* const role =
+      type == TypeId::kRegrole && in.session != nullptr
+          ? NameOfRole(in.session->catalog(), static_cast<uint32_t>(oid), in.session->user())
+          : nullptr;
+  return role != nullptr ? QuoteIdentifier(*role) : WriteRegistered(type, oid, NamingCatalog(in));
 }
 
 }  // namespace sql

@@ -22,6 +22,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
       return TypeCategory::kNumber;
     case TypeId::kText:
     case TypeId::kVarchar:

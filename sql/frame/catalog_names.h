@@ -19,7 +19,7 @@ class CatalogNames final : public ObjectNames {
   explicit CatalogNames(const SessionFacts* session) : session_(session) {}
 
   std::string NameOf(TypeId registered, uint32_t oid) const override {
-    return WriteRegistered(registered, oid, session_->catalog());
+    return WriteRegistered(registered, oid, Evaluation{.session = session_});
   }
   absl::StatusOr<uint32_t> OidOf(TypeId registered, absl::string_view name) const override {
     ASSIGN_OR_RETURN(const int64_t oid, ReadRegistered(registered, name, {.session = session_}));

@@ -58,6 +58,7 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
       return KeyForm::kInteger;
     case TypeId::kReal:
     case TypeId::kDouble:

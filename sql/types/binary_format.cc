@@ -398,6 +398,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
       return ReadInteger<uint32_t>(in);
     case TypeId::kReal:
       return ReadReal<float, uint32_t>(in);
@@ -455,6 +456,7 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
       return Append(static_cast<uint32_t>(value.integer()), out);
     case TypeId::kBigint:
     case TypeId::kTime:

@@ -155,6 +155,7 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
       return Datum::Kind::kInteger;
   }
   return Datum::Kind::kNull;

@@ -65,6 +65,7 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kDateRange, "daterange", "daterange", 3912, 3913, -1},
     {TypeId::kTsRange, "tsrange", "tsrange", 3908, 3909, -1},
     {TypeId::kTstzRange, "tstzrange", "tstzrange", 3910, 3911, -1},
+    {TypeId::kRegrole, "regrole", "regrole", 4096, 4097, 4},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -161,7 +162,8 @@ bool IsText(TypeId id) {
 
 bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
-         id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace;
+         id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace ||
+         id == TypeId::kRegrole;
 }
 
 bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }

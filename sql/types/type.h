@@ -64,9 +64,10 @@ enum class TypeId : uint8_t {
   kDateRange,
   kTsRange,
   kTstzRange,
+  kRegrole,  // Nodes of level 1 lack it.
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kTstzRange;
+inline constexpr TypeId kLastTypeId = TypeId::kRegrole;
 
 struct TypeDefinition;  // Defined in type_definition.h.
 

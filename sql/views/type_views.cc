@@ -65,6 +65,7 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kRegproc, {"N", false, 44}},
     {TypeId::kRegprocedure, {"N", false, 2212}},
     {TypeId::kRegnamespace, {"N", false, 4084}},
+    {TypeId::kRegrole, {"N", false, 4098}},
     {TypeId::kRecord, {"P", false, 2290}},
     {TypeId::kVoid, {"P", false, 2298}},
     {TypeId::kJson, {"U", false, 321}},

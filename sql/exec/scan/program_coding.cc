@@ -173,8 +173,9 @@ struct PortableNode {
 }  // namespace
 
 bool IsPortable(const Expression& expression) {
-  return !AnyPart(expression,
-                  [](const Expression& part) { return !std::visit(PortableNode{}, part.node); });
+  return !AnyPart(expression, [](const Expression& part) {
+    return part.type.id == TypeId::kRegrole || !std::visit(PortableNode{}, part.node);
+  });
 }
 
 void AppendExpression(const Expression& expression, std::string* out) {

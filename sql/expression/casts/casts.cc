@@ -48,6 +48,7 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kOid, TypeId::kRegtype, kImplicit},
     {TypeId::kOid, TypeId::kRegproc, kImplicit},
     {TypeId::kOid, TypeId::kRegnamespace, kImplicit},
+    {TypeId::kOid, TypeId::kRegrole, kImplicit},
     {TypeId::kRegclass, TypeId::kOid, kImplicit},
     {TypeId::kRegclass, TypeId::kBigint, kAssignment},
     {TypeId::kRegtype, TypeId::kOid, kImplicit},
@@ -60,7 +61,9 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kRegprocedure, TypeId::kOid, kImplicit},
     {TypeId::kRegprocedure, TypeId::kBigint, kAssignment},
     {TypeId::kRegnamespace, TypeId::kOid, kImplicit},
+    {TypeId::kRegrole, TypeId::kOid, kImplicit},
     {TypeId::kRegnamespace, TypeId::kBigint, kAssignment},
+    {TypeId::kRegrole, TypeId::kBigint, kAssignment},
 };
 
 absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const std::string& text,
@@ -239,6 +242,7 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kRegproc:
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
+    case TypeId::kRegrole:
     case TypeId::kReal:
     case TypeId::kDouble:
     case TypeId::kBytea:

@@ -144,15 +144,19 @@ constexpr CastEntry kNumberCasts[] = {
     {"regtype(int8) regtype", Wrap<BigintToOid>},
     {"regproc(int2) regproc", Wrap<IntegerToOid>},
     {"regnamespace(int2) regnamespace", Wrap<IntegerToOid>},
+    {"regrole(int2) regrole", Wrap<IntegerToOid>},
     {"regproc(int4) regproc", Wrap<IntegerToOid>},
     {"regnamespace(int4) regnamespace", Wrap<IntegerToOid>},
+    {"regrole(int4) regrole", Wrap<IntegerToOid>},
     {"regproc(int8) regproc", Wrap<BigintToOid>},
     {"regnamespace(int8) regnamespace", Wrap<BigintToOid>},
+    {"regrole(int8) regrole", Wrap<BigintToOid>},
     {"int4(oid) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regclass) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regtype) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regproc) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regnamespace) int4", Wrap<OidToInteger>, kAssignment},
+    {"int4(regrole) int4", Wrap<OidToInteger>, kAssignment},
 };
 
 }  // namespace

@@ -331,6 +331,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regproc(text) regproc", Wrap<ToRegistered>, kStable},
     {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
+    {"to_regrole(text) regrole", Wrap<ToRegistered>, kStable | kSinceLevel2 | kReadsRoles},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable | kReadsRoles},
     {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable | kReadsRoles},
     {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",

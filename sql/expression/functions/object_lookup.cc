@@ -44,7 +44,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "regdictionary",
     "regoper",
     "regoperator",
-    "regrole",
     "tid",
     "tsmultirange",
     "tsquery",

@@ -338,6 +338,7 @@ bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
   if (cast_observer_) cast_observer_(*operand, to, context);
+  if (to.id == TypeId::kRegrole) traits_ |= kReadsRoles;
   const bool cut = context == CastContext::kExplicit;
   operand = Decided(std::move(operand));
   if (operand->type == to) return operand;

@@ -121,6 +121,8 @@ absl::StatusOr<syntax::ExpressionPtr> Resolution::Rewriter::TypeLiteral(
     return TypedNode(syntax::TypedValue{written->type, text}, written->type);
 
   const Type type = LiteralTypeFor(*note.cast);
+  if (type.id == TypeId::kRegrole && !text.is_null())  // PostgreSQL refuses it too.
+    return NotSupported("a constant of the type regrole in a definition", literal.position);
   ASSIGN_OR_RETURN(ExpressionPtr read,
                    binding_.resolver().Cast(written, type, note.context, literal.position));
   read = Fold(read);

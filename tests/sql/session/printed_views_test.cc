@@ -68,8 +68,10 @@ TEST_F(PrintedViewTest, TheTextOfLevel1GivesTheSameDefinitions) {
 TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
   StayAtLevel1();
   Rows("CREATE TABLE days (day date PRIMARY KEY)");
-  for (const char* const statement : {"CREATE TABLE t (at timestamp REFERENCES days)",
-                                      "CREATE TABLE t (b bytea CHECK (bit_count(b) > 0))"}) {
+  for (const char* const statement :
+       {"CREATE TABLE t (at timestamp REFERENCES days)",
+        "CREATE TABLE t (b bytea CHECK (bit_count(b) > 0))", "CREATE TABLE t (owner regrole)",
+        "CREATE VIEW v AS SELECT 10::regrole::text"}) {
     EXPECT_TRUE(HasState(cluster_.Run("reader", statement).status(), "55000")) << statement;
   }
 }
