@@ -13,7 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "sql/catalog/table.h"
+#include "absl/status/status.h"
+#include "sql/catalog/object_set.h"
 
 namespace sql {
 
@@ -31,6 +32,8 @@ struct Builtins {
   std::vector<std::shared_ptr<const Table>> views = {};  // Sorted by id.
   std::map<std::pair<std::string_view, std::string_view>, const Table*> views_by_name = {};
   std::map<TableId, const SystemView*> view_records = {};
+  // Resolves the definitions that were loaded as text (sql/plan/definition_binder.h). May be null.
+  absl::Status (*take_over_texts)(const ObjectSet& before, CatalogChanges* loaded) = nullptr;
 };
 
 }  // namespace sql

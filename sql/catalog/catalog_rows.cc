@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/builtins.h"
 #include "sql/catalog/key_space.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
@@ -96,6 +97,12 @@ Task<absl::StatusOr<CatalogChanges>> ReadAllDefinitions(txn::ReadOnly* reads) {
   }
 }
 
+absl::Status TakeOverLoadedTexts(const ObjectSet& before, const Builtins* builtins,
+                                 CatalogChanges* loaded) {
+  if (builtins == nullptr || builtins->take_over_texts == nullptr) return absl::OkStatus();
+  return builtins->take_over_texts(before.WithBuiltins(builtins), loaded);
+}
+
 }  // namespace
 
 storage::Key DefinitionKey(TableId id) { return SystemKey(SystemRows::kTables, id.value()); }
@@ -107,16 +114,18 @@ Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads) {
 }
 
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
-    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known) {
+    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known,
+    const Builtins* builtins) {
   if (known != nullptr) {
     CO_ASSIGN_OR_RETURN(auto ids, co_await ReadChangedIds(reads, known->version(), version));
     if (ids && ids->size() <= kChangesMax) {
-      CO_ASSIGN_OR_RETURN(const CatalogChanges changes,
-                          co_await ReadDefinitions(reads, *std::move(ids)));
+      CO_ASSIGN_OR_RETURN(CatalogChanges changes, co_await ReadDefinitions(reads, *std::move(ids)));
+      CO_RETURN_IF_ERROR(TakeOverLoadedTexts(known->objects(), builtins, &changes));
       co_return known->With(version, changes);
     }
   }
-  CO_ASSIGN_OR_RETURN(const CatalogChanges objects, co_await ReadAllDefinitions(reads));
+  CO_ASSIGN_OR_RETURN(CatalogChanges objects, co_await ReadAllDefinitions(reads));
+  CO_RETURN_IF_ERROR(TakeOverLoadedTexts(ObjectSet(), builtins, &objects));
   co_return std::make_shared<const Catalog>(version, ObjectSet().With(objects));
 }
 

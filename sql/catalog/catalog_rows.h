@@ -28,9 +28,11 @@ storage::Key DefinitionKey(TableId id);
 
 runtime::Task<absl::StatusOr<CatalogVersion>> ReadVersion(txn::ReadOnly* reads);
 // Reads the catalog of a snapshot, whose version row says `version`. If `known` is a recent
-// predecessor, only the changed definitions are read. It may be null.
+// predecessor, only the changed definitions are read. It may be null. Definitions that are recorded
+// as text are resolved with `builtins`, unless that is null.
 runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
-    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known);
+    txn::ReadOnly* reads, uint64_t version, std::shared_ptr<const Catalog> known,
+    const Builtins* builtins);
 
 // Locks the version row without wounding its holder. This must be the transaction's last lock.
 runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);

@@ -56,6 +56,9 @@ absl::StatusOr<AnnouncedChange> DecodeChange(const proto::AnnounceRequest& reque
     std::shared_ptr<const Object>& object = change.definitions[TableId(definition.id())];
     if (!definition.has_record()) continue;
     ASSIGN_OR_RETURN(object, DecodeObject(definition.record()));
+    // Only ReadCatalog() resolves a definition that is still text.
+    const Table* const table = object->As<Table>();
+    change.abridged |= table != nullptr && table->HasUnresolvedDefinition();
   }
   return change;
 }
@@ -78,7 +81,8 @@ Task<Timestamp> DrainLoop(std::shared_ptr<LoopLease> loop,
 
 class SchemaLease::Holder {
  public:
-  Holder(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
+  Holder(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+         const Builtins* builtins);
 
   std::shared_ptr<LoopLease> OfThisLoop() const;
   std::optional<uint64_t> TrustedVersion() const;
@@ -103,6 +107,7 @@ class SchemaLease::Holder {
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
+  const Builtins* const builtins_;
   std::vector<std::shared_ptr<LoopLease>> loops_;
 
   std::shared_ptr<const LeasedCatalog> catalog_;
@@ -121,8 +126,12 @@ class SchemaLease::Holder {
 };
 
 SchemaLease::Holder::Holder(runtime::World* world, truetime::TrueTime* truetime,
-                            txn::Gateway* gateway)
-    : world_(*world), truetime_(*truetime), gateway_(*gateway), scope_(world->loop(0)) {
+                            txn::Gateway* gateway, const Builtins* builtins)
+    : world_(*world),
+      truetime_(*truetime),
+      gateway_(*gateway),
+      builtins_(builtins),
+      scope_(world->loop(0)) {
   for (int i = 0; i < world->loop_count(); ++i) {
     loops_.push_back(std::make_shared<LoopLease>(truetime));
   }
@@ -219,8 +228,9 @@ Task<absl::StatusOr<std::shared_ptr<const LeasedCatalog>>> SchemaLease::Holder::
   if (catalog_ != nullptr && catalog_->version >= version.version) co_return catalog_;
   std::shared_ptr<const Catalog> known;
   if (catalog_ != nullptr) known = std::make_shared<Catalog>(catalog_->version, catalog_->objects);
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> read,
-                      co_await ReadCatalog(reads.get(), version.version, std::move(known)));
+  CO_ASSIGN_OR_RETURN(
+      const std::shared_ptr<const Catalog> read,
+      co_await ReadCatalog(reads.get(), version.version, std::move(known), builtins_));
   co_return std::make_shared<const LeasedCatalog>(
       LeasedCatalog{.version = version.version, .objects = read->objects(), .from = timestamp});
 }
@@ -326,8 +336,9 @@ void SchemaLease::Holder::Publish() {
 
 // --- SchemaLease ---
 
-SchemaLease::SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
-    : holder_(std::make_unique<Holder>(world, truetime, gateway)) {}
+SchemaLease::SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+                         const Builtins* builtins)
+    : holder_(std::make_unique<Holder>(world, truetime, gateway, builtins)) {}
 
 SchemaLease::~SchemaLease() = default;
 

@@ -31,6 +31,7 @@ class Gateway;
 namespace sql {
 
 class LoopLease;
+struct Builtins;
 
 class SchemaLease {
  public:
@@ -38,7 +39,8 @@ class SchemaLease {
   static constexpr runtime::Duration kLength = std::chrono::seconds(8);
   static constexpr runtime::Duration kRenewEvery = std::chrono::seconds(3);
 
-  SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
+  SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+              const Builtins* builtins);
   ~SchemaLease();
   SchemaLease(const SchemaLease&) = delete;
   SchemaLease& operator=(const SchemaLease&) = delete;

@@ -92,6 +92,14 @@ std::vector<ObjectId> Table::UsedObjects() const {
   return {ids.begin(), ids.end()};
 }
 
+bool Table::HasUnresolvedDefinition() const {
+  bool found = false;
+  ForEachDefinition(*this, [&found](DefinitionKind, const std::string&, const Definition& each) {
+    found |= !each.resolved();
+  });
+  return found;
+}
+
 uint32_t ColumnNumberOf(const Table& table, const Column& column) {
   return table.kind == Table::Kind::kSystemView ? storage::Crc32c(column.name) : column.id.value();
 }

@@ -195,6 +195,8 @@ struct Table : Object, TableStorage {
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
   // Returns the objects that the definition refers to by id, each once. It may include this one.
   std::vector<ObjectId> UsedObjects() const;
+  // Whether a definition has only its text (definition.h).
+  bool HasUnresolvedDefinition() const;
 
   // Only stored tables have indexes.
   const Index& primary() const { return indexes.front(); }

@@ -161,7 +161,7 @@ Task<absl::Status> VersionedCatalog::Core::Load(txn::ReadOnly* reads, uint64_t v
   while (!not_loading_.is_set()) CO_RETURN_IF_ERROR(co_await not_loading_.Wait());
   if (Find(version) != nullptr) co_return absl::OkStatus();
   not_loading_.Reset();
-  auto catalog = co_await ReadCatalog(reads, version, newest_.catalog);
+  auto catalog = co_await ReadCatalog(reads, version, newest_.catalog, builtins_);
   not_loading_.Set();
   CO_RETURN_IF_ERROR(catalog.status());
   Keep(std::make_shared<const Catalog>(version, (*catalog)->objects().WithBuiltins(builtins_)));

@@ -16,6 +16,8 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/definition_level.h"
 
 namespace sql::define {
 namespace {
@@ -42,7 +44,8 @@ absl::StatusOr<std::string> TextForLevel1(const Table& table, const PlacedDefini
   ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(catalog, *definition));
   std::string text = PortableText(catalog, &table, tree);
   if (text == definition->text) return text;
-  ASSIGN_OR_RETURN(std::string feature, NewerFeatureIn(catalog, table, kind, name, *definition));
+  ASSIGN_OR_RETURN(std::string feature,
+                   NewerFeatureIn(catalog, *definition, PlaceOf(table, kind, name)));
   if (feature.empty() && !ResolveRecordedText(catalog, table, kind, name, text).ok()) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     feature = "what text cannot express";
@@ -114,12 +117,10 @@ absl::Status CheckDependentDefinitions(Editor* editor) {
     const Table& user = *editor->Find(id);
     for (const auto& [kind, name, definition] : DefinitionsOf(user)) {
       if (!definition->resolved()) continue;
-      const ExpressionPlace place = PlaceOf(user, kind, name);
+      const absl::StatusOr<syntax::Tree> tree = OpenTree(editor->catalog(), *definition);
+      Binding binding(editor->catalog(), {});
       const absl::Status bound =
-          kind == DefinitionKind::kQuery
-              ? CheckQuery(editor->catalog(), *definition).status()
-              : BindTableExpression(editor->catalog(), *definition, place.table, place.type)
-                    .status();
+          tree.ok() ? BindDefinition(&binding, *tree, PlaceOf(user, kind, name)) : tree.status();
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       if (bound.ok()) continue;
       return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,

@@ -154,7 +154,8 @@ bool HasColumnOfType(const Table& object, TableId type) {
 
 absl::Status RefuseStoredValues(const Editor& editor, const Table& object) {
   for (const Table* user : editor.UsersOfType(object.id)) {
-    if (user->is_type()) continue;
+    // A view stores no rows, but it may have constants of a composite type.
+    if (user->is_type() || (user->kind == Table::Kind::kView && !object.is_type())) continue;
     return Error(sqlstate::kFeatureNotSupported, "cannot alter ", NameOf(KindOf(object)), " ",
                  Quoted(object.name), " because a column of ", Quoted(user->name), " uses it");
   }

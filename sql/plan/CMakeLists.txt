@@ -1,6 +1,7 @@
 add_floor(
   sql/plan
-  SOURCES attribute.cc binding.cc definition_binder.cc estimates.cc explain.cc key_tests.cc
+  SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
+          estimates.cc explain.cc key_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
           bind/from_binder.cc bind/function_table.cc bind/grouping.cc bind/query_binder.cc

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,7 +14,6 @@
 #include "sql/plan/bind/change_target.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/optimize/physical_planner.h"
-#include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -71,22 +71,6 @@ absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
     return CatalogObject{owner, owner->FindIndex(name.back())};
   return SqlError(sqlstate::kUndefinedTable,
                   absl::StrCat("relation \"", name.back(), "\" does not exist"));
-}
-
-// Whether the tree names a column with this number. Those of system views are checksums, so they
-// differ from all others.
-bool NamesColumn(syntax::Tree* tree, uint32_t number) {
-  struct Finder final : syntax::TreeVisitor {
-    void Visit(syntax::ExpressionPtr* expression) override {
-      const auto* const key = std::get_if<syntax::ColumnKey>(&(*expression)->node);
-      found |= key != nullptr && key->column == wanted;
-    }
-    uint32_t wanted = 0;
-    bool found = false;
-  } finder;
-  finder.wanted = number;
-  syntax::Walk(tree, &finder);
-  return finder.found;
 }
 
 }  // namespace
@@ -189,54 +173,31 @@ absl::StatusOr<Definition> ResolveRecordedText(const Catalog& catalog, const Tab
   return std::move(query.definition);
 }
 
-absl::StatusOr<std::string> NewerFeatureIn(const Catalog& catalog, const Table& table,
-                                           DefinitionKind kind, const std::string& name,
-                                           const Definition& definition) {
-  ASSIGN_OR_RETURN(syntax::Tree tree, OpenTree(catalog, definition));
-  Binding binding(catalog, {});
-  const ExpressionPlace place = PlaceOf(table, kind, name);
-  RETURN_IF_ERROR(
-      tree.query != nullptr
-          ? BindWholeQuery(&binding, *tree.query).status()
-          : BindOnColumns(&binding, *tree.expression, place.table, place.type).status());
-  if (const Function* const function = binding.resolver().newer_function())
-    return function->is_operator ? "the operator " + function->name
-                                 : QualifiedName(*function) + "()";
-  for (Attribute attribute = 0; attribute < binding.attributes(); ++attribute) {
-    const AttributeInfo& info = binding.Info(attribute);
-    const SystemView* const view = info.table ? SystemViewOf(catalog, *info.table) : nullptr;
-    if (view == nullptr) continue;
-    const std::vector<Column>& columns = info.table->columns;
-    const std::string view_name = info.table->schema + "." + info.table->name;
-    if (view->traits & kSinceLevel2) return "the view " + view_name;
-    if (info.column + view->columns_since_level_2 >= columns.size() &&
-        NamesColumn(&tree, ColumnNumberOf(*info.table, columns[info.column])))
-      return "the column " + view_name + "." + columns[info.column].name;
-  }
-  return "";
+absl::Status BindDefinition(Binding* binding, const syntax::Tree& tree,
+                            const ExpressionPlace& place) {
+  if (tree.query != nullptr) return BindWholeQuery(binding, *tree.query).status();
+  return BindOnColumns(binding, *tree.expression, place.table, place.type).status();
 }
 
-absl::Status TakeOverTexts(const Catalog& catalog, CatalogChanges* loaded) {
+absl::Status TakeOverTexts(const ObjectSet& before, CatalogChanges* loaded) {
+  std::optional<Catalog> catalog;
   for (auto& [id, object] : *loaded) {
     const Table* const table = ObjectAs<Table>(object.get());
-    if (table == nullptr) continue;
-    bool has_text = false;
-    ForEachDefinition(*table, [&](DefinitionKind, const std::string&, const Definition& each) {
-      has_text |= !each.resolved();
-    });
-    if (!has_text) continue;
+    if (table == nullptr || !table->HasUnresolvedDefinition()) continue;
+    if (!catalog) catalog.emplace(0, before.With(*loaded));
     const auto copy = std::make_shared<Table>(*table);
     ForEachDefinition(*copy, [&](DefinitionKind kind, const std::string& name, Definition& each) {
       if (each.resolved()) return;
       absl::StatusOr<Definition> resolved =
-          ResolveRecordedText(catalog, *table, kind, name, each.text);
+          ResolveRecordedText(*catalog, *table, kind, name, each.text);
       if (!resolved.ok()) return;
       each.tree = std::move(resolved->tree);
       each.uses = std::move(resolved->uses);
     });
     object = copy;
   }
-  return runtime::CheckInterrupt();
+  // An interrupt may be why a text did not bind.
+  return catalog ? runtime::CheckInterrupt() : absl::OkStatus();
 }
 
 }  // namespace sql

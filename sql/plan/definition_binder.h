@@ -14,9 +14,11 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/evaluate.h"
 #include "sql/plan/output_column.h"
-#include "sql/syntax/expression.h"
+#include "sql/syntax/resolved.h"
 
 namespace sql {
+
+class Binding;
 
 // What the text of a definition is read with.
 struct DefinitionSource {
@@ -58,18 +60,17 @@ struct ExpressionPlace {
   Type type;
 };
 ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::string& name);
+// Binds a query, or an expression in its place, only to check it.
+absl::Status BindDefinition(Binding* binding, const syntax::Tree& tree,
+                            const ExpressionPlace& place);
 
 // Resolves a text from a record, with the meaning that it has for a node of level 1.
 absl::StatusOr<Definition> ResolveRecordedText(const Catalog& catalog, const Table& table,
                                                DefinitionKind kind, const std::string& name,
                                                const std::string& text);
-// Names something in a resolved definition that nodes of level 1 lack, or returns an empty string.
-absl::StatusOr<std::string> NewerFeatureIn(const Catalog& catalog, const Table& table,
-                                           DefinitionKind kind, const std::string& name,
-                                           const Definition& definition);
-// Gives their trees to the definitions in `loaded` that have only text. `catalog` has the loaded
+// Gives their trees to the definitions in `loaded` that have only text. `before` has the other
 // objects. A text that no longer binds stays as it is, and fails where it is used.
-absl::Status TakeOverTexts(const Catalog& catalog, CatalogChanges* loaded);
+absl::Status TakeOverTexts(const ObjectSet& before, CatalogChanges* loaded);
 
 }  // namespace sql
 

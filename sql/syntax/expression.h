@@ -238,6 +238,8 @@ struct ArrayOf {
 // A row constructor: `ROW(a, b)` or `(a, b)`.
 struct RowOf {
   Expressions elements;
+  // In a resolved tree, under a cast to a composite type: the RecordField::id of each element.
+  std::vector<uint32_t> field_ids = {};
 };
 // An array subscript: `array[index]`, or the slice `array[lower:index]`, whose bounds may be null.
 struct Subscript {

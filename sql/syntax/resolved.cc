@@ -51,7 +51,7 @@ auto Members(Cast& n) { return std::tie(n.operand, n.type, n.implicit); }
 auto Members(Collate& n) { return std::tie(n.operand, n.collation); }
 auto Members(Subquery& n) { return std::tie(n.kind, n.left, n.operator_name, n.select); }
 auto Members(ArrayOf& n) { return std::tie(n.elements); }
-auto Members(RowOf& n) { return std::tie(n.elements); }
+auto Members(RowOf& n) { return std::tie(n.elements, n.field_ids); }
 auto Members(Subscript& n) { return std::tie(n.array, n.index, n.lower, n.slice, n.continues); }
 auto Members(Field& n) { return std::tie(n.row, n.name, n.id); }
 auto Members(DefaultValue&) { return std::tie(); }

@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "sql/expression/function_library.h"
+#include "sql/plan/definition_binder.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -75,7 +76,8 @@ Builtins ExtendBuiltins(Builtins base, const std::vector<FunctionTable>& functio
 
 const Builtins& CatalogBuiltins() {
   static const auto* const builtins = new Builtins(ExtendBuiltins(
-      {.functions = &CoreFunctions()}, {{"Catalog", UpdatableFunctions()}},
+      {.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
+      {{"Catalog", UpdatableFunctions()}},
       {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(), DependencyViews(),
        StatisticsViews(), InformationSchema(), RoleViews(), CommentViews(), EmptyViews()}));
   return *builtins;

@@ -52,6 +52,26 @@ class Releases(unittest.TestCase):
         self.assertEqual(["110"], node.sql(
             "DELETE FROM shop.items WHERE id = 100; SELECT item FROM shop.orders"))
 
+    def check_definitions(self, node):
+        """The definitions were recorded as text, and follow renames all the same."""
+        sold = node.sql("SELECT * FROM shop.sold")
+        node.sql("ALTER TABLE shop.orders ADD name text;"
+                 "ALTER TABLE shop.items RENAME name TO label;"
+                 "ALTER TABLE shop.items RENAME price TO cost; ALTER SCHEMA shop RENAME TO store;"
+                 "ALTER SEQUENCE store.numbers RENAME TO ids")
+        self.assertEqual(sold, node.sql("SELECT * FROM store.sold"))
+        self.assertEqual(["t|6.00"], node.sql(
+            "INSERT INTO store.items (cost) VALUES (3) RETURNING id > 110, twice"))
+        self.assertEqual(["(cost * (2)::numeric)", "nextval('store.ids'::regclass)"], node.sql(
+            "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef "
+            "WHERE adrelid = 'store.items'::regclass ORDER BY 1"))
+        node.sql("REFRESH MATERIALIZED VIEW store.totals")
+        for statement, error in (("INSERT INTO store.items (cost) VALUES (0)", "domain"),
+                                 ("ALTER TABLE store.items DROP label", "depend"),
+                                 ("DROP SEQUENCE store.ids", "depend")):
+            with self.assertRaisesRegex(RuntimeError, error):
+                node.sql(statement)
+
     def check(self, size, ending):
         self.assertTrue(ARCHIVES)
         for path in ARCHIVES:
@@ -68,6 +88,7 @@ class Releases(unittest.TestCase):
             self.check_writes(nodes[0])
             if path.name not in BEFORE_OBJECTS:
                 self.check_objects(nodes[0])
+                self.check_definitions(nodes[0])
             # The data opens again after this build has written to it, and the password works.
             nodes[0].stop()
             nodes[0].start("--allow", "local password")

@@ -1,5 +1,6 @@
 #include "sql/expression/functions/stored_tree.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -133,7 +134,7 @@ class UseCollector final : public syntax::TreeVisitor {
 
  private:
   bool Add(ObjectId object) {
-    const bool stored = catalog_.objects().Find(object) != nullptr;
+    const bool stored = catalog_.Share(object) != nullptr;
     if (stored) used_.try_emplace(object);
     return stored;
   }
@@ -157,6 +158,23 @@ class UseCollector final : public syntax::TreeVisitor {
   std::map<ObjectId, std::set<ColumnId>> used_;
 };
 
+// Gives each ROW(...) that is cast to a composite type the fields that the type has now.
+struct RowAdapter final : syntax::TreeVisitor {
+  void Visit(syntax::ExpressionPtr* expression) override {
+    auto* const cast = std::get_if<syntax::Cast>(&(*expression)->node);
+    auto* const row = cast == nullptr ? nullptr : std::get_if<syntax::RowOf>(&cast->operand->node);
+    if (row == nullptr || row->field_ids.empty()) return;
+    syntax::RowOf stored = std::exchange(*row, {});
+    for (const RecordField& field : FieldsOf(cast->type.resolved)) {
+      const size_t place = std::ranges::find(stored.field_ids, field.id) - stored.field_ids.begin();
+      row->field_ids.push_back(field.id);
+      row->elements.push_back(place < stored.elements.size()
+                                  ? std::move(stored.elements[place])
+                                  : std::make_unique<syntax::Expression>(syntax::TypedValue(), -1));
+    }
+  }
+};
+
 }  // namespace
 
 Definition StoreTree(const Catalog& catalog, syntax::Tree* tree, const Table* table,
@@ -167,7 +185,10 @@ Definition StoreTree(const Catalog& catalog, syntax::Tree* tree, const Table* ta
 }
 
 absl::StatusOr<syntax::Tree> OpenTree(const Catalog& catalog, const Definition& definition) {
-  return syntax::DecodeTree(definition.tree, CatalogLeaves(&catalog));
+  ASSIGN_OR_RETURN(syntax::Tree tree, syntax::DecodeTree(definition.tree, CatalogLeaves(&catalog)));
+  RowAdapter rows;
+  syntax::Walk(&tree, &rows);
+  return tree;
 }
 
 absl::StatusOr<syntax::Tree> OpenExpression(const Catalog& catalog, const Definition& definition) {

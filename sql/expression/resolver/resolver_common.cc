@@ -127,8 +127,11 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
   operand = Decided(std::move(operand));
   array = Decided(std::move(array));
   if (IsUnknown(array->type)) {
-    // An untyped '{1,2}' or $1 becomes an array of the left operand's type.
-    const Type element = IsUnknown(operand->type) ? kTextType : operand->type;
+    // An untyped '{1,2}' or $1 becomes an array of the left operand's type. varchar has no
+    // operators of its own.
+    const bool as_text = IsUnknown(operand->type) ||
+                         (SameKind(operand->type, {TypeId::kVarchar}) && As<Constant>(array));
+    const Type element = as_text ? kTextType : operand->type;
     if (element.array)
       return WantsArray("op ANY/ALL (array) requires array on right side", position);
     ASSIGN_OR_RETURN(array, Cast(std::move(array), ArrayTypeOf(PlainTypeOf(element)),

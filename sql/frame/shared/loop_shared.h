@@ -46,7 +46,7 @@ class LoopShared {
         shared_(primary != nullptr ? primary->shared_ : std::make_shared<NodeShared>(world)),
         own_part_(shared_->PartOfThisLoop()),
         long_texts_(world, options.workspace),
-        own_schema_lease_(MakeSchemaLease()),
+        own_schema_lease_(MakeSchemaLease(builtins)),
         catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
         schema_(gateway, &catalogs_, options.table_shards),
         sizes_(options.row_counter, &catalogs_),
@@ -116,9 +116,9 @@ class LoopShared {
   static runtime::Duration LeaseOverrun(runtime::World* world) {
     return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
   }
-  std::unique_ptr<SchemaLease> MakeSchemaLease() {
+  std::unique_ptr<SchemaLease> MakeSchemaLease(const Builtins* builtins) {
     if (primary_ != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
-    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_);
+    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins);
   }
 
   runtime::World& world_;

@@ -34,6 +34,9 @@ syntax::ExpressionPtr TypedNode(syntax::Expression::Node node, const Type& type)
 }
 
 syntax::ExpressionPtr CastNode(syntax::ExpressionPtr operand, const Type& type, bool implicit) {
+  if (auto* const row = std::get_if<syntax::RowOf>(&operand->node)) {
+    for (const RecordField& field : FieldsOf(type)) row->field_ids.push_back(field.id);
+  }
   return TypedNode(syntax::Cast{std::move(operand), {.name = {}, .resolved = type}, implicit},
                    type);
 }
@@ -201,7 +204,11 @@ void Resolution::Rewriter::Visit(syntax::ExpressionPtr* expression) {
     const bool implicit = note.context != CastContext::kExplicit;
     Type type = (*expression)->type;
     if (implicit) type.modifier = note.cast->modifier;
-    if (type != *note.cast) *expression = CastNode(std::move(*expression), *note.cast, implicit);
+    // A function of any record sees the domain of its argument.
+    const bool needless = implicit && type.id == TypeId::kRecord && SameKind(type, *note.cast) &&
+                          !IsDomain(*note.cast);
+    if (type != *note.cast && !needless)
+      *expression = CastNode(std::move(*expression), *note.cast, implicit);
   }
   (*expression)->serial = serial;
 }
@@ -331,8 +338,10 @@ absl::StatusOr<Definition> Resolution::Apply(const DefinitionSource& source, con
   Rewriter rewriter(this, &source, binding);
   syntax::Walk(&tree_, &rewriter);
   RETURN_IF_ERROR(rewriter.status());
-  // Each use converts the result to the type that its column has then.
-  RemoveImplicitCast(&tree_.expression);
+  // Each use converts the result to the type that its column has then. A ROW(...) needs its cast to
+  // follow the fields of the type.
+  if (tree_.expression != nullptr && tree_.expression->type.id != TypeId::kRecord)
+    RemoveImplicitCast(&tree_.expression);
   return StoreTree(binding->catalog(), &tree_, table, uses_);
 }
 

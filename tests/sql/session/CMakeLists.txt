@@ -13,6 +13,7 @@ add_isochron_test(
     commands_test.cc
     copy_format_test.cc
     counted_tables_test.cc
+    definitions_test.cc
     isolation_test.cc
     logic_story.cc
     logic_test.cc

@@ -8,6 +8,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "sql/plan/definition_binder.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
 #include "sql/system/session_builtins.h"
@@ -56,9 +57,11 @@ std::shared_ptr<const Catalog> MakeCatalog() {
       {.id = ColumnId(3), .name = "row_id", .type = kBigintType, .not_null = true, .hidden = true},
   };
   u.indexes = {{.id = IndexId(1), .name = "u_pkey", .unique = true, .columns = {{2}}}};
-  return std::make_shared<const Catalog>(
-      1, ObjectSet(std::vector{std::make_shared<const Table>(t), std::make_shared<const Table>(u)})
-             .WithBuiltins(&SessionBuiltins()));
+  const ObjectSet empty = ObjectSet().WithBuiltins(&SessionBuiltins());
+  CatalogChanges tables = {{t.id, std::make_shared<const Table>(t)},
+                           {u.id, std::make_shared<const Table>(u)}};
+  CHECK(TakeOverTexts(empty, &tables).ok());
+  return std::make_shared<const Catalog>(1, empty.With(tables));
 }
 
 Task<Result> ReadAll(Cursor* cursor) {
