@@ -87,8 +87,10 @@ class HashedScanCursor final : public Cursor {
     // If a probe fails, the scan decides whether the other conditions let that error occur.
     if (loaded) candidates_ = rows_.Candidates();
     if (!candidates_.ok()) {
-      scan_ =
-          plan_.index != nullptr ? OpenScan(plan_, &context_) : OpenStep(view_filter_, &context_);
+      const PlanPtr& lookup = plan_.hashed->lookup;
+      scan_ = plan_.index != nullptr ? OpenScan(plan_, &context_)
+              : lookup != nullptr    ? OpenPlan(*lookup, &context_)
+                                     : OpenStep(view_filter_, &context_);
       scan_->Expect(expected_);
     }
     CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));

@@ -78,6 +78,10 @@ class Explainer {
     if (plan.index != nullptr) return AddScan(plan);
     Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
     Detail("Filter", Text(plan.hashed->condition));
+    if (plan.hashed->lookup != nullptr) {
+      Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
+      Add(plan.hashed->lookup);
+    }
     Add(plan.hashed->all);
   }
   void operator()(const SystemViewPlan& plan) {

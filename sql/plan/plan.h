@@ -94,6 +94,7 @@ struct HashedScan {
   std::vector<ExpressionPtr> keys = {};    // Evaluated on those rows.
   std::vector<ExpressionPtr> probes = {};  // The values of `keys` that a run looks for.
   ExpressionPtr condition = {};            // All correlated conditions, including those on `keys`.
+  PlanPtr lookup = {};  // For a system view with a lookup: the rows of one of the first runs.
 };
 
 // A scan without an index reads only through `hashed`: a system view, or a materialized WITH query,

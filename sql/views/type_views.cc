@@ -213,8 +213,11 @@ ViewLookup::Objects TypesNamed(const Catalog& catalog, const Datum& name) {
 }
 
 void FillType(const SessionFacts& session, ViewRows* rows) {
-  const auto wanted = [rows](int64_t oid, const std::string& name) {
-    return rows->MayWant({{"oid", Number(oid)}, {"typname", Datum(name)}});
+  const Row* const oids = rows->KeysOf("oid");
+  const Row* const names = rows->KeysOf("typname");
+  const auto wanted = [&](int64_t oid, const std::string& name) {
+    if (oids != nullptr) return std::ranges::count(*oids, oid, &Datum::integer) > 0;
+    return names == nullptr || std::ranges::count(*names, name, &Datum::text) > 0;
   };
   for (const TypeRow& row : kTypes) {
     const std::string name(ShortTypeName(row.id));

@@ -79,19 +79,6 @@ bool ViewRows::Wants(std::string_view column) const {
          std::ranges::count(*request_.columns, positions_.at(column)) > 0;
 }
 
-bool ViewRows::MayWant(std::initializer_list<Field> fields) const {
-  if (request_.lookup == nullptr) return true;
-  for (const Field& field : fields) {
-    if (field.column !=
-        std::string_view(request_.lookup->column.data(), request_.lookup->column.size()))
-      continue;
-    const Type& type = view_.columns[positions_.at(field.column)].type;
-    return std::ranges::any_of(
-        request_.keys, [&](const Datum& key) { return Compare(type, key, field.value) == 0; });
-  }
-  return true;
-}
-
 void ViewRows::AddAll(std::vector<Row> rows) { std::ranges::move(rows, std::back_inserter(rows_)); }
 
 void ViewRows::Add(std::initializer_list<Field> fields) {

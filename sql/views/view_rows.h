@@ -39,8 +39,12 @@ class ViewRows {
   std::vector<const Table*> ListedObjects() const;
   // Whether the query uses this column.
   bool Wants(std::string_view column) const;
-  // Whether the query may want a row with these values. Use it for rows that have no object.
-  bool MayWant(std::initializer_list<Field> fields) const;
+  // Returns the only values of a column that the query wants, or null if it may want any. Use it
+  // to skip rows that have no object.
+  const Row* KeysOf(absl::string_view column) const {
+    return request_.lookup != nullptr && request_.lookup->column == column ? &request_.keys
+                                                                           : nullptr;
+  }
 
   // CHECKs that the view has these columns.
   void Add(std::initializer_list<Field> fields);

@@ -336,7 +336,8 @@ Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   Conditions conditions = join.conditions;
   Right right{.relation = &inner, .scan = AsStoredTable(inner)};
   if (const auto* filter = std::get_if<logical::Join>(&inner.node);
-      filter != nullptr && filter->inputs.size() == 1 && AsStoredTable(*filter->inputs[0])) {
+      filter != nullptr && filter->inputs.size() == 1 &&
+      logical::As<logical::Scan>(filter->inputs[0])) {
     right = {.relation = filter->inputs[0].get(),
              .scan = AsStoredTable(*filter->inputs[0]),
              .conditions = filter->conditions};
@@ -450,8 +451,8 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
 
 logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, const Right& right,
                                                const Conditions& conditions) const {
-  // A lookup costs little more than its rows, so a wrong estimate does little harm.
-  constexpr double kLeftRowsMax = 100;
+  // After many lookups the scan hashes the whole view, so a wrong estimate does little harm.
+  constexpr double kLeftRowsMax = 1000;
   const auto* const scan = std::get_if<logical::Scan>(&right.relation->node);
   const Catalog& catalog = planner_.binding().catalog();
   if (scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft) ||

@@ -71,22 +71,32 @@ Step PhysicalPlanner::ScanView(const logical::Scan& scan, std::vector<Expression
   Layout layout = LayoutOf(table, wanted.attributes, conditions);
   SystemViewPlan view{.view = table.table, .columns = {}};
   for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
-  if (const auto keyed = ChooseViewLookup(binding_.catalog(), table, conditions)) {
+  const auto keyed = ChooseViewLookup(binding_.catalog(), table, conditions);
+  if (keyed) {
     view.lookup = keyed->lookup;
     view.keys = Lower(keyed->test.values, {});
     view.keys_in_array = keyed->test.array;
   }
-  if (view.lookup != nullptr || frame_ == nullptr || !frame_->repeated || table.table->sequence ||
-      AnyWaits(conditions) || VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
+  if (frame_ == nullptr || !frame_->repeated || table.table->sequence || AnyWaits(conditions) ||
+      VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
     return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
   }
-  // Without a lookup the view is computed whole, so a correlated subquery keeps its rows from the
-  // first run. Such a scan has no index.
+  // A correlated subquery computes the view whole and keeps its rows: in its first run, or when
+  // its lookups have cost about as much as a large view. Such a scan has no index.
+  constexpr size_t kViewLookupsMax = 200;
   double rows = table.rows;
   for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
-  Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}},
-                       std::move(layout), std::max(1.0, rows));
-  AddHashedScan(scan, std::move(conditions), wanted, /*cost=*/0, &step);
+  Step step = MakeStep(ScanPlan{.table = table.table, .columns = view.columns, .spans = {}}, layout,
+                       std::max(1.0, rows));
+  AddHashedScan(scan, conditions, wanted, /*cost=*/0, &step);
+  if (keyed && !AttributesOf(keyed->test.values).empty()) {
+    auto& plan = std::get<ScanPlan>(step.plan->node);
+    HashedScan hashed = *plan.hashed;
+    hashed.after_runs = kViewLookupsMax;
+    hashed.lookup =
+        Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions).plan;
+    plan.hashed = std::make_shared<HashedScan>(std::move(hashed));
+  }
   return step;
 }
 

@@ -82,10 +82,13 @@ TEST(BuiltinRecords, ViewsAreInTheCatalog) {
   }
 }
 
-TEST_F(BuiltinsTest, EveryViewCanBeRead) {
+// system_catalog_test.cc reads the others.
+TEST_F(BuiltinsTest, EveryViewThatWaitsCanBeRead) {
   CreateSchema("one");
-  for (const auto& view : SessionBuiltins().views)
-    Query(absl::StrCat("SELECT * FROM ", view->schema, ".", view->name));
+  for (const auto& [id, view] : SessionBuiltins().view_records) {
+    if (std::holds_alternative<SystemView::WaitingFill>(view->rows))
+      Query(absl::StrCat("SELECT * FROM ", view->schema, ".", view->name));
+  }
 }
 
 TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
@@ -100,12 +103,12 @@ TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
         return absl::Substitute(text, absl::StrCat(view->schema, ".", view->name), lookup.column);
       };
       const std::string by_key = fill_in(
-          "SELECT v::text FROM (SELECT DISTINCT $1 AS key FROM $0) k, "
-          "LATERAL (SELECT * FROM $0 WHERE $1 = key OFFSET 0) v ORDER BY 1");
+          "SELECT count(*) || ' ' || count(*) FILTER (WHERE found <> listed) FROM ("
+          "SELECT listed, (SELECT count(*) FROM $0 WHERE $1 = key) AS found "
+          "FROM (SELECT $1 AS key, count(*) AS listed FROM $0 GROUP BY 1) k) s");
       EXPECT_THAT(Query("EXPLAIN " + by_key), testing::HasSubstr(fill_in("Lookup: $1 IN")));
-      const std::string all = Query(fill_in("SELECT v::text FROM (SELECT * FROM $0) v ORDER BY 1"));
-      EXPECT_NE(all, "") << view->name;
-      EXPECT_TRUE(Query(by_key) == all) << by_key;
+      // There are keys, though too few for the subquery to start hashing, and none loses a row.
+      EXPECT_THAT(Query(by_key), testing::MatchesRegex("([1-9][0-9]?|1[0-9][0-9]) 0")) << by_key;
     }
   }
 }
@@ -132,6 +135,15 @@ TEST_F(BuiltinsTest, ALookupDoesNotGrowWithTheCatalog) {
     EXPECT_EQ(RowsComputed(queries[i]), before[i]) << queries[i];
   }
   EXPECT_NE(RowsComputed("SELECT * FROM pg_class"), before[0]);
+}
+
+TEST_F(BuiltinsTest, ManyLookupsGiveWayToOneHashTable) {
+  const std::string query =
+      "SELECT count((SELECT typname FROM pg_type WHERE oid = 23 + g % 2 * 2)) "
+      "FROM generate_series(1, 1000) g";
+  EXPECT_EQ(Query(query), "1000");
+  EXPECT_THAT(RowsComputed(query),
+              testing::ElementsAre("rows=200", "rows=" + Query("SELECT count(*) FROM pg_type")));
 }
 
 TEST_F(BuiltinsTest, AGuardKeepsAKeyFromFailing) {
