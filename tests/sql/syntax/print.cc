@@ -82,6 +82,11 @@ struct Printer {
     return absl::StrCat(in.negated ? "(not-in " : "(in ", Print(in.operand), " [",
                         Printed(in.values), "])");
   }
+  std::string operator()(const Between& between) const {
+    return absl::StrCat(between.symmetric ? "(between-symmetric " : "(between ",
+                        Print(between.operand), " ", Print(between.low), " ", Print(between.high),
+                        ")");
+  }
   std::string operator()(const Case& written) const {
     std::string result = "(case";
     if (written.operand) absl::StrAppend(&result, " ", Print(written.operand));
