@@ -26,11 +26,13 @@ namespace sql {
 struct RowJobContext {
   std::shared_ptr<const Catalog> before;
   std::shared_ptr<const Catalog> after;
-  const SessionFacts* session = nullptr;
+  // An online build uses it until the commit, long after its statement has ended.
+  std::shared_ptr<const SessionFacts> session = nullptr;
   MemoryLimits memory = {};
   IndexProgress* progress = nullptr;
   // Waits for the holders of LOCK TABLE before an online build marks their tables. The locks are
-  // those of the returned transaction, or of the client's if that is null.
+  // those of the returned transaction, or of the client's if that is null. Call it only while the
+  // statement runs.
   std::function<runtime::Task<absl::StatusOr<std::unique_ptr<RowAccess>>>()> lock_tables = {};
 };
 

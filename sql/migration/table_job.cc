@@ -69,7 +69,7 @@ class TableJob final : public RowJob {
   };
 
   Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
-  Evaluation On(const Row* row) const { return {.row = row, .session = context_.session}; }
+  Evaluation On(const Row* row) const { return {.row = row, .session = context_.session.get()}; }
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,

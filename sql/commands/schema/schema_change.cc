@@ -172,14 +172,17 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
 Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   SessionState& session = frame->session();
   Migration& migration = frame->transaction()->migration();
+  // The job outlives this statement's frame, so it gets one that depends only on the transaction.
+  const auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   RowJobContext context{.before = frame->visible_catalog(),
                         .after = nullptr,
-                        .session = frame,
+                        .session = job_frame,
                         .memory = frame->memory_limits(),
                         .progress = &session.record.index,
                         .lock_tables = std::bind_front(LockTablesForBuild, frame, step)};
   migration.Apply(*step);
   frame->UseCatalog(migration.catalog().current());
+  job_frame->UseCatalog(frame->stored_catalog());
   context.after = frame->visible_catalog();
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
