@@ -38,7 +38,8 @@ Attribute Binding::AddTable(const Table& table) {
   if (const SystemView* const view = SystemViewOf(catalog_, table))
     resolver_.AddTraits(view->traits);
   const Attribute first = attributes_.size();
-  attributes_.reserve(first + table.columns.size());
+  // Reserving the exact size for each further table would copy all attributes each time.
+  if (first == 0) attributes_.reserve(table.columns.size());
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const Column& column = table.columns[i];
     attributes_.push_back({.name = column.name, .type = column.type, .table = &table, .column = i});

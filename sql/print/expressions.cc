@@ -83,11 +83,12 @@ class NodePrinter {
   Piece operator()(const syntax::Subscript& node) const;
   Piece operator()(const syntax::Field& node) const;
 
-  // The nodes that no resolved tree has.
-  template <typename Unresolved>
-  Piece operator()(const Unresolved&) const {
-    return {"?"};
-  }
+  // No resolved tree has these. They are listed so that a new kind of node fails to compile.
+  Piece operator()(const syntax::Literal&) const { return {}; }
+  Piece operator()(const syntax::ColumnName&) const { return {}; }
+  Piece operator()(const syntax::Star&) const { return {}; }
+  Piece operator()(const syntax::Parameter&) const { return {}; }
+  Piece operator()(const syntax::DefaultValue&) const { return {}; }
 
  private:
   Piece Of(const syntax::Expression& expression) const { return Print(printer_, expression); }

@@ -127,15 +127,24 @@ void Ranges::NameColumns(const syntax::FromItem& item, Range* range) const {
   const auto taken = [&](const std::string& name) {
     return own.contains(name) || imposed.reserved.contains(name) || using_names_.contains(name);
   };
-  for (syntax::RangeColumn& column : range->columns) {
-    const auto stored = std::ranges::find(item.columns, column.key, &syntax::RangeColumn::key);
-    const std::string& wanted = stored != item.columns.end() ? stored->name : column.name;
+  const auto give_name = [&](syntax::RangeColumn& column, const std::string& wanted) {
     const auto forced = imposed.names.find(column.key);
     std::string name = forced != imposed.names.end() ? forced->second : FreeName(wanted, taken);
     range->renames_columns |= name != column.name;
     own.insert(name);
     column.name = std::move(name);
+  };
+  // The columns that were named when the query was written choose before the others.
+  std::vector<syntax::RangeColumn*> others;
+  for (syntax::RangeColumn& column : range->columns) {
+    const auto stored = std::ranges::find(item.columns, column.key, &syntax::RangeColumn::key);
+    if (stored != item.columns.end()) {
+      give_name(column, stored->name);
+    } else {
+      others.push_back(&column);
+    }
   }
+  for (syntax::RangeColumn* const column : others) give_name(*column, column->name);
 }
 
 }  // namespace sql::print

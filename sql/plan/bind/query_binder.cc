@@ -34,10 +34,12 @@ const char* NameOf(SetOperation operation) {
 
 // Returns the inputs of a chain of equal operations, from left to right.
 std::vector<const syntax::Select*> InputsOf(const syntax::Select& root) {
+  // A UNION removes the duplicates that an earlier UNION ALL has kept.
+  const bool absorbs = root.operation == SetOperation::kUnion && !root.all;
   const auto continues = [&](const syntax::Select& left) {
-    return left.operation == root.operation && left.all == root.all && left.with.empty() &&
-           left.order_by.empty() && left.limit == nullptr && left.offset == nullptr &&
-           left.locking == syntax::Select::Locking::kNone;
+    return left.operation == root.operation && (left.all == root.all || absorbs) &&
+           left.with.empty() && left.order_by.empty() && left.limit == nullptr &&
+           left.offset == nullptr && left.locking == syntax::Select::Locking::kNone;
   };
   std::vector<const syntax::Select*> inputs = {root.right.get()};
   const syntax::Select* left = root.left.get();

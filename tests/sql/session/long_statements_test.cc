@@ -34,6 +34,9 @@ class LongStatementTest : public testing::Test {
 TEST_F(LongStatementTest, ChainsOfSetOperations) {
   EXPECT_EQ(Summary("SELECT 1" + Parts(" UNION ALL SELECT $0")), "3001|4501501");
   EXPECT_EQ(Summary("SELECT 1" + Parts(" UNION SELECT $0")), "3000|4501500");
+  EXPECT_EQ(
+      Summary("SELECT 1" + Parts(" UNION ALL SELECT $0") + " UNION SELECT 2 UNION ALL SELECT 2"),
+      "3001|4501502");
   EXPECT_EQ(Summary("SELECT generate_series(1, 3002)" + Parts(" EXCEPT SELECT $0")), "2|6003");
   EXPECT_EQ(Summary("VALUES (7), (7), (7)" + Parts(" INTERSECT ALL VALUES (7), (7), ($0)")),
             "2|14");
