@@ -1,6 +1,8 @@
 #include "sql/expression/evaluator.h"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 #include <variant>
 
 #include "runtime/interrupt.h"
@@ -45,6 +47,16 @@ const Datum* ValueWithoutSteps(const Expression& expression, const Evaluation& i
   return nullptr;
 }
 
+// Neither value is null. All types that are held as integers sort as those do.
+[[gnu::always_inline]] inline bool ComparisonHolds(const Function& function, const Datum& left,
+                                                   const Datum& right) {
+  const bool integers = left.kind() == Datum::Kind::kInteger && right.kind() == left.kind();
+  const int order = integers
+                        ? (left.integer() > right.integer()) - (left.integer() < right.integer())
+                        : Compare(function.arguments[0], left, right);
+  return Satisfies(function.comparison, order);
+}
+
 // Whether a function of this value may take more than a millisecond.
 bool IsLarge(const Datum& value) {
   constexpr size_t kTextBytes = 256 << 10, kNumberBytes = 4 << 10;
@@ -58,11 +70,11 @@ absl::Status CannotWait() { return InternalError("an expression waits in a step 
 
 Evaluator::Evaluator(const Expression& expression, const Evaluation& in, Use use)
     : in_(in),
-      rows_{in.row, in.parameters, in.variables},
       use_(use),
       result_(ValueWithoutSteps(expression, in)),
       program_(result_ == nullptr ? &ProgramOf(expression) : nullptr),
-      registers_(program_ == nullptr ? 0 : program_->registers) {}
+      registers_(program_ == nullptr ? 0 : program_->registers),
+      own_(program_ == nullptr ? 0 : program_->computed) {}
 
 bool Evaluator::Run() {
   if (runtime::Interrupted()) [[unlikely]] {
@@ -77,7 +89,7 @@ bool Evaluator::Run() {
 Task<> Evaluator::Finish() {
   do {
     const Step& step = program_->steps[next_ - 1];
-    Row arguments = std::exchange(waiting_arguments_, {});
+    Row arguments = std::exchange(extra().waiting_arguments, {});
     auto wait = step.op == Program::Op::kSubquery
                     ? in_.subqueries->Run(&std::get<SubqueryExpression>(step.expression->node),
                                           std::move(arguments))
@@ -87,14 +99,14 @@ Task<> Evaluator::Finish() {
       error_ = std::move(result).status();
       co_return;
     }
-    registers_[step.target].own = *std::move(result);
+    own_[step.target] = *std::move(result);
     if (!Keep(step)) co_return;
   } while (!Run());
 }
 
 absl::StatusOr<Datum> Evaluator::TakeValue() {
   if (!error_.ok()) return std::move(error_);
-  if (!registers_.empty() && result_ == &registers_[0].own) return std::move(registers_[0].own);
+  if (IsOwn(0, result_)) return std::move(own_[0]);
   return *result_;
 }
 
@@ -107,42 +119,52 @@ absl::StatusOr<bool> Evaluator::TakeIsTrue() {
 
 // --- Registers ---
 
-inline const Datum& Evaluator::Get(const Program::Operand& operand) const {
+[[gnu::always_inline]] inline const Datum& Evaluator::Get(const Program::Operand& operand) const {
   using Source = Program::Operand::Source;
-  if (operand.source == Source::kRegister) return *registers_[operand.index].value;
+  if (operand.source == Source::kColumn) return ValueAt(in_.row, operand.index);
   if (operand.source == Source::kConstant) return *operand.constant;
-  return ValueAt(rows_[static_cast<size_t>(operand.source)], operand.index);
+  if (operand.source == Source::kRegister) return *registers_[operand.index];
+  return ValueAt(operand.source == Source::kParameter ? in_.parameters : in_.variables,
+                 operand.index);
 }
 
 inline void Evaluator::Point(uint32_t target, const Datum* value) {
-  Register& place = registers_[target];
-  place.value = value;
-  if (!large_.empty()) [[unlikely]]
-    Release(value == &place.own ? target + 1 : target);
+  registers_[target] = value;
+  if (extra_ != nullptr) [[unlikely]]
+    Release(IsOwn(target, value) ? target + 1 : target);
 }
 
 inline bool Evaluator::Keep(const Step& step) {
-  Register& place = registers_[step.target];
-  place.value = &place.own;
-  return (place.own.kind() < Datum::Kind::kText && large_.empty()) || CountLarge(step);
+  const Datum& value = own_[step.target];
+  registers_[step.target] = &value;
+  return (value.kind() < Datum::Kind::kText && extra_ == nullptr) || CountLarge(step);
 }
 
 bool Evaluator::CountLarge(const Step& step) {
   constexpr size_t kLargeBytes = 4096;
-  Release(step.target + 1);
-  if (!large_.empty() && large_.back().first == step.target) large_.pop_back();
-  ValueBudget budget = large_.empty() ? ValueBudget() : large_.back().second;
+  ValueBudget budget;
+  if (extra_ != nullptr) {
+    Release(step.target + 1);
+    auto& large = extra_->large;
+    if (!large.empty() && large.back().first == step.target) large.pop_back();
+    if (!large.empty()) budget = large.back().second;
+  }
   const size_t before = budget.bytes();
-  if (!budget.Add(registers_[step.target].own)) return Fail(step, ValueBudget::Exceeded());
+  if (!budget.Add(own_[step.target])) return Fail(step, ValueBudget::Exceeded());
   if (budget.bytes() - before < kLargeBytes) return true;
-  large_.emplace_back(step.target, budget);
+  extra().large.emplace_back(step.target, budget);
   // A large value took long to compute, and one expression may compute many.
   return !runtime::Interrupted() || Fail(step, runtime::InterruptReason());
 }
 
 void Evaluator::Release(uint32_t first) {
-  for (; !large_.empty() && large_.back().first >= first; large_.pop_back())
-    registers_[large_.back().first].own = Datum();
+  for (auto& large = extra_->large; !large.empty() && large.back().first >= first; large.pop_back())
+    own_[large.back().first] = Datum();
+}
+
+Evaluator::Extra& Evaluator::extra() {
+  if (extra_ == nullptr) extra_ = std::make_unique<Extra>();
+  return *extra_;
 }
 
 [[gnu::cold]] bool Evaluator::Fail(const Step& step, absl::Status error) {
@@ -152,17 +174,22 @@ void Evaluator::Release(uint32_t first) {
 
 // --- Steps ---
 
-inline const Datum* Evaluator::Compare(const Function& function, const Datum& left,
-                                       const Datum& right) {
+[[gnu::always_inline]] inline const Datum* Evaluator::Compare(const Function& function,
+                                                              const Datum& left,
+                                                              const Datum& right) {
   if (left.is_null() || right.is_null()) return &kNullResult;
-  if (function.comparison != Comparison::kNone) [[likely]] {
-    // All types that are held as integers sort as those do.
-    const bool integers = left.kind() == Datum::Kind::kInteger && right.kind() == left.kind();
-    const int order = integers
-                          ? (left.integer() > right.integer()) - (left.integer() < right.integer())
-                          : sql::Compare(function.arguments[0], left, right);
-    return ResultOf(Satisfies(function.comparison, order));
-  }
+  if (function.comparison == Comparison::kNone) return CallOperator(function, left, right);
+  return ResultOf(ComparisonHolds(function, left, right));
+}
+
+[[gnu::always_inline]] inline const Datum* Evaluator::Test(const Step& step) {
+  const Datum& a = Get(step.a);
+  if (step.function != nullptr) return Compare(*step.function, a, Get(step.b));
+  return a.is_null() ? &kNullResult : ResultOf(a.boolean());
+}
+
+const Datum* Evaluator::CallOperator(const Function& function, const Datum& left,
+                                     const Datum& right) {
   const std::array<const Datum*, 2> values = {&left, &right};
   Datum result;
   error_ = function.plain()(function, Arguments(values), in_, &result);
@@ -170,14 +197,14 @@ inline const Datum* Evaluator::Compare(const Function& function, const Datum& le
   return result.is_null() ? &kNullResult : ResultOf(result.boolean());
 }
 
-[[gnu::always_inline]] inline bool Evaluator::RunStep(const Step& step) {
+[[gnu::always_inline]] inline bool Evaluator::RunStep(const Step& step, size_t* next) {
   using Op = Program::Op;
   const auto set = [&](const Datum* result) {
     if (result != nullptr) Point(step.target, result);
     return result != nullptr;
   };
   const auto jump_if = [&](bool condition) {
-    if (condition) next_ = step.jump;
+    if (condition) *next = step.jump;
     return true;
   };
   switch (step.op) {
@@ -189,11 +216,12 @@ inline const Datum* Evaluator::Compare(const Function& function, const Datum& le
       return CastComparedDate(step);
     case Op::kWaitingCall:
     case Op::kSubquery:
+      next_ = *next;
       return BeginWait(step);
     case Op::kArray:
       return MakeArray(step);
     case Op::kCompare:
-      return set(Compare(*step.function, Get(step.a), Get(step.b)));
+      return set(Test(step));
     case Op::kSearch:
       return Search(step);
     case Op::kNot:
@@ -202,15 +230,16 @@ inline const Datum* Evaluator::Compare(const Function& function, const Datum& le
       return set(ResultOf(Get(step.a).is_null()));
     case Op::kAnd:
     case Op::kOr: {
-      const Datum& term = Get(step.a);
-      const bool decisive = step.op == Op::kOr;
-      if (!term.is_null()) return term.boolean() != decisive || jump_if(set(ResultOf(decisive)));
-      return set(&kNullResult) && jump_if(!decisive && step.outermost && use_ == Use::kFilter);
+      const Datum* const term = Test(step);
+      const Datum* const neutral = ResultOf(step.op == Op::kAnd);
+      if (term == neutral) return !step.begins || set(term);
+      const bool filters = step.op == Op::kAnd && step.outermost && use_ == Use::kFilter;
+      return set(term) && jump_if(term != &kNullResult || filters);
     }
     case Op::kJump:
       return jump_if(true);
     case Op::kJumpUnlessTrue:
-      return jump_if(Get(step.a).is_null() || !Get(step.a).boolean());
+      return jump_if(Test(step) != &kTrueResult);
     case Op::kJumpIfNull:
       return jump_if(Get(step.a).is_null());
     case Op::kJumpUnlessNull:
@@ -219,23 +248,25 @@ inline const Datum* Evaluator::Compare(const Function& function, const Datum& le
       return jump_if(in_.arrays != nullptr && set(in_.arrays->Recall(step.cache_key)));
     case Op::kRemember:
       if (in_.arrays != nullptr)
-        error_ = in_.arrays->Remember(step.cache_key, *registers_[step.target].value);
+        error_ = in_.arrays->Remember(step.cache_key, *registers_[step.target]);
       return error_.ok();
     case Op::kBeginElements:
-      loops_.emplace_back();
+      extra().loops.emplace_back();
       return true;
     case Op::kNextElement:
-      return NextElement(step);
+      return NextElement(step, next);
     case Op::kAddElement:
       return AddElement(step) && jump_if(true);
   }
   return false;
 }
 
-void Evaluator::RunSteps() {
+[[gnu::noinline]] void Evaluator::RunSteps() {
   const Step* const steps = program_->steps.data();
-  for (const size_t end = program_->steps.size(); next_ < end;) {
-    if (!RunStep(steps[next_++])) return;
+  const size_t end = program_->steps.size();
+  for (size_t next = next_; next < end;) {
+    const Step& step = steps[next++];
+    if (!RunStep(step, &next)) return;
   }
   result_ = &Get(program_->result);
 }
@@ -244,8 +275,8 @@ bool Evaluator::Move(const Step& step) {
   const Datum* const value = &Get(step.a);
   // The registers above the target are free after this step.
   if (step.a.source == Program::Operand::Source::kRegister && step.a.index > step.target &&
-      value == &registers_[step.a.index].own) {
-    registers_[step.target].own = std::move(registers_[step.a.index].own);
+      IsOwn(step.a.index, value)) {
+    own_[step.target] = std::move(own_[step.a.index]);
     return Keep(step);
   }
   Point(step.target, value);
@@ -256,13 +287,7 @@ bool Evaluator::Call(const Step& step) {
   constexpr uint32_t kCallsPerCheck = 32;
   if (++calls_ % kCallsPerCheck == 0 && runtime::Interrupted())
     return Fail(step, runtime::InterruptReason());
-  std::array<const Datum*, 8> few;
-  if (step.count <= few.size()) return Invoke(step, few.data());
-  std::vector<const Datum*> many(step.count);
-  return Invoke(step, many.data());
-}
-
-bool Evaluator::Invoke(const Step& step, const Datum** arguments) {
+  absl::FixedArray<const Datum*, 8> arguments(step.count);
   const Function& function = *step.function;
   bool large = false;
   for (size_t i = 0; i < step.count; ++i) {
@@ -277,9 +302,8 @@ bool Evaluator::Invoke(const Step& step, const Datum** arguments) {
   // Not every function checks for interrupts, so other sessions must not wait for a long call.
   std::optional<runtime::SelfContained> alone;
   if (large && function.volatility == Volatility::kImmutable) alone.emplace().LeaveLoop();
-  absl::Status status =
-      function.plain()(function, Arguments({arguments, step.count}, &step.expression->type), in_,
-                       &registers_[step.target].own);
+  absl::Status status = function.plain()(function, Arguments(arguments, &step.expression->type),
+                                         in_, &own_[step.target]);
   return status.ok() ? Keep(step) : Fail(step, std::move(status));
 }
 
@@ -290,7 +314,7 @@ bool Evaluator::CastComparedDate(const Step& step) {
   if (!HasState(error_, "22008")) return false;
   error_ = absl::OkStatus();
   const int64_t days = Argument(step, 0).integer();
-  registers_[step.target].own =
+  own_[step.target] =
       Datum(days + (days > 0 ? kInfiniteFuture - INT32_MAX : kInfinitePast + INT32_MAX));
   return Keep(step);
 }
@@ -299,22 +323,25 @@ bool Evaluator::BeginWait(const Step& step) {
   const auto* const subquery = std::get_if<SubqueryExpression>(&step.expression->node);
   if (subquery != nullptr ? in_.subqueries == nullptr : in_.session == nullptr)
     return Fail(step, CannotWait());
-  waiting_arguments_.clear();
-  for (size_t i = 0; i < step.count; ++i) waiting_arguments_.push_back(Argument(step, i));
-  if (subquery == nullptr) {
-    if (!step.function->strict || std::ranges::none_of(waiting_arguments_, &Datum::is_null))
-      return false;
-    Point(step.target, &kNullResult);
-    return true;
+  Row arguments;
+  arguments.reserve(step.count);
+  for (size_t i = 0; i < step.count; ++i) arguments.push_back(Argument(step, i));
+  const Datum* known = nullptr;
+  if (subquery != nullptr) {
+    known = in_.subqueries->Find(*subquery, arguments);
+  } else if (step.function->strict && std::ranges::any_of(arguments, &Datum::is_null)) {
+    known = &kNullResult;
   }
-  const Datum* const known = in_.subqueries->Find(*subquery, waiting_arguments_);
-  if (known == nullptr) return false;
+  if (known == nullptr) {
+    extra().waiting_arguments = std::move(arguments);
+    return false;
+  }
   // A run with other arguments may replace a result that has arguments.
   if (step.count == 0) {
     Point(step.target, known);
     return true;
   }
-  registers_[step.target].own = *known;
+  own_[step.target] = *known;
   return Keep(step);
 }
 
@@ -327,13 +354,13 @@ bool Evaluator::MakeArray(const Step& step) {
     if (!budget.Add(element)) return Fail(step, ValueBudget::Exceeded());
     const Program::Operand& from = program_->arguments[step.first + i];
     if (from.source == Program::Operand::Source::kRegister && from.index >= step.target &&
-        &element == &registers_[from.index].own) {
-      array.elements.push_back(std::move(registers_[from.index].own));
+        IsOwn(from.index, &element)) {
+      array.elements.push_back(std::move(own_[from.index]));
     } else {
       array.elements.push_back(element);
     }
   }
-  registers_[step.target].own = Datum(std::move(array));
+  own_[step.target] = Datum(std::move(array));
   return Keep(step);
 }
 
@@ -364,21 +391,21 @@ bool Evaluator::Search(const Step& step) {
   return true;
 }
 
-bool Evaluator::NextElement(const Step& step) {
-  Loop& loop = loops_.back();
-  const Array& array = registers_[step.target].value->array();
+bool Evaluator::NextElement(const Step& step, size_t* next) {
+  Loop& loop = extra_->loops.back();
+  const Array& array = registers_[step.target]->array();
   if (loop.next < array.elements.size()) {
     Point(step.target + 1, &array.elements[loop.next++]);
     return true;
   }
-  registers_[step.target].own = Datum(Array{loop.results.Finish().elements, array.shape});
-  loops_.pop_back();
-  next_ = step.jump;
+  own_[step.target] = Datum(Array{loop.results.Finish().elements, array.shape});
+  extra_->loops.pop_back();
+  *next = step.jump;
   return Keep(step);
 }
 
 bool Evaluator::AddElement(const Step& step) {
-  absl::Status added = loops_.back().results.Add(Get(step.a));
+  absl::Status added = extra_->loops.back().results.Add(Get(step.a));
   return added.ok() || Fail(step, std::move(added));
 }
 
@@ -412,7 +439,8 @@ absl::StatusOr<Row> RowEvaluator::TakeRow() {
 
 // --- Expressions that never wait ---
 
-absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& in) {
+[[gnu::flatten]] absl::StatusOr<Datum> Evaluate(const Expression& expression,
+                                                const Evaluation& in) {
   if (const Datum* const value = ValueWithoutSteps(expression, in)) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     return *value;
@@ -422,7 +450,20 @@ absl::StatusOr<Datum> Evaluate(const Expression& expression, const Evaluation& i
   return evaluator.TakeValue();
 }
 
-absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
+[[gnu::flatten]] absl::StatusOr<bool> Holds(const Expression& condition, const Evaluation& in) {
+  // The most frequent filter of a scan compares a column with a value, and needs no registers.
+  const auto* const call = std::get_if<Call>(&condition.node);
+  if (call != nullptr && call->function->comparison != Comparison::kNone) {
+    const Datum* const left = ValueWithoutSteps(*call->arguments[0], in);
+    const Datum* const right = ValueWithoutSteps(*call->arguments[1], in);
+    if (left != nullptr && right != nullptr) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      return Guarded([&]() -> absl::StatusOr<bool> {
+        return !left->is_null() && !right->is_null() &&
+               ComparisonHolds(*call->function, *left, *right);
+      });
+    }
+  }
   Evaluator evaluator(condition, in, Evaluator::Use::kFilter);
   if (!evaluator.Run()) return CannotWait();
   return evaluator.TakeIsTrue();

@@ -14,9 +14,9 @@
 #ifndef SQL_EXPRESSION_EVALUATOR_H_
 #define SQL_EXPRESSION_EVALUATOR_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -66,29 +66,35 @@ class Evaluator {
  private:
   using Step = Program::Step;
 
-  struct Register {
-    const Datum* value = nullptr;  // Points to `own`, or to a value that lives elsewhere.
-    Datum own;
-  };
   struct Loop {
     size_t next = 0;
     ArrayBuilder results;
   };
+  // The state that most evaluations do not need.
+  struct Extra {
+    Row waiting_arguments;
+    std::vector<Loop> loops;
+    // The registers that hold large values, in ascending order. Each comes with the budget that
+    // counts it and all before it.
+    std::vector<std::pair<uint32_t, ValueBudget>> large;
+  };
 
   void RunSteps();
   // Functions that return a bool return false if the evaluation has failed or must wait.
-  bool RunStep(const Step& step);
+  bool RunStep(const Step& step, size_t* next);
   bool Call(const Step& step);
-  bool Invoke(const Step& step, const Datum** arguments);
   bool CastComparedDate(const Step& step);
   bool BeginWait(const Step& step);
   bool MakeArray(const Step& step);
   bool Search(const Step& step);
-  bool NextElement(const Step& step);
+  bool NextElement(const Step& step, size_t* next);
   bool AddElement(const Step& step);
   bool Move(const Step& step);
   // Returns null if the function fails.
   const Datum* Compare(const Function& function, const Datum& left, const Datum& right);
+  const Datum* CallOperator(const Function& function, const Datum& left, const Datum& right);
+  // Returns what a step tests, or null if its function fails.
+  const Datum* Test(const Step& step);
   bool Fail(const Step& step, absl::Status error);
 
   const Datum& Get(const Program::Operand& operand) const;
@@ -102,21 +108,22 @@ class Evaluator {
   bool CountLarge(const Step& step);
   // Frees the large values in the registers from `first` on.
   void Release(uint32_t first);
+  bool IsOwn(size_t index, const Datum* value) const {
+    return index < own_.size() && value == &own_[index];
+  }
+  Extra& extra();
 
   const Evaluation in_;
-  const std::array<const Row*, 3> rows_;  // Indexed by Operand::Source.
   const Use use_;
   const Datum* result_;           // Null before the end.
   const Program* const program_;  // Null for a column, a constant and the like.
-  absl::FixedArray<Register, 8> registers_;
-  size_t next_ = 0;  // The position of the next step.
+  // Each register points to its own value in `own_`, or to a value that lives elsewhere.
+  absl::FixedArray<const Datum*, 16> registers_;
+  absl::FixedArray<Datum, 8> own_;
+  size_t next_ = 0;  // The step at which Run() begins.
   uint32_t calls_ = 0;
   absl::Status error_;
-  Row waiting_arguments_;
-  std::vector<Loop> loops_;
-  // The registers that hold large values, in ascending order. Each comes with the budget that
-  // counts it and all before it.
-  std::vector<std::pair<uint32_t, ValueBudget>> large_;
+  std::unique_ptr<Extra> extra_;
 };
 
 // Computes one value for each of a list of expressions, in order. It is used like an Evaluator.

@@ -114,9 +114,11 @@ class ProgramCache {
   ProgramCache& operator=(const ProgramCache&) = delete;
   ~ProgramCache();
 
- private:
-  friend const Program& ProgramOf(const Expression& expression);
+  const Program* get() const { return program_.load(std::memory_order_acquire); }
+  // Returns the program that it then holds, which another thread may have compiled first.
+  const Program& Keep(std::unique_ptr<const Program> program) const;
 
+ private:
   mutable std::atomic<const Program*> program_ = nullptr;
 };
 

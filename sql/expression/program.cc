@@ -28,6 +28,11 @@ bool HasColumn(const ExpressionPtr& expression) {
   });
 }
 
+// The other steps only point their register at a value. kMove moves one to a lower register.
+bool WritesOwnValue(const Program::Step& step) {
+  return step.expression != nullptr || step.op == Program::Op::kNextElement;
+}
+
 class ProgramCompiler {
  public:
   ProgramCompiler(const Expression* root, Program* program) : root_(root), program_(*program) {}
@@ -169,12 +174,25 @@ class ProgramCompiler {
   Operand EmitNode(const OrExpression& node, const Expression& expression, uint32_t target) {
     return EmitTerms(Op::kOr, node.terms, expression, target);
   }
+  // Adds a step that tests `condition`, which may use the registers from `free` on. The step
+  // makes a comparison itself.
+  size_t AddTest(Op op, uint32_t target, const Expression& condition, uint32_t free) {
+    const Operand value = Emit(condition, free);
+    const auto* const call = std::get_if<Call>(&condition.node);
+    if (call == nullptr || call->function->comparison == Comparison::kNone)
+      return AddJump(op, target, value);
+    program_.steps.back().op = op;
+    program_.steps.back().target = target;
+    return program_.steps.size() - 1;
+  }
   Operand EmitTerms(Op op, const std::vector<ExpressionPtr>& terms, const Expression& expression,
                     uint32_t target) {
-    Move(Boolean(op == Op::kAnd), target);
+    if (terms.empty()) return Boolean(op == Op::kAnd);
     Jumps decided;
     for (const ExpressionPtr& term : terms) {
-      decided.push_back(AddJump(op, target, Emit(*term, target + 1)));
+      const bool begins = decided.empty();
+      decided.push_back(AddTest(op, target, *term, begins ? target : target + 1));
+      program_.steps.back().begins = begins;
       program_.steps.back().outermost = &expression == root_;
     }
     Land(decided);
@@ -197,13 +215,15 @@ class ProgramCompiler {
                                 : std::ranges::none_of(node.values, HasColumn) &&
                                       VolatilityOf(expression) == Volatility::kVolatile;
     if (as_array) return EmitSearchOfList(node, expression, fixed, target);
-    Move(Boolean(false), target);
+    if (node.values.empty()) return Boolean(false);
     const Operand operand = Emit(*node.operand, target + 1);
     const uint32_t free = After(operand, target + 1);
     Jumps found;
     for (const ExpressionPtr& value : node.values) {
-      Add(Op::kCompare, free, operand, Emit(*value, free)).function = node.equal;
-      found.push_back(AddJump(Op::kOr, target, Register(free)));
+      Program::Step& step = Add(Op::kOr, target, operand, Emit(*value, free));
+      step.function = node.equal;
+      step.begins = found.empty();
+      found.push_back(program_.steps.size() - 1);
     }
     Land(found);
     return Register(target);
@@ -276,7 +296,7 @@ class ProgramCompiler {
   Operand EmitNode(const CaseExpression& node, const Expression&, uint32_t target) {
     Jumps done;
     for (const auto& [condition, result] : node.whens) {
-      const size_t next = AddJump(Op::kJumpUnlessTrue, target, Emit(*condition, target));
+      const size_t next = AddTest(Op::kJumpUnlessTrue, target, *condition, target);
       EmitInto(*result, target);
       done.push_back(AddJump(Op::kJump, target));
       Land({next});
@@ -325,18 +345,20 @@ class ProgramCompiler {
 
 }  // namespace
 
-ProgramCache::~ProgramCache() { delete program_.load(std::memory_order_acquire); }
-
-const Program& ProgramOf(const Expression& expression) {
-  std::atomic<const Program*>& cached = expression.compiled.program_;
-  const Program* known = cached.load(std::memory_order_acquire);
-  if (known != nullptr) [[likely]]
-    return *known;
+std::unique_ptr<const Program> Compile(const Expression& expression) {
   auto program = std::make_unique<Program>();
   program->result = ProgramCompiler(&expression, program.get()).Emit(expression, 0);
-  // Another thread may have compiled it in the meantime.
-  if (!cached.compare_exchange_strong(known, program.get())) return *known;
-  return *program.release();
+  for (const Program::Step& step : program->steps) {
+    if (WritesOwnValue(step)) program->computed = std::max(program->computed, step.target + 1);
+  }
+  return program;
+}
+
+ProgramCache::~ProgramCache() { delete get(); }
+
+const Program& ProgramCache::Keep(std::unique_ptr<const Program> program) const {
+  const Program* known = nullptr;
+  return program_.compare_exchange_strong(known, program.get()) ? *program.release() : *known;
 }
 
 }  // namespace sql

@@ -41,11 +41,12 @@ struct Program {
     kSearch,        // target = a function ANY (b), or ALL (b)
     kNot,           // target = NOT a
     kIsNull,        // target = a IS NULL
-    kAnd,           // target = target AND a. Jumps if that is false.
-    kOr,            // target = target OR a. Jumps if that is true.
+    // These three test function(a, b) if the step has a function, and else a.
+    kAnd,  // target = target AND the test. Jumps if that is false.
+    kOr,   // target = target OR the test. Jumps if that is true.
+    kJumpUnlessTrue,
     kJump,
-    kJumpUnlessTrue,  // These three test a.
-    kJumpIfNull,
+    kJumpIfNull,  // These two test a.
     kJumpUnlessNull,
     kRecall,    // If the statement has computed this array before, sets target to it and jumps.
     kRemember,  // Keeps the array in target for kRecall.
@@ -57,6 +58,7 @@ struct Program {
 
   struct Step {
     Op op = Op::kMove;
+    bool begins = false;     // kAnd, kOr: this is the first term, so target has no value yet.
     bool outermost = false;  // kAnd: the step belongs to the root of the expression.
     uint32_t target = 0;
     uint32_t jump = 0;
@@ -76,11 +78,17 @@ struct Program {
   std::vector<Operand> arguments;
   Operand result;
   uint32_t registers = 0;
+  uint32_t computed = 0;  // Only this many of the first registers ever hold a value of their own.
   std::vector<std::unique_ptr<const SortedElements>> sorted;
 };
 
+std::unique_ptr<const Program> Compile(const Expression& expression);
+
 // Returns the expression's program, which is compiled at the first call.
-const Program& ProgramOf(const Expression& expression);
+inline const Program& ProgramOf(const Expression& expression) {
+  const Program* const known = expression.compiled.get();
+  return known != nullptr ? *known : expression.compiled.Keep(Compile(expression));
+}
 
 }  // namespace sql
 
