@@ -1,5 +1,5 @@
-// Rows that outlive the step that first reads them: materialized WITH queries, and the hash tables
-// that replace the repeated scans of correlated subqueries.
+// Rows that outlive the step that first reads them: materialized WITH queries, the results of
+// uncorrelated subqueries, and the hash tables that replace the scans of correlated ones.
 //
 // Owner:  the statement's top cursor.
 #ifndef SQL_EXEC_KEPT_ROWS_H_
@@ -95,6 +95,13 @@ class KeptRows {
   // Returns whether the result still holds. If so, a result that encloses it depends on the same.
   bool Reuse(const Dependence& result);
 
+  struct Result {
+    std::optional<Datum> value = {};
+    Dependence dependence = {};
+  };
+  // The place for the result of a shared subquery.
+  Result& Of(const SubqueryPlan& plan) { return results_[plan.subquery->step]; }
+
  private:
   struct Lent {
     MaterializedQuery* query = nullptr;
@@ -105,6 +112,7 @@ class KeptRows {
 
   std::map<size_t, HashedRows> scans_;
   std::map<size_t, MaterializedQuery> queries_;
+  std::map<size_t, Result> results_;
   std::map<size_t, Lent> lent_;
   uint64_t with_runs_ = 0;
   uint64_t oldest_read_ = UINT64_MAX;

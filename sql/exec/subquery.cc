@@ -78,8 +78,7 @@ class SubqueryCursor final : public Cursor {
       // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
-        CO_ASSIGN_OR_RETURN(value_,
-                            co_await ResultOfSubquery(plan_.kind, plan_.subquery.get(), &context_));
+        CO_ASSIGN_OR_RETURN(value_, co_await (plan_.shared ? SharedResult() : Result()));
       }
       row.push_back(*value_);
     }
@@ -90,6 +89,20 @@ class SubqueryCursor final : public Cursor {
   bool Alternate() override { return input_->Alternate(); }
 
  private:
+  Task<absl::StatusOr<Datum>> Result() const {
+    return ResultOfSubquery(plan_.kind, plan_.subquery.get(), &context_);
+  }
+  Task<absl::StatusOr<Datum>> SharedResult() const {
+    KeptRows& kept = *context_.kept;
+    KeptRows::Result& result = kept.Of(plan_);
+    if (!result.value || !kept.Reuse(result.dependence)) {
+      const KeptRows::Dependence outer = kept.BeginResult();
+      CO_ASSIGN_OR_RETURN(result.value, co_await Result());
+      result.dependence = kept.EndResult(outer);
+    }
+    co_return *result.value;
+  }
+
   const SubqueryPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;

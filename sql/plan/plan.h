@@ -317,6 +317,8 @@ struct SubqueryPlan {
   PlanPtr input;
   PlanPtr subquery;
   std::vector<SubqueryArgument> arguments;
+  // It has no arguments, so all runs of this step share one run of the subquery.
+  bool shared = false;
 };
 // The plan of a SubqueryExpression, whose arguments go into `variables`.
 struct Subplan {

@@ -171,7 +171,10 @@ size_t BytesOfAll(const std::vector<Datum>& values) {
 
 template <typename T>
 Datum::SharedPtr<T> Datum::Share(size_t heap_bytes, T value) {
-  return std::make_shared<const Shared<T>>(Shared<T>{sizeof(T) + heap_bytes, std::move(value)});
+  auto shared = std::make_shared<Shared<T>>();
+  shared->bytes = sizeof(T) + heap_bytes;
+  shared->value = std::move(value);
+  return shared;
 }
 
 Datum::Datum(Decimal value) : value_(std::make_shared<const Decimal>(std::move(value))) {}
@@ -302,7 +305,9 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
   }
 }
 
-size_t Hash(const Type& type, const Datum& value) {
+namespace {
+
+size_t HashOfContent(const Type& type, const Datum& value) {
   if (value.is_null()) return 0;
   if (type.array) {
     size_t hash = value.array().elements.size();
@@ -353,6 +358,29 @@ size_t Hash(const Type& type, const Datum& value) {
       if (IsRange(type.id)) return HashOfRange(type.id, value);
       return Mix(static_cast<uint64_t>(value.integer()));
   }
+}
+
+}  // namespace
+
+Datum::KeptHash* Datum::kept_hash() const {
+  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return &(*array)->kept;
+  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return &(*record)->kept;
+  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
+  return text != nullptr ? &(*text)->kept : nullptr;
+}
+
+size_t Hash(const Type& type, const Datum& value) {
+  Datum::KeptHash* const kept = value.kept_hash();
+  if (kept == nullptr) return HashOfContent(type, value);
+  const int id = static_cast<int>(type.id);
+  if (kept->type.load(std::memory_order_acquire) == id) return kept->hash;
+  const size_t hash = HashOfContent(type, value);
+  int unset = Datum::KeptHash::kNone;
+  if (kept->type.compare_exchange_strong(unset, Datum::KeptHash::kBeingSet)) {
+    kept->hash = hash;
+    kept->type.store(id, std::memory_order_release);
+  }
+  return hash;
 }
 
 int CompareForSort(const Type& type, SortOrder order, const Datum& a, const Datum& b) {

@@ -25,6 +25,7 @@
 #define SQL_TYPES_DATUM_H_
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -134,10 +135,18 @@ class Datum {
   // Sharing costs one more allocation, which a short string does not repay.
   static constexpr size_t kCopiedTextBytesMax = 512;
 
+  // The hash of a shared value, under the first type that asks for it. Threads may share a value.
+  struct KeptHash {
+    static constexpr int kNone = -1;
+    static constexpr int kBeingSet = -2;
+    std::atomic<int> type = kNone;
+    size_t hash = 0;
+  };
   template <typename T>
   struct Shared {
     size_t bytes = 0;
     T value = {};
+    mutable KeptHash kept = {};
   };
   template <typename T>
   using SharedPtr = std::shared_ptr<const Shared<T>>;
@@ -145,6 +154,8 @@ class Datum {
   template <typename T>
   static SharedPtr<T> Share(size_t heap_bytes, T value);
   void ShareText();
+  KeptHash* kept_hash() const;
+  friend size_t Hash(const Type& type, const Datum& value);
   template <typename T>
   const T& As() const {
     const T* const value = std::get_if<T>(&value_);
@@ -171,7 +182,7 @@ bool IsHeldAs(const Type& type, const Datum& value);
 // NaN is above all numbers and equals itself, and -0 equals 0. Text compares bytewise (collation
 // "C"), and char(n) ignores trailing blanks.
 int Compare(const Type& type, const Datum& a, const Datum& b);
-// Equal values have equal hashes; null has one too.
+// Equal values have equal hashes; null has one too. A shared value is hashed only once.
 size_t Hash(const Type& type, const Datum& value);
 
 // How rows sort by one column.

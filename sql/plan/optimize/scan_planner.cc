@@ -289,7 +289,8 @@ Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
   SubqueryPlan plan{.kind = subquery.kind,
                     .input = std::move(input.plan),
                     .subquery = std::move(query),
-                    .arguments = ArgumentsOf(frame, input.layout)};
+                    .arguments = ArgumentsOf(frame, input.layout),
+                    .shared = frame.variables.empty()};
   input.layout.push_back(subquery.result);
   return MakeStep(std::move(plan), std::move(input.layout), rows, std::move(input.ordering));
 }

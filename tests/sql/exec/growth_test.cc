@@ -66,6 +66,8 @@ constexpr GrowthCase kGrowthCases[] = {
     {KindOfStep<LockRowsPlan>(), "LockRows", "select * from items for update skip locked"},
     {KindOfStep<DistinctPlan>(), "Distinct", "select distinct n from items", 300},
     {KindOfStep<AggregatePlan>(), "Groups", "select count(distinct id) from items group by n / 2"},
+    {KindOfStep<AggregatePlan>(), "GroupsByDocument",
+     "select count(*) from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) group by d"},
     {KindOfStep<AggregatePlan>(), "Collecting",
      "select string_agg(n::text, ',' order by n), array_agg(n), jsonb_agg(n) from items"},
     {KindOfStep<WindowPlan>(), "Ranks",
@@ -97,6 +99,8 @@ constexpr GrowthCase kGrowthCases[] = {
      "select * from generate_series(1, @) g join items on id = g"},
     {KindOfStep<SubqueryPlan>(), "Subquery",
      "select (select id from items b where b.n = a.id) from items a"},
+    {KindOfStep<SubqueryPlan>(), "UncorrelatedInnerSubquery",
+     "select (select (select max(n) from items) + a.id) from items a"},
     {KindOfStep<LateralJoinPlan>(), "ElementsOfDocument",
      "select sum((e ->> 'a')::int) from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) "
      "e"},
