@@ -161,15 +161,16 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
   if (!recursion) {
     ASSIGN_OR_RETURN(query, BindQuery(binding, *table.select, with.scope, &before));
   }
-  // No condition can move into a recursion, so it gains nothing from a plan for each use.
-  const bool shared =
-      recursion ? table.used_twice || repeated : table.used_twice && !table.not_materialized;
+  const bool changes = UsesOfChangingTables(with) != changing_uses;
+  // No condition can move into a recursion, so it gains nothing from a plan for each use. A
+  // subquery's result is kept, so it must see changing rows through a With step.
+  const bool shared = (table.used_twice && (recursion || !table.not_materialized)) ||
+                      (repeated && (recursion || changes));
   if (!shared && !table.materialized && binding->volatile_calls() == volatile_calls)
     return *std::move(query);
 
   RETURN_IF_ERROR(ResolveUnknown(binding, &query->columns));
-  if (dependent != nullptr &&
-      (UsesOfChangingTables(with) != changing_uses || IsCorrelated(*query))) {
+  if (dependent != nullptr && (changes || IsCorrelated(*query))) {
     dependent->entries.push_back({&table, binding->AddWorkingTable(), *std::move(query)});
     return ReadDependent(binding, dependent->entries.back(), dependent);
   }
