@@ -51,7 +51,7 @@ constexpr GrowthCase kGrowthCases[] = {
     {KindOfStep<ScanPlan>(), "ListOfValues", "select * from items where n in (0<<, #>>)"},
     {KindOfStep<ScanPlan>(), "ArrayOfValues", "select * from items where n = any ('{0<<,#>>}')"},
     {KindOfStep<SystemViewPlan>(), "SystemView",
-     "select (select count(*) from pg_namespace where oid = id::oid) from items"},
+     "select (select count(*) from listing l where l.id = items.n) from items"},
     {KindOfStep<FunctionScanPlan>(), "Series", "select * from generate_series(1, @)"},
     {KindOfStep<FunctionScanPlan>(), "Unnest", "select unnest(array_agg(id)) from items"},
     {KindOfStep<FilterPlan>(), "Filter", "select * from generate_series(1, @) g where g % 2 = 0"},
@@ -137,7 +137,10 @@ std::vector<Table> GrowthTables() {
                                 .referenced_columns = {items.columns[0].id},
                                 .on_update = ForeignKey::Action::kCascade,
                                 .on_delete = ForeignKey::Action::kCascade});
-  return {items, parts};
+  Table listing = MakeTable(3, "listing", items.columns, {0});
+  listing.kind = Table::Kind::kSystemView;
+  listing.indexes.clear();
+  return {items, parts, listing};
 }
 
 std::string StatementOfSize(const std::string& pattern, int size) {
@@ -162,6 +165,7 @@ class GrowthTest : public testing::TestWithParam<GrowthCase> {
     const std::string statement = StatementOfSize(GetParam().statement, size);
     runner.Run(StatementOfSize("insert into items select g, g from generate_series(1, @) g", size));
     if (GetParam().step >= KindOfStep<InsertPlan>()) runner.Run("insert into parts table items");
+    runner.set_view_rows(*runner.Rows(runner.PlanOf("table items"), {}));
     const Row document =
         runner.Rows(runner.PlanOf("select jsonb_agg(jsonb_build_object('a', id)) from items"), {})
             ->front();

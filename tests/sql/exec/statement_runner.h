@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "runtime/random.h"
@@ -41,6 +42,7 @@ class StatementRunner final : public SessionFacts {
   void set_memory_max(size_t bytes) { limits_ = {.bytes_max = bytes}; }
   void set_limits(const MemoryLimits& limits) { limits_ = limits; }
   void set_figures(std::vector<StepFigures>* figures) { figures_ = figures; }
+  void set_view_rows(std::vector<Row> rows) { view_rows_ = std::move(rows); }
 
   // --- SessionFacts ---
   const FormatOptions& format() const override { return format_; }
@@ -54,6 +56,10 @@ class StatementRunner final : public SessionFacts {
   int64_t NewRowId() const override { return ++row_id_; }
   std::optional<std::string> Setting(absl::string_view) const override { return std::nullopt; }
   const Catalog& catalog() const override { return *catalog_; }
+  runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
+      const ViewRequest* /*request*/) const override {
+    co_return view_rows_;
+  }
 
  private:
   using Opener = std::function<absl::StatusOr<std::unique_ptr<Cursor>>(ExecutionContext* context)>;
@@ -70,6 +76,7 @@ class StatementRunner final : public SessionFacts {
   MemoryLimits limits_ = {.bytes_max = 64 << 20};
   std::vector<StepFigures>* figures_ = nullptr;
   uint64_t rows_changed_ = 0;
+  std::vector<Row> view_rows_;  // Every system view has these rows.
 };
 
 // These build test schemas. Columns outside the primary key are nullable unless `not_null` is set.
