@@ -15,7 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/simulated/memory_scratch.h"
+#include "sql/catalog/builtins.h"
 #include "sql/exec/spill/workspace.h"
+#include "sql/plan/system_view.h"
 #include "sql/syntax/parse.h"
 #include "tests/sql/exec/statement_runner.h"
 #include "tests/sql/exec/work_meter.h"
@@ -160,7 +162,9 @@ class GrowthTest : public testing::TestWithParam<GrowthCase> {
   static CountedWork WorkAt(int size, size_t work_mem) {
     simulated::MemoryScratch scratch;
     Workspace workspace(size_t{1} << 30, &scratch);
-    StatementRunner runner(GrowthTables());
+    const SystemView listing{};
+    const Builtins builtins{.view_records = {{TableId(3), &listing}}};
+    StatementRunner runner(GrowthTables(), &builtins);
     runner.set_limits({.workspace = &workspace, .work_mem = work_mem});
     const std::string statement = StatementOfSize(GetParam().statement, size);
     runner.Run(StatementOfSize("insert into items select g, g from generate_series(1, @) g", size));

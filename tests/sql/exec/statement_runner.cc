@@ -62,8 +62,9 @@ syntax::Statement ParseOne(const std::string& text) {
 
 }  // namespace
 
-StatementRunner::StatementRunner(std::vector<Table> tables)
-    : catalog_(std::make_shared<const Catalog>(1, Share(std::move(tables)))) {}
+StatementRunner::StatementRunner(std::vector<Table> tables, const Builtins* builtins)
+    : catalog_(std::make_shared<const Catalog>(
+          1, ObjectSet(Share(std::move(tables))).WithBuiltins(builtins))) {}
 
 PlannedStatement StatementRunner::PlanOf(const std::string& statement) const {
   absl::StatusOr<PlannedStatement> planned = PlanStatement(ParseOne(statement), catalog_, {});

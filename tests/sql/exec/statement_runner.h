@@ -24,7 +24,7 @@ namespace sql {
 class StatementRunner final : public SessionFacts {
  public:
   // The tables must have distinct ids.
-  explicit StatementRunner(std::vector<Table> tables);
+  explicit StatementRunner(std::vector<Table> tables, const Builtins* builtins = nullptr);
 
   std::string Run(const std::string& statement, Row parameters = {});
   std::string Run(const PlannedStatement& planned, Row parameters = {});
