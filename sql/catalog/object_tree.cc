@@ -5,13 +5,13 @@
 namespace sql {
 
 struct ObjectTree::Node {
-  using Link = std::shared_ptr<const Node>;
+  using Link = std::shared_ptr<Node>;
 
   Key key;
   Link left;
   Link right;
   std::shared_ptr<const Object> object;
-  size_t size = SizeOf(left) + 1 + SizeOf(right);
+  size_t size = 1;
 
   static size_t SizeOf(const Link& tree) { return tree != nullptr ? tree->size : 0; }
 
@@ -26,42 +26,60 @@ struct ObjectTree::Node {
     return std::pair(PriorityOf(a), a) > std::pair(PriorityOf(b), b);
   }
 
-  // Returns `node` with these children.
-  static Link With(const Link& node, Link left, Link right) {
-    if (left == node->left && right == node->right) return node;
-    return std::make_shared<const Node>(
-        Node{node->key, std::move(left), std::move(right), node->object});
+  // Makes the node safe to change, by a copy if another tree has it. Its ancestors must be so
+  // already. A series of changes therefore copies each node at most once.
+  static Node& Unshare(Link* link) {
+    if (link->use_count() > 1) *link = std::make_shared<Node>(**link);
+    return **link;
   }
+  void Recount() { size = SizeOf(left) + 1 + SizeOf(right); }
 
   // Returns the entries below and above `key`, which is not in the tree.
-  static std::pair<Link, Link> Split(const Link& tree, const Key& key) {
+  static std::pair<Link, Link> Split(Link tree, const Key& key) {
     if (tree == nullptr) return {};
-    if (tree->key < key) {
-      auto [below, above] = Split(tree->right, key);
-      return {With(tree, tree->left, std::move(below)), std::move(above)};
+    Node& root = Unshare(&tree);
+    const bool is_below = root.key < key;
+    auto [below, above] = Split(std::move(is_below ? root.right : root.left), key);
+    if (is_below) {
+      root.right = std::exchange(below, std::move(tree));
+    } else {
+      root.left = std::exchange(above, std::move(tree));
     }
-    auto [below, above] = Split(tree->left, key);
-    return {std::move(below), With(tree, std::move(above), tree->right)};
+    root.Recount();
+    return {std::move(below), std::move(above)};
   }
 
-  static Link Join(const Link& below, const Link& above) {
-    if (below == nullptr || above == nullptr) return below != nullptr ? below : above;
-    if (IsAbove(below->key, above->key)) return With(below, below->left, Join(below->right, above));
-    return With(above, Join(below, above->left), above->right);
+  static Link Join(Link below, Link above) {
+    if (below == nullptr) return above;
+    if (above == nullptr) return below;
+    if (IsAbove(below->key, above->key)) {
+      Node& root = Unshare(&below);
+      root.right = Join(std::move(root.right), std::move(above));
+      root.Recount();
+      return below;
+    }
+    Node& root = Unshare(&above);
+    root.left = Join(std::move(below), std::move(root.left));
+    root.Recount();
+    return above;
   }
 
-  static Link Set(const Link& tree, const Key& key, const std::shared_ptr<const Object>& object) {
-    if (tree != nullptr && tree->key == key) {
-      if (object == nullptr) return Join(tree->left, tree->right);
-      return std::make_shared<const Node>(Node{key, tree->left, tree->right, object});
+  static void Set(Link* tree, const Key& key, const std::shared_ptr<const Object>& object) {
+    if (*tree == nullptr || IsAbove(key, (*tree)->key)) {
+      if (object == nullptr) return;
+      auto [below, above] = Split(std::move(*tree), key);
+      *tree = std::make_shared<Node>(Node{key, std::move(below), std::move(above), object});
+      return (*tree)->Recount();
     }
-    if (tree == nullptr || IsAbove(key, tree->key)) {
-      if (object == nullptr) return tree;
-      auto [below, above] = Split(tree, key);
-      return std::make_shared<const Node>(Node{key, std::move(below), std::move(above), object});
+    Node& root = Unshare(tree);
+    if (root.key != key) {
+      Set(key < root.key ? &root.left : &root.right, key, object);
+      root.Recount();
+    } else if (object != nullptr) {
+      root.object = object;
+    } else {
+      *tree = Join(std::move(root.left), std::move(root.right));
     }
-    if (key < tree->key) return With(tree, Set(tree->left, key, object), tree->right);
-    return With(tree, tree->left, Set(tree->right, key, object));
   }
 
   static const Object* FindIn(const Node* tree, uint64_t group,
@@ -98,7 +116,7 @@ struct ObjectTree::Node {
 };
 
 void ObjectTree::Set(const Key& key, const std::shared_ptr<const Object>& object) {
-  root_ = Node::Set(root_, key, object);
+  Node::Set(&root_, key, object);
 }
 
 const std::shared_ptr<const Object>& ObjectTree::Find(const Key& key) const {

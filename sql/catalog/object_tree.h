@@ -3,7 +3,8 @@
 // It is a persistent treap. A change copies the O(log n) nodes on its path and shares all others
 // with the earlier copies. Priorities are hashes of the keys, so equal sets have equal shapes.
 //
-// Concurrency: nodes never change, so threads may hold copies of the same tree.
+// Concurrency: shared nodes never change, so threads may hold copies of the same tree. The original
+//              must outlive the changes of a copy, so that no node becomes unshared meanwhile.
 #ifndef SQL_CATALOG_OBJECT_TREE_H_
 #define SQL_CATALOG_OBJECT_TREE_H_
 
@@ -46,7 +47,7 @@ class ObjectTree {
   CatalogChanges ChangesSince(const ObjectTree& earlier) const;
 
  private:
-  std::shared_ptr<const Node> root_;
+  std::shared_ptr<Node> root_;
 };
 
 }  // namespace sql

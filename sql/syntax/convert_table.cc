@@ -233,7 +233,7 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
             ReadDeferrability(constraint, preceding, conversion->At(constraint.location)));
         break;
       case PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT: {
-        ASSIGN_OR_RETURN(column.default_value, ToExpression(constraint.raw_expr, conversion));
+        RETURN_IF_ERROR(ToExpression(constraint.raw_expr, conversion).status());
         ASSIGN_OR_RETURN(column.default_text, TextOf(constraint.raw_expr));
         break;
       }

@@ -62,7 +62,6 @@ struct ColumnDefinition {
   std::string name;
   TypeName type;
   bool not_null = false;
-  ExpressionPtr default_value = {};
   std::string default_text = {};  // The default's SQL text, which the catalog stores.
   bool identity = false;          // The column is GENERATED ... AS IDENTITY.
   bool generated_always = false;

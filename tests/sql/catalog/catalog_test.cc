@@ -63,6 +63,38 @@ TEST(CatalogRecords, PreserveEveryFieldOfATable) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeTable("").status()));
 }
 
+TEST(CatalogRecords, KeepTheHeadOfEveryKind) {
+  for (const Object::Kind kind :
+       {Object::Kind::kView, Object::Kind::kSchema, Object::Kind::kExtension,
+        Object::Kind::kDatabase, Object::Kind::kRole}) {
+    const std::shared_ptr<Object> object =
+        NewObject({.id = ObjectId(20'000),
+                   .name = "one",
+                   .kind = kind,
+                   .owner = {.id = IdOfRole(16384)},
+                   .privileges = std::vector<Grant>{{IdOfRole(16385), IdOfRole(16384), "r*w"}},
+                   .comments = {{"t", "a remark"}},
+                   .revision = 7});
+    const std::shared_ptr<Object> back = *DecodeObject(EncodeObject(*object));
+    EXPECT_EQ(back->kind, kind);
+    EXPECT_EQ(back->owner.id, IdOfRole(16384));
+    EXPECT_EQ(back->privileges->at(0).grantee, IdOfRole(16385));
+    EXPECT_EQ(back->privileges->at(0).rights, "r*w");
+    EXPECT_EQ(back->comments, object->comments);
+    EXPECT_EQ(back->revision, 7U);
+    EXPECT_THAT((*DecodeObject(EncodeDefinition(*object)))->comments, SizeIs(0));
+    EXPECT_EQ(DecodeTable(EncodeObject(*object)).ok(), kind == Object::Kind::kView);
+  }
+}
+
+TEST(Catalog, ALookupFindsOnlyItsKind) {
+  const Catalog catalog(1, {std::make_shared<const Table>(Accounts())});
+  EXPECT_EQ(catalog.FindTable(kInitialDatabase), nullptr);
+  EXPECT_EQ(catalog.FindDatabase(kInitialDatabase), catalog.Find(kInitialDatabase));
+  EXPECT_EQ(catalog.FindDatabase(Accounts().id), nullptr);
+  EXPECT_EQ(catalog.FindRole("accounts"), nullptr);
+}
+
 TEST(CatalogRecords, RollBackTheUnfinishedChangeOfAnOlderRelease) {
   // ADD COLUMN n bigint UNIQUE CHECK (n>0) was interrupted: column 5, index 9 and check "k".
   const std::string unfinished =

@@ -57,6 +57,7 @@ std::shared_ptr<const Catalog> MakeCatalog() {
       {.id = ColumnId(3), .name = "row_id", .type = kBigintType, .not_null = true, .hidden = true},
   };
   u.indexes = {{.id = IndexId(1), .name = "u_pkey", .unique = true, .columns = {{2}}}};
+  u.privileges = {{kBuiltInOwner, kBuiltInOwner, "arwdDxt"}, {ObjectId(), kBuiltInOwner, "r"}};
   const ObjectSet empty = ObjectSet().WithBuiltins(&SessionBuiltins());
   CatalogChanges tables = {{t.id, std::make_shared<const Table>(t)},
                            {u.id, std::make_shared<const Table>(u)}};

@@ -5,6 +5,7 @@
 //                   amount numeric(10,2) check (amount > 0));
 //   create index t_amount on t (amount desc, name) include (id);
 //   create table u (a int, b text);
+//   grant select on u to public;
 #ifndef TESTS_SQL_SESSION_CATALOG_SESSION_H_
 #define TESTS_SQL_SESSION_CATALOG_SESSION_H_
 

@@ -1,19 +1,23 @@
 // Roles and comments under concurrency, as legacy rows at level 1, and in their takeover
-// (SC-TAKEOVER). The statements themselves are in roles.slt and comments.slt.
+// (SC-COMMENT, SC-TAKEOVER). The statements themselves are in roles.slt and comments.slt.
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/cluster_level.h"
+#include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/legacy_rows.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
+#include "tests/walk_seeds.h"
 
 namespace sql {
 namespace {
@@ -205,6 +209,51 @@ TEST_F(RoleCluster, ANodeThatHasNotHeardOfTheLevelFollowsTheTakeover) {
   EXPECT_EQ(Ask("c", kListRoles), "late|f|NULL");
   EXPECT_EQ(Ask("c", kListComments), "late");
 }
+
+// All nodes create roles, comment on one table and alter it at once, while they learn of level 2 at
+// different times. Every role and comment whose commit was acknowledged must remain.
+std::string WalkThroughFinalize(uint64_t seed) {
+  constexpr int kNodes = txn::TransactionCluster::kNodes;
+  constexpr int kRounds = 5;
+  SqlCluster sql(seed);
+  runtime::Random random(seed);
+  std::string columns;
+  for (int node = 1; node <= kNodes; ++node) {
+    sql.cluster().world(node).level().Set(runtime::Level::k1);
+    sql.client(absl::StrCat(node), node);
+    for (int round = 0; round < kRounds; ++round)
+      absl::StrAppend(&columns, ", n", node, round, " int");
+  }
+  sql.Run("1", absl::StrCat("CREATE TABLE t (id int", columns, ")"));
+
+  std::set<std::string> acknowledged;
+  for (int round = 0; round < kRounds; ++round) {
+    std::string names[kNodes + 1];
+    for (int node = 1; node <= kNodes; ++node) {
+      if (random.Chance(0.2)) sql.cluster().world(node).level().Set(runtime::Level::k2);
+      const std::string name = absl::StrCat("n", node, round);
+      const std::string texts[] = {absl::StrCat("CREATE ROLE ", name),
+                                   absl::StrCat("COMMENT ON COLUMN t.", name, " IS '", name, "'"),
+                                   absl::StrCat("ALTER TABLE t ADD more_", name, " int")};
+      const int64_t chosen = random.Uniform(0, 2);
+      if (chosen < 2) names[node] = name;
+      sql.Begin(absl::StrCat(node), texts[chosen]);
+      sql.cluster().RunFor(std::chrono::microseconds(random.Uniform(0, 2000)));
+    }
+    for (int node = 1; node <= kNodes; ++node) {
+      const std::string client = absl::StrCat(node);
+      if (!sql.Await(client)) return "a change did not end";
+      if (!sql.client(client)->status().ok()) return sql.client(client)->status().ToString();
+      if (!names[node].empty()) acknowledged.insert(names[node]);
+    }
+  }
+  const char* const query =
+      "SELECT description FROM pg_description UNION SELECT rolname FROM pg_roles";
+  for (const std::string& found : sql.Run("4", query).TakeRows()) acknowledged.erase(found);
+  return acknowledged.empty() ? "" : "a role or a comment was lost: " + *acknowledged.begin();
+}
+
+TEST(TakeoverWalk, LosesNothing) { tests::WalkSeeds(6, WalkThroughFinalize); }
 
 }  // namespace
 }  // namespace sql

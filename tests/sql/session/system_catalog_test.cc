@@ -37,6 +37,12 @@ TEST_F(SystemCatalogTest, Relations) {
   EXPECT_THAT(Select({"relkind"}, "pg_catalog.pg_class", "relname", "pg_tables"), ElementsAre("v"));
 }
 
+TEST_F(SystemCatalogTest, Privileges) {
+  EXPECT_THAT(Select({"relacl"}, "pg_class", "relname", "u"),
+              ElementsAre("{ada=arwdDxt/ada,=r/ada}"));
+  EXPECT_THAT(Select({"relacl IS NULL"}, "pg_class", "relname", "t"), ElementsAre("t"));
+}
+
 TEST_F(SystemCatalogTest, Attributes) {
   const std::vector<std::string> columns = {"attname",   "attnum",      "atttypid",   "atttypmod",
                                             "attlen",    "attbyval",    "attstorage", "attnotnull",

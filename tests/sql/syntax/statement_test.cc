@@ -107,7 +107,6 @@ TEST(Schema, CreateTable) {
   EXPECT_EQ(table.columns[1].name, "a");
   EXPECT_EQ(Print(table.columns[1].type), "pg_catalog.varchar(5)");
   EXPECT_TRUE(table.columns[1].not_null);
-  EXPECT_EQ(Print(table.columns[1].default_value), "upper('x')");
   EXPECT_EQ(table.columns[1].default_text, "upper('x')");
   ASSERT_EQ(table.constraints.size(), 5u);
   EXPECT_EQ(table.constraints[0].kind, Constraint::Kind::kPrimaryKey);
