@@ -34,6 +34,8 @@ struct RoleReference {
   // Set instead of `id` for a trusted user without a role, and in a catalog that does not hold its
   // roles (legacy_rows.h).
   std::string name = {};
+
+  friend bool operator==(const RoleReference&, const RoleReference&) = default;
 };
 
 // What one role has granted to another: an aclitem.

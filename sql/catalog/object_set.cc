@@ -47,6 +47,7 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
   std::vector<List> lists = {List::All(), List::OfKind(object.kind)};
   for (const ObjectName& name : NamesOf(object)) lists.push_back({kByName, HashOfName(name)});
   if (!object.schema.empty()) lists.push_back(List::Near(object.database, object.schema));
+  if (object.owner.id != ObjectId()) lists.push_back(List::UsersOf(object.owner.id));
   if (const Table* const table = object.As<Table>()) {
     lists.push_back(List::TablesOf(object.database));
     if (table->on_commit != Table::OnCommit::kPreserveRows)

@@ -46,7 +46,7 @@ class ObjectSet {
     static List TablesOf(ObjectId database);
     // The contents of a schema. It may also have objects of other schemas.
     static List Near(ObjectId database, std::string_view schema);
-    // The objects whose definitions refer to this one by its id.
+    // The objects whose definitions refer to this one by its id. For a role, those that it owns.
     static List UsersOf(ObjectId object);
     // The temporary tables of all sessions that a commit empties or drops.
     static List WithCommitAction();

@@ -48,6 +48,22 @@ Task<absl::Status> ReserveBlock(txn::Transaction* transaction, uint32_t part, ui
   co_return transaction->Put(key, std::move(record));
 }
 
+// Roles are counted as if they were one more part.
+Task<absl::Status> ReserveRoleOid(txn::Transaction* transaction, uint32_t least, uint32_t* taken) {
+  const storage::Key key = SystemKey(SystemRows::kTableIds, kParts);
+  CO_ASSIGN_OR_RETURN(const txn::Values last,
+                      co_await transaction->Get({key}, txn::LockMode::kExclusive));
+  *taken = least;
+  if (const std::optional<std::string>& row = last.front()) {
+    storage::Decoder record(*row);
+    *taken = std::max(least, static_cast<uint32_t>(record.TakeVarint()) + 1);
+    CO_RETURN_IF_ERROR(record.Finish("the last OID of a role"));
+  }
+  std::string record;
+  storage::AppendVarint(*taken, &record);
+  co_return transaction->Put(key, std::move(record));
+}
+
 uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) {
   std::array<storage::GroupId, kOwnShardsPart> groups;
   std::map<storage::GroupId, size_t> tables;
@@ -82,6 +98,18 @@ Task<absl::StatusOr<TableId>> TableIds::Take(const Catalog* catalog, bool own_sh
   const TableId id = reserved.front();
   reserved.pop_front();
   co_return id;
+}
+
+Task<absl::StatusOr<uint32_t>> TableIds::TakeRoleOid(uint32_t least) {
+  uint32_t taken = 0;
+  const txn::Gateway::Body reserve = [least, &taken](txn::Transaction* transaction) {
+    return ReserveRoleOid(transaction, least, &taken);
+  };
+  const absl::Status status = (co_await gateway_.Run(reserve)).status();
+  if (absl::IsUnknown(status))
+    co_return absl::AbortedError("no OID could be reserved for the role");
+  CO_RETURN_IF_ERROR(status);
+  co_return taken;
 }
 
 void TableIds::GiveBack(TableId id) { reserved_[PartOf(id)].push_front(id); }

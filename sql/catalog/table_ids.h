@@ -28,6 +28,8 @@ class TableIds {
   runtime::Task<absl::StatusOr<TableId>> Take(const Catalog* catalog, bool own_shards);
   // Takes back an id that was not used.
   void GiveBack(TableId id);
+  // Returns a role's OID that is at least `least`, and above all that it has returned on any node.
+  runtime::Task<absl::StatusOr<uint32_t>> TakeRoleOid(uint32_t least);
 
  private:
   txn::Gateway& gateway_;

@@ -81,6 +81,8 @@ struct EditContext {
   const SessionFacts* session = nullptr;
   // Returns an unused id. Its error is passed on, so the caller can fetch more ids and try again.
   std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
+  // The same for the OID of a role, which is at least `least`.
+  std::function<absl::StatusOr<uint32_t>(uint32_t least)> new_role_oid = {};
   // Whether the counter of a new owned sequence is stored with its table. That needs level 2.
   bool counters_with_tables = false;
   // Whether definitions are recorded as trees instead of text. That needs level 2.

@@ -31,15 +31,22 @@ void AdoptComment(Role* role, Editor* editor) {
   }
 }
 
+// A dropped role's OID must not come back while objects have it as their owner.
+absl::StatusOr<ObjectId> NewRoleId(const Editor& editor) {
+  const ObjectSet& objects = editor.original().objects();
+  // Release 0.1.0 does not reserve its OIDs. It takes the next one after the highest.
+  uint32_t least = kFirstTableId;
+  for (const Role* role : editor.original().roles()) least = std::max(least, OidOf(*role) + 1);
+  for (;;) {
+    ASSIGN_OR_RETURN(const uint32_t oid, editor.context().new_role_oid(least));
+    if (objects.Listed(ObjectSet::List::UsersOf(IdOfRole(oid))).empty()) return IdOfRole(oid);
+    least = oid + 1;
+  }
+}
+
 absl::StatusOr<Role*> CreateRole(const std::string& name, Editor* editor) {
   RETURN_IF_ERROR(CheckRoleNameFree(*editor, name));
-  ObjectId id;
-  // An OID must not come back after a DROP ROLE, because objects may still have it as their owner.
-  // Release 0.1.0 numbers its roles from kFirstTableId on, so these lie above.
-  do {
-    ASSIGN_OR_RETURN(const ObjectId unused, editor->context().new_id(/*own_shards=*/false));
-    id = IdOfRole(static_cast<uint32_t>(unused.value()) + kTableIdsEnd);
-  } while (editor->FindObject(id) != nullptr);
+  ASSIGN_OR_RETURN(const ObjectId id, NewRoleId(*editor));
   Role* const role =
       editor->Add({.id = id, .schema = "", .name = name, .kind = Object::Kind::kRole})->As<Role>();
   AdoptComment(role, editor);

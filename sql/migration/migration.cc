@@ -96,6 +96,13 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     if (!wants_own_shards.has_value()) wants_own_shards = own_shards;
     return absl::UnavailableError("no table id is reserved");
   };
+  uint32_t role_oid = 0;
+  uint32_t wanted_role_oid = 0;
+  context.new_role_oid = [&](uint32_t least) -> absl::StatusOr<uint32_t> {
+    if (least <= role_oid) return role_oid;
+    wanted_role_oid = least;
+    return absl::UnavailableError("no OID is reserved");
+  };
   context.counters_with_tables = service_.catalogs().world().level().Allows(runtime::Level::k2);
   context.stores_trees = context.counters_with_tables;
   const auto run = [&] { return EditSchema(*statement, context); };
@@ -106,6 +113,10 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     ids.push_back(id);
     used = 0;
     wants_own_shards.reset();
+    edit = Guarded(run);
+  }
+  while (role_oid < wanted_role_oid) {
+    CO_ASSIGN_OR_RETURN(role_oid, co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
     edit = Guarded(run);
   }
   if (edit.ok() && !edit->feature_of_level_2.empty()) {

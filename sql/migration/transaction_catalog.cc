@@ -32,11 +32,12 @@ std::optional<uint64_t> RevisionIn(const Catalog& catalog, TableId id) {
 }
 
 // Returns `edited`, which was made from `base`, as if it had been made from `stored`. These two
-// differ at most in their comments, and in what a build of this transaction has reserved.
+// have the same revision, unless a build of this transaction has claimed the table.
 std::shared_ptr<const Object> Rebased(const Object& edited, const Object& base,
                                       const Object& stored) {
   const std::shared_ptr<Object> object = CopyObject(edited);
   MergeComments(base.comments, stored.comments, &object->comments);
+  if (object->owner == base.owner) object->owner = stored.owner;  // A takeover gives it an id.
   if (Table* const table = object->As<Table>()) {
     DropOrphanedComments(table);
     // A build that was rolled back has left entries under the index ids that it reserved.

@@ -82,6 +82,22 @@ Task<absl::StatusOr<bool>> LockChangedTables(const SchemaStep* step, const Catal
   co_return !ids.empty();
 }
 
+// Like LockChangedTables(), for the old and new names of roles.
+Task<absl::Status> LockChangedRoles(Frame* frame, const SchemaStep* step) {
+  std::set<std::string> names;
+  for (const auto& [id, object] : step->changes) {
+    for (const Object* version : {step->before->Find(id), object.get()}) {
+      if (ObjectAs<Role>(version) != nullptr) names.insert(version->name);
+    }
+  }
+  if (names.empty()) co_return absl::OkStatus();
+  for (const std::string& name : names) {
+    CO_RETURN_IF_ERROR(co_await TakeRoleLock(name, frame->transaction()));
+  }
+  CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
+  co_return co_await frame->UseCatalogWithRoles();
+}
+
 // Implements RowJobContext::lock_tables. A transaction that has not begun gets a stand-in, because
 // it must commit within an hour of its beginning, and a build may take longer.
 Task<absl::StatusOr<std::unique_ptr<RowAccess>>> LockTablesForBuild(Frame* frame,
@@ -192,8 +208,8 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
                       co_await LockChangedTables(step, migration.catalog().committed().get(),
                                                  frame->transaction()));
   // The previous holder may have changed a table. This statement can still be retried for that.
-  if (locked) co_return (co_await frame->transaction()->Catalog()).status();
-  co_return absl::OkStatus();
+  if (locked) CO_RETURN_IF_ERROR((co_await frame->transaction()->Catalog()).status());
+  co_return co_await LockChangedRoles(frame, step);
 }
 
 // Runs the INSERT of CREATE TABLE AS or REFRESH, and returns its number of rows.

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/frame/settings/search_path.h"
@@ -161,6 +162,12 @@ Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink) {
 
 Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction) {
   return transaction->Lock(MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
+}
+
+Task<absl::Status> TakeRoleLock(std::string name, SqlTransaction* transaction) {
+  return transaction->Lock(
+      storage::PrefixRange(DefinitionKey(kBuiltInOwner) + std::move(name) + '\0'),
+      RowLock::kExclusive);
 }
 
 }  // namespace sql

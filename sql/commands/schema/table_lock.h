@@ -6,6 +6,8 @@
 #ifndef SQL_COMMANDS_SCHEMA_TABLE_LOCK_H_
 #define SQL_COMMANDS_SCHEMA_TABLE_LOCK_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/frame/frame.h"
@@ -16,6 +18,8 @@ runtime::Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink);
 
 // The lock of a schema change. It conflicts with itself and every LOCK TABLE, but locks no rows.
 runtime::Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction);
+// Makes later changes of the role with this name wait. The role need not exist.
+runtime::Task<absl::Status> TakeRoleLock(std::string name, SqlTransaction* transaction);
 
 }  // namespace sql
 

@@ -116,13 +116,18 @@ TEST_P(RolesAtEachLevel, ASavepointUndoesOnlyOwnChanges) {
   EXPECT_EQ(Ask("c", kListComments), "x y");
 }
 
-TEST_P(RolesAtEachLevel, ConcurrentChangesOfOneRoleConflict) {
-  Do("a", "BEGIN; CREATE ROLE ada");
-  Do("b", "CREATE ROLE ada LOGIN; CREATE ROLE ben");
-  EXPECT_EQ(Ask("a", "COMMIT"), "40001");
-  Do("a", "BEGIN; ALTER ROLE ben LOGIN");
-  Do("b", "DROP ROLE ben");
-  EXPECT_EQ(Ask("a", "COMMIT"), "40001");
+TEST_P(RolesAtEachLevel, AChangeWaitsOnlyForChangesOfTheSameRole) {
+  const auto state_after_waiting = [this](const std::string& first, const std::string& second) {
+    Do("a", "BEGIN; " + first);
+    cluster_.Begin("b", second);
+    cluster_.cluster().RunFor(std::chrono::milliseconds(500));
+    Do("a", "COMMIT");
+    EXPECT_TRUE(cluster_.Await("b"));
+    return ReportOf(cluster_.client("b")->status()).sqlstate;
+  };
+  EXPECT_EQ(state_after_waiting("CREATE ROLE ada LOGIN; CREATE ROLE ben", "CREATE ROLE ada"),
+            "42710");
+  EXPECT_EQ(state_after_waiting("DROP ROLE ben", "ALTER ROLE ben LOGIN"), "42704");
   Do("a", "BEGIN; CREATE ROLE cy");
   Do("b", "CREATE ROLE di");
   Do("a", "COMMIT");
@@ -188,6 +193,8 @@ TEST_F(RoleCluster, TheTakeoverKeepsEverythingAndAbortsNobody) {
   const uint64_t revision = Newest()->FindTable("", "t")->revision;
   Do("a", "ALTER ROLE old RENAME TO new");
   EXPECT_EQ(Newest()->FindTable("", "t")->revision, revision);
+  Do("a", "DROP ROLE new; CREATE ROLE stranger");
+  EXPECT_EQ(Ask("c", kOwnerOfT), Ask("c", "SELECT current_user"));
 }
 
 TEST_F(RoleCluster, AnIdleClusterTakesOverByItself) {

@@ -53,10 +53,14 @@ class CachedPlans : public testing::Test {
   // Returns the names of the statements that get new plans.
   std::string Replanned() {
     const std::map<std::string, std::string> statements = {
-        {"cast", "SELECT 'ok'::mood"},         {"delete_parent", "DELETE FROM parent"},
-        {"draw", "SELECT nextval('counter')"}, {"insert_child", "INSERT INTO child VALUES (1, 1)"},
-        {"read_child", "SELECT * FROM child"}, {"read_parent", "SELECT * FROM parent WHERE n = 1"},
-        {"read_view", "SELECT * FROM seen"},   {"system", "SELECT relname FROM pg_class"}};
+        {"cast", "SELECT 'ok'::mood"},
+        {"delete_parent", "DELETE FROM parent"},
+        {"sequence", "SELECT last_value FROM counter"},
+        {"insert_child", "INSERT INTO child VALUES (1, 1)"},
+        {"read_child", "SELECT * FROM child"},
+        {"read_parent", "SELECT * FROM parent WHERE n = 1"},
+        {"read_view", "SELECT * FROM seen"},
+        {"system", "SELECT relname FROM pg_class"}};
     const std::shared_ptr<const Catalog> newest = Newest();
     const auto catalog = newest->WithScope({.search_path = {"front", "public"}});
     std::set<std::string> names;
@@ -96,7 +100,7 @@ TEST_F(CachedPlans, EndWithWhatTheyUse) {
   EXPECT_EQ(ReplannedAfter("CREATE TABLE second (p int REFERENCES parent)"),
             "delete_parent insert_child read_parent");
   EXPECT_EQ(ReplannedAfter("DROP TABLE second"), "delete_parent insert_child");
-  EXPECT_EQ(ReplannedAfter("DROP SEQUENCE counter; CREATE SEQUENCE counter"), "draw");
+  EXPECT_EQ(ReplannedAfter("DROP SEQUENCE counter; CREATE SEQUENCE counter"), "sequence");
 }
 
 TEST_F(CachedPlans, EndWhenANameIsShadowed) {
