@@ -7,6 +7,7 @@ names its executable. The test is skipped if it would have to build, and git lac
 """
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -178,6 +179,66 @@ class Upgrade(unittest.TestCase):
         self.bank.send_signal(signal.SIGINT)
         report = self.bank.communicate(timeout=LIMIT)[0]
         self.assertEqual(0, self.bank.returncode, report)
+
+
+class Definitions(unittest.TestCase):
+    """What a new node stores below level 2, a node of the previous release can use."""
+
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        nodes = [Node(OLD, folder, number) for number in (1, 2, 3)]
+        for node in nodes:
+            self.addCleanup(node.end)
+        start_cluster(nodes)
+        self.new, self.old = nodes[2], nodes[0]
+        self.new.stop()
+        self.new.isochron = NEW
+        self.new.start()
+        until("the node is ready", lambda: ready(self.new))
+
+    @staticmethod
+    def accepted(node, pattern, queries):
+        """Returns the queries with which the statements of `pattern` succeed."""
+        done = subprocess.run(
+            ["psql", "-Xq", "-h", node.host, "-p", str(node.sql_port), "-U", "isochron", "-f", "-"],
+            input="".join(pattern.format(query) + "\n" for query in queries),
+            capture_output=True, text=True, timeout=10 * LIMIT, check=True)
+        failed = {int(line) for line in re.findall(r"<stdin>:(\d+): ERROR", done.stderr)}
+        return [query for line, query in enumerate(queries, 1) if line not in failed]
+
+    def test_no_view_uses_what_the_previous_release_lacks(self):
+        queries = self.new.sql("""
+            SELECT format('SELECT %I.%I(%s)%s', nspname, proname, (
+                     SELECT string_agg('NULL::' || type::regtype, ', ')
+                     FROM unnest(proargtypes::oid[]) type),
+                   CASE prokind WHEN 'w' THEN ' OVER ()' END)
+            FROM pg_proc JOIN pg_namespace n ON n.oid = pronamespace
+            UNION SELECT format('SELECT NULL::%s::text', oid::regtype) FROM pg_type
+            UNION SELECT format('SELECT %I FROM %s', attname, attrelid::regclass) FROM pg_attribute
+            """)
+        stored = self.accepted(self.new, "BEGIN; CREATE VIEW v AS {}; ROLLBACK;", queries)
+        self.assertGreater(len(stored), len(queries) * 0.8)
+        known = self.accepted(self.old, "PREPARE p AS {}; DEALLOCATE ALL;", stored)
+        self.assertEqual([], sorted(set(stored) - set(known)))
+
+    def test_each_release_follows_the_renames_of_the_other(self):
+        self.new.sql("""
+            SET timezone = 'Asia/Tokyo'; CREATE SCHEMA a; CREATE TYPE mood AS ENUM ('sad');
+            CREATE TABLE t (id serial PRIMARY KEY, v mood DEFAULT 'sad' CHECK (v >= 'sad'),
+                            at timestamptz DEFAULT '2024-01-01');
+            CREATE TABLE a.t (id int, v text); INSERT INTO a.t VALUES (1, 'other');
+            CREATE VIEW j AS SELECT a.t.v AS theirs, public.t.v, at FROM t JOIN a.t USING (id)""")
+        self.old.sql("INSERT INTO t DEFAULT VALUES")
+        for node, change in ((self.new, "TYPE mood RENAME VALUE 'sad' TO 'blue'"),
+                             (self.new, "TABLE t RENAME id TO key"),
+                             (self.old, "TABLE t RENAME v TO w"),
+                             (self.old, "TABLE a.t RENAME TO u"),
+                             (self.new, "SEQUENCE t_id_seq RENAME TO ids"),
+                             (self.new, "TYPE mood SET SCHEMA a")):
+            node.sql(f"ALTER {change}")
+            for reader in (self.old, self.new):
+                self.assertEqual(["other|blue|2023-12-31 15:00:00+00"], reader.sql(
+                    "SET timezone = UTC; INSERT INTO t DEFAULT VALUES; TABLE j"), change)
 
 
 if __name__ == "__main__":
