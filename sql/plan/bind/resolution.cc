@@ -136,8 +136,12 @@ absl::StatusOr<syntax::ExpressionPtr> Resolution::Rewriter::TypeLiteral(
     value = ReadRegclass(text.text());
   }
   if (!value.ok() && source_.session == nullptr) {
-    // In the text of an earlier release, each session reads such a literal in its own way.
-    return CastNode(TypedNode(syntax::TypedValue{kTextType, text}, kTextType), type, false);
+    // In the text of an earlier release, each session reads such a literal in its own way. The
+    // resolver has already put its dates in ISO order.
+    const std::vector<ExpressionPtr> parts = PartsOf(*read);
+    const Constant* const iso = parts.size() == 1 ? As<Constant>(parts[0]) : nullptr;
+    const syntax::TypedValue late{kTextType, iso != nullptr ? iso->value : text};
+    return CastNode(TypedNode(late, kTextType), type, /*implicit=*/false);
   }
   if (!value.ok()) value = Evaluate(*read, {.session = source_.session});
   if (!value.ok()) return At(literal.position, value.status());

@@ -118,6 +118,8 @@ TEST_F(RecordedDefinitions, OfEarlierReleasesKeepTheirMeaning) {
   EXPECT_EQ(TakenOver("SELECT date '02/03/2024' AS x"), "SELECT '2024-02-03'::date AS x");
   EXPECT_EQ(TakenOver("SELECT timestamptz 'today' AS x"),
             "SELECT 'today'::text::timestamp with time zone AS x");
+  EXPECT_EQ(TakenOver("SELECT timestamptz '02/03/2024' AS x"),
+            "SELECT '2024-02-03 00:00:00'::text::timestamp with time zone AS x");
   EXPECT_EQ(TakenOver("SELECT nextval('public.s'::regclass) AS x"),
             "SELECT nextval('public.s'::regclass) AS x");
   EXPECT_EQ(TakenOver("SELECT missing AS x FROM public.t"), "unresolved");
