@@ -6,11 +6,21 @@
 #include <utility>
 
 #include "sql/catalog/builtins.h"
+#include "sql/catalog/oids.h"
 
 namespace sql {
 namespace {
 
-enum SetTree : uint8_t { kById, kByName, kByKind, kByDatabase, kBySchema, kByUsed, kSetTrees };
+enum SetTree : uint8_t {
+  kById,
+  kByName,
+  kByKind,
+  kByDatabase,
+  kBySchema,
+  kByUsed,
+  kByOid,
+  kSetTrees
+};
 
 // Names that collide share a group, and their users compare the names.
 uint64_t HashOfName(const ObjectName& name) {
@@ -52,6 +62,17 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
     lists.push_back(List::TablesOf(object.database));
     if (table->on_commit != Table::OnCommit::kPreserveRows)
       lists.push_back(List::WithCommitAction());
+    // Parts take their OIDs from the block that starts with the array type, until that is full.
+    lists.push_back(List::NearOid(OidOfArrayType(*table)));
+    const auto add_beyond_block = [&](const auto& parts) {
+      for (const auto& part : parts) {
+        const bool in_block = part.oid == 0 || part.oid - OidOfArrayType(*table) < kOidsPerObject;
+        if (!in_block) lists.push_back(List::NearOid(part.oid));
+      }
+    };
+    add_beyond_block(table->indexes);
+    add_beyond_block(table->checks);
+    add_beyond_block(table->foreign_keys);
     for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
   }
   return lists;
@@ -86,6 +107,7 @@ ObjectSet::List ObjectSet::List::Near(ObjectId database, std::string_view schema
   return {kBySchema, HashOfName({NameSpace::kSchema, database, "", schema})};
 }
 ObjectSet::List ObjectSet::List::UsersOf(ObjectId object) { return {kByUsed, object.value()}; }
+ObjectSet::List ObjectSet::List::NearOid(uint32_t oid) { return {kByOid, oid / kOidsPerObject}; }
 ObjectSet::List ObjectSet::List::WithCommitAction() { return {kByKind, UINT64_MAX}; }
 
 struct ObjectSet::Trees : std::array<ObjectTree, kSetTrees> {};

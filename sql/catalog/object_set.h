@@ -48,6 +48,8 @@ class ObjectSet {
     static List Near(ObjectId database, std::string_view schema);
     // The objects whose definitions refer to this one by its id. For a role, those that it owns.
     static List UsersOf(ObjectId object);
+    // The tables that may have given this OID to an index, a constraint or their array type.
+    static List NearOid(uint32_t oid);
     // The temporary tables of all sessions that a commit empties or drops.
     static List WithCommitAction();
 

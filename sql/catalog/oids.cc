@@ -89,9 +89,11 @@ CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {
   if (number < kFirstTableId) return {};
   if (number >= kFirstOwned) {
     const uint32_t owner = oid - number + kFirstTableId + (number - kFirstOwned) / kOidsPerObject;
-    if (const Table* const table = catalog.FindTable(TableId(owner))) return FindPart(*table, oid);
+    const Table* const table = catalog.FindTable(TableId(owner));
+    const CatalogObject part = table != nullptr ? FindPart(*table, oid) : CatalogObject();
+    if (part.table != nullptr) return part;
   }
-  for (const auto* object : catalog.database_objects()) {
+  for (const Table* object : catalog.objects().Listed<Table>(ObjectSet::List::NearOid(oid))) {
     if (const CatalogObject part = FindPart(*object, oid); part.table != nullptr) return part;
   }
   return {};

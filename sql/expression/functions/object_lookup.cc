@@ -166,7 +166,7 @@ std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid) {
   if (const Table* const object = catalog.FindTable(TableId(oid))) {
     return DefinesType(*object) ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
   }
-  for (const auto* object : catalog.database_objects()) {
+  for (const Table* object : catalog.objects().Listed<Table>(ObjectSet::List::NearOid(oid))) {
     if (DefinesType(*object) && OidOfArrayType(*object) == oid)
       return ArrayTypeOf(TypeDefinedBy(*object));
   }
