@@ -217,6 +217,10 @@ TEST_F(RoleCluster, ANodeThatHasNotHeardOfTheLevelFollowsTheTakeover) {
   EXPECT_EQ(Ask("c", kListComments), "late");
 }
 
+runtime::Task<void> RunInWalk(Client* client, std::string text) {
+  co_await client->Run(std::move(text));
+}
+
 // All nodes create roles, comment on one table and alter it at once, while they learn of level 2 at
 // different times. Every role and comment whose commit was acknowledged must remain.
 std::string WalkThroughFinalize(uint64_t seed) {
@@ -244,8 +248,9 @@ std::string WalkThroughFinalize(uint64_t seed) {
                                    absl::StrCat("ALTER TABLE t ADD more_", name, " int")};
       const int64_t chosen = random.Uniform(0, 2);
       if (chosen < 2) names[node] = name;
-      sql.Begin(absl::StrCat(node), texts[chosen]);
-      sql.cluster().RunFor(std::chrono::microseconds(random.Uniform(0, 2000)));
+      // SqlCluster::Begin() would give the statement the time to finish.
+      sql.cluster().Begin(node, RunInWalk(sql.client(absl::StrCat(node)), texts[chosen]));
+      sql.cluster().RunFor(std::chrono::microseconds(random.Uniform(1, 2000)));
     }
     for (int node = 1; node <= kNodes; ++node) {
       const std::string client = absl::StrCat(node);
