@@ -111,9 +111,9 @@ absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
   }
   const Duration raw = exchange.raw_after - exchange.raw_before;
   const Duration realtime = exchange.realtime_after - exchange.realtime_before;
-  // Slewing can change the elapsed time by a tenth. The rest allows for scheduling delays.
+  // Slewing can change the elapsed time by a tenth. The rest allows for coarse clocks.
   if (const Duration apart = realtime - raw, allowed = raw / 8 + Duration(1'000'000);
-      apart > allowed || -apart > allowed) {
+      apart > allowed || -apart > allowed + exchange.margins) {
     return absl::UnavailableError("the realtime clock was stepped while chronyd was asked");
   }
   const Duration half_width = RoundedUp(bound) + Duration(1);
@@ -167,28 +167,36 @@ runtime::Task<absl::StatusOr<ChronyTracking>> ChronySource::AskTracking(std::str
   std::string request = EncodeTrackingRequest(sequence);
   exchange->raw_before = clocks.Raw();
   exchange->realtime_before = clocks.Realtime();
+  const MonotonicTime sent = clocks.Raw();
   absl::StatusOr<std::string> answer = co_await world_->datagrams().Exchange(
       std::move(address), std::move(request), options_.answer_timeout);
+  const MonotonicTime received = clocks.Raw();
   exchange->realtime_after = clocks.Realtime();
   exchange->raw_after = clocks.Raw();
+  exchange->margins = (sent - exchange->raw_before) + (exchange->raw_after - received);
   CO_RETURN_IF_ERROR(answer.status());
   co_return DecodeTrackingReply(*answer, sequence);
 }
 
+runtime::Task<absl::StatusOr<std::string>> ChronySource::Ask(std::string address,
+                                                             std::string request) {
+  absl::StatusOr<std::string> answer = co_await world_->datagrams().Exchange(
+      std::move(address), std::move(request), options_.answer_timeout);
+  if (answer.ok()) co_return answer;
+  co_return absl::UnavailableError(absl::StrCat("chronyd is silent: ", answer.status().message()));
+}
+
 runtime::Task<absl::StatusOr<ChronySources>> ChronySource::AskSources(std::string address) {
-  runtime::Datagrams& datagrams = world_->datagrams();
   const uint32_t count_sequence = ++sequence_;
   CO_ASSIGN_OR_RETURN(const std::string count_answer,
-                      co_await datagrams.Exchange(address, EncodeSourceCountRequest(count_sequence),
-                                                  options_.answer_timeout));
+                      co_await Ask(address, EncodeSourceCountRequest(count_sequence)));
   CO_ASSIGN_OR_RETURN(const uint32_t count, DecodeSourceCountReply(count_answer, count_sequence));
   ChronySources sources;
   bool selected = false;
   for (uint32_t index = 0; index < std::min(count, kSourcesMax); ++index) {
     const uint32_t sequence = ++sequence_;
     CO_ASSIGN_OR_RETURN(const std::string answer,
-                        co_await datagrams.Exchange(address, EncodeSourceRequest(sequence, index),
-                                                    options_.answer_timeout));
+                        co_await Ask(address, EncodeSourceRequest(sequence, index)));
     const absl::StatusOr<ChronySourceReport> source = DecodeSourceReply(answer, sequence);
     if (absl::IsNotFound(source.status())) break;  // The source has just been removed.
     CO_RETURN_IF_ERROR(source.status());

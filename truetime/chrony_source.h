@@ -36,6 +36,9 @@ struct ChronyExchange {
   Timestamp realtime_before;
   Timestamp realtime_after;
   MonotonicTime raw_after;
+  // The part of that time which may lie outside the two readings of the realtime clock. A thread
+  // can be preempted between any two readings.
+  Duration margins{0};
 };
 
 // The sources behind chronyd's estimate.
@@ -69,6 +72,8 @@ class ChronySource final : public TimeSource {
                                                             ChronyExchange* exchange);
   // Queries chronyd's sources. Returns UNAVAILABLE unless a reachable source is selected.
   runtime::Task<absl::StatusOr<ChronySources>> AskSources(std::string address);
+  // Sends a further request to a daemon that has just answered.
+  runtime::Task<absl::StatusOr<std::string>> Ask(std::string address, std::string request);
 
   runtime::World* const world_;
   const ChronySourceOptions options_;

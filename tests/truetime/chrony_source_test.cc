@@ -95,6 +95,15 @@ TEST(TtBound, AClockStepDuringTheRequestGivesNoReading) {
   EXPECT_FALSE(ReadingFromTracking(GoodTracking(), exchange).ok());
 }
 
+TEST(TtBound, APreemptionBetweenTwoClocksIsNoStep) {
+  ChronyExchange exchange = QuickExchange();
+  exchange.raw_after = exchange.raw_after + 20ms;
+  exchange.margins = 20ms;
+  EXPECT_EQ(ReadingFromTracking(GoodTracking(), exchange).status(), absl::OkStatus());
+  exchange.realtime_after = exchange.realtime_after - 5ms;
+  EXPECT_FALSE(ReadingFromTracking(GoodTracking(), exchange).ok());
+}
+
 TEST(TtBound, TheBoundCoversTheAverageOfCombinedSources) {
   // Sources at distances of 3, 9 and 9 ms, all wrong by that much, average to an error of 5.4 ms.
   const auto reading = ReadingFromTracking(GoodTracking(), QuickExchange(), {.combined = 3});
@@ -188,7 +197,7 @@ class ChronySourceTest : public testing::Test {
   }
 
   virtual absl::StatusOr<std::string> Answer(const std::string& request) {
-    if (!silent_.ok()) return silent_;
+    if (!silent_.ok() && asked_.size() > answers_before_silence_) return silent_;
     std::string answer;
     switch (request[5]) {
       case 33:
@@ -222,6 +231,7 @@ class ChronySourceTest : public testing::Test {
   FakeWorld world_;
   std::vector<std::string> asked_;
   absl::Status silent_;
+  size_t answers_before_silence_ = 0;
   int sources_ = 1;
   int source_state_ = 0;
   int reachability_ = 0xFF;
@@ -240,6 +250,14 @@ TEST_F(ChronySourceTest, TheFirstAddressThatAnswersCounts) {
   const absl::Status status = Read({"/a", "/b"}).status();
   EXPECT_THAT(asked_, ElementsAre("/a", "/b"));
   EXPECT_THAT(status.ToString(), HasSubstr("chronyd is silent: /a: nothing there; /a: nothing"));
+}
+
+TEST_F(ChronySourceTest, ADaemonThatDiesDuringAReadingIsSilent) {
+  silent_ = absl::DeadlineExceededError("no answer");
+  for (answers_before_silence_ = 0; answers_before_silence_ < 3; ++answers_before_silence_) {
+    asked_.clear();
+    EXPECT_THAT(Read().status().ToString(), HasSubstr("chronyd is silent: no answer"));
+  }
 }
 
 TEST_F(ChronySourceTest, WithoutAReachableSelectedSourceThereIsNoReading) {
