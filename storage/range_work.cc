@@ -9,6 +9,8 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/database.h"
+#include "storage/key_order.h"
+#include "storage/key_walk.h"
 #include "storage/stored_key.h"
 
 namespace storage {
@@ -40,6 +42,8 @@ class GarbageWalk {
     }
     return absl::OkStatus();
   }
+  // The number of keys that lose their last version.
+  size_t removed_keys() const { return removed_keys_; }
 
  private:
   // Collects from the iterator's position until the next key or the step's limit.
@@ -73,7 +77,9 @@ class GarbageWalk {
                        UnsealVersion(CurrentKey(it_), {it_.value().data(), it_.value().size()}));
       if (version.kind == VersionKind::kDeletion) deletion = it_.key().ToString();
     }
-    if (deletion.has_value()) Delete(*deletion);
+    if (!deletion.has_value()) return absl::OkStatus();
+    Delete(*deletion);
+    ++removed_keys_;
     return absl::OkStatus();
   }
 
@@ -105,8 +111,33 @@ class GarbageWalk {
   std::string prefix_;  // A buffer for the current key.
   size_t examined_bytes_ = 0;
   size_t deleted_bytes_ = 0;
+  size_t removed_keys_ = 0;
   bool deleted_pieces_ = false;
 };
+
+// Narrows one end of a range to the key at which a step resumes, if there is one.
+absl::Status NarrowToResume(const std::string& resume, Key* end) {
+  if (resume.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(resume));
+  ASSIGN_OR_RETURN(*end, KeyOfDataPrefix(parts.prefix));
+  return absl::OkStatus();
+}
+
+// TX-DEAD-KEYS: records the dead stretches among the keys of a step. A read cannot stop within a
+// run of LevelDB's tombstones, so it must not be the first to find one.
+absl::Status RecordDeadStretches(View* view, leveldb::Iterator* it, KeyRange range,
+                                 const std::string& from, const std::string& to) {
+  RETURN_IF_ERROR(NarrowToResume(from, &range.start));
+  RETURN_IF_ERROR(NarrowToResume(to, &range.end));
+  // An empty key as the end would mean infinity.
+  if (range.empty() || (!to.empty() && range.end.empty())) return absl::OkStatus();
+  KeyWalk walk(view, it, range, runtime::Timestamp::Max(), ScanOrder::kForward);
+  for (bool more = true; more;) {
+    ASSIGN_OR_RETURN(more, walk.Next());
+  }
+  walk.Finish();
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -115,9 +146,18 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
   if (range.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
   const KeyRange stored = StoredData(range);
-  const absl::Status walked =
-      GarbageWalk(it, stored.end, horizon, work).Run(std::max(resume, stored.start));
+  const uint64_t comparisons = KeyComparisons();
+  GarbageWalk garbage(it, stored.end, horizon, work);
+  absl::Status walked = garbage.Run(std::max(resume, stored.start));
   RETURN_IF_ERROR(view->IteratorStatus());
+  const uint64_t heavy = view->database().dead_stretches().heavy();
+  const bool passed_tombstones =
+      (KeyComparisons() - comparisons) / kComparisonsPerWeight >= work->step.examined + heavy;
+  if (walked.ok() && (garbage.removed_keys() >= heavy || passed_tombstones)) {
+    walked = RecordDeadStretches(view, it, range, resume > stored.start ? resume : "",
+                                 work->step.resume.value_or(""));
+    RETURN_IF_ERROR(view->IteratorStatus());
+  }
   return view->database().Judge(walked);
 }
 

@@ -79,6 +79,12 @@ class DeadKeysTest : public testing::TestWithParam<ScanOrder> {
                     })
                     .ok());
   }
+  // A store forgets its dead stretches when it is closed.
+  void CollectAndReopen() {
+    Collect();
+    rig_.Close();
+    ASSERT_TRUE(rig_.Open().ok());
+  }
 
   // Returns the first key of the range, or "", and sets `cost_`.
   Key First(View view, KeyRange range, Timestamp at = Timestamp::Max()) {
@@ -133,15 +139,27 @@ TEST_P(DeadKeysTest, JobsMayHaveRandomKeys) {
 
 TEST_P(DeadKeysTest, OnlyTheFirstScanPaysForTombstonesInAndAroundItsRange) {
   for (const char* table : {"a", "jobs", "z"}) FinishJobs(table);
-  Collect();
+  CollectAndReopen();
   EXPECT_EQ(First(KeysOfTable("jobs")), "");
   EXPECT_GT(cost_, 4 * kFewComparisons);
   EXPECT_LT(RunJobs("jobs"), kFewComparisons);
 }
 
+TEST_P(DeadKeysTest, NoScanPaysForTheTombstonesThatACollectionHasMadeOrPassed) {
+  FinishJobs("jobs");
+  CollectAndReopen();
+  Collect();
+  EXPECT_EQ(First(KeysOfTable("jobs")), "");
+  EXPECT_LT(cost_, kFewComparisons);
+  FinishJobs("mail");
+  Collect();
+  EXPECT_EQ(First(KeysOfTable("mail")), "");
+  EXPECT_LT(cost_, kFewComparisons);
+}
+
 TEST_P(DeadKeysTest, OnlyTheFirstLookupPaysForTheTombstonesBehindItsKey) {
   FinishJobs("jobs");
-  Collect();
+  CollectAndReopen();
   for (int i = 0; i < 50; ++i) {
     const uint64_t before = KeyComparisons();
     EXPECT_EQ(rig_.NewView().Get(NumberedKey("a", i), now_).value(), std::nullopt);
