@@ -41,7 +41,7 @@ uint64_t FingerprintOf(const LeaderSight& leader) {
       leader.machine().prepared().size(), leader.participant->closed().has_value());
   for (const auto& [id, open] : leader.participant->transactions()) {
     Mix(&fingerprint, id.sequence, open.guard.nanoseconds(), open.promised.nanoseconds(),
-        open.moved_in, open.asked_to_commit, open.committing);
+        open.moved_in, open.asked_to_commit, open.committing, open.withdrawals);
   }
   return fingerprint;
 }
@@ -224,6 +224,11 @@ void LockWatcher::Core::ExamineHolder(const LeaderSight& leader, const Transacti
     const Lock all_keys{leader.range(), txn::LockMode::kDelete};
     const bool by_merge = leader.table().Holds(wound->other.transaction, all_keys);
     if (!by_merge) Excuse(id);
+  }
+  for (const txn::RequestId request : leader.table().RequestsOf(id)) {
+    if (!leader.participant->locks().TermsOf(request).IsWithdrawnBy(open.withdrawals)) continue;
+    universe_.Fail(absl::StrCat("TX-WITHDRAW: ", leader.Name(), " still queues a request that ",
+                                ToText(id), " has withdrawn"));
   }
   if (shrunk) holder->writes_checked = false;
   if (shrunk && held.empty() && open.guard > universe_.true_time()) {

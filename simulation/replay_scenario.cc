@@ -5,6 +5,7 @@
 // values to the history. No transfer may fail, and the history holds exactly what clients were
 // told. An increment loads a counter and saves the next number. It may fail, but only because the
 // value that it saw has changed. In the end each counter equals its committed increments.
+// One more client gives up its lock waits within a savepoint (TX-WITHDRAW), and commits nothing.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -53,6 +54,25 @@ class ClientsWithoutRetries {
       CO_RETURN_IF_ERROR(
           co_await (transfers ? Transfer(connection.get()) : Increment(connection.get())));
       CO_RETURN_IF_ERROR(co_await Think());
+    }
+    co_return absl::OkStatus();
+  }
+
+  runtime::Task<absl::Status> GiveUpWaits() {
+    CO_ASSIGN_OR_RETURN(const auto connection, co_await Connect());
+    while (!stopped_) {
+      const auto lock = [this](int64_t first) {
+        return absl::StrCat("SELECT FROM accounts WHERE id = ", first + random_.Uniform(0, 1),
+                            " FOR UPDATE");
+      };
+      const std::array<std::string, 3> texts = {
+          absl::StrCat("BEGIN; ", lock(kRows + 2), "; SAVEPOINT s; SET LOCAL lock_timeout = ",
+                       random_.Uniform(1, 30), "; ", lock(0)),
+          "ROLLBACK TO s; " + lock(kRows + 2), "ROLLBACK"};
+      for (const std::string& text : texts) {
+        (co_await connection->Run(text)).IgnoreError();
+        CO_RETURN_IF_ERROR(co_await Think());
+      }
     }
     co_return absl::OkStatus();
   }
@@ -183,6 +203,7 @@ void RunSqlReplayScenario(simulated::Universe* universe) {
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
   for (int64_t i = random.Uniform(3, 6); i > 0; --i) cluster.Begin(clients.Work());
   cluster.Begin(clients.Meddle());
+  cluster.Begin(clients.GiveUpWaits());
   const Harm crash = Only({"crash"}, ProcessHarms(universe)).front();
   const Harm hand_over = Only({"hand-over"}, LeadHarms(universe)).front();
   // One node at a time is down, so every shard soon has a leader again.

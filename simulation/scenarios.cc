@@ -110,7 +110,7 @@ std::vector<Scenario> SqlScenarios() {
       {"sql-replay",
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,
-       {"sql.replay.step_repeated", "sql.replay.result_changed"}},
+       {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
       {"sql-coordinate",
        "sequences and advisory locks: no value twice, one holder at a time",
        RunSqlCoordinateScenario,

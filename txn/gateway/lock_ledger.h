@@ -55,6 +55,8 @@ class LockLedger {
     // The last confirmed contact with the group, and whether a keep-alive is in flight (TX-ALIVE).
     runtime::MonotonicTime heard_at = {};
     bool telling = false;
+    // A request was interrupted, and may still stand in the leader's queue (TX-WITHDRAW).
+    bool may_wait = false;
 
     bool LastsThrough(runtime::Timestamp timestamp) const {
       return !ballot || timestamp <= held_at || timestamp <= promised;

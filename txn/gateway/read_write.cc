@@ -214,7 +214,7 @@ Task<absl::StatusOr<std::optional<Key>>> ReadWrite::LockUnchanged(std::vector<Lo
     status = co_await LockAll(std::move(some), core_.Deadline(), &watch);
   }
   SpendOnLocks(TimelineStep::Kind::kLock);
-  if (!status.ok()) co_return Fail(status);
+  if (!status.ok()) co_return co_await FailRead(status);
   CO_RETURN_IF_ERROR(CheckOpen());
   co_return std::move(watch.changed);
 }
@@ -248,7 +248,8 @@ Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
     status = co_await ConfirmLocks(read_through_, core_.Deadline());
     SpendOnLocks(TimelineStep::Kind::kLock);
   }
-  co_return status.ok() ? CheckOpen() : Fail(status);
+  if (status.ok()) co_return CheckOpen();
+  co_return co_await FailRead(std::move(status));
 }
 
 absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
@@ -367,7 +368,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
     SpendOnLocks(TimelineStep::Kind::kRead);
     if (!read.ok()) {
       const absl::Status recovered = co_await Recover(read, &deadline);
-      if (!recovered.ok()) co_return Fail(recovered);
+      if (!recovered.ok()) co_return co_await FailRead(recovered);
       continue;
     }
     deadline = core_.Deadline();  // A page may need any number of requests over deleted rows.

@@ -1,7 +1,8 @@
 // ReadWrite: a read-write transaction at its gateway (TX-LOCKS, TX-EPOCH, TX-2PC, TX-ONCE).
 //
 // States:      open -> committing -> ended. An error ends the transaction, and later calls return
-//              the same error. Only Reopen() leads back.
+//              the same error. Only Reopen() leads back. A patient transaction stays open if a read
+//              is only cancelled (TX-WITHDRAW).
 // Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
 //              lost in a change of leader are detected (TX-EPOCH).
 // Reads:       return only when all locks are known to last up to the newest version that was read
@@ -176,6 +177,9 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> LockIn(storage::GroupId group, std::vector<Lock> locks,
                                      MonotonicTime deadline, Watch* watch = nullptr);
   absl::StatusOr<LocksByGroup> CutAtShards(std::vector<Lock> locks) const;
+  // Like Fail(), unless the read was only cancelled and its requests can be withdrawn.
+  runtime::Task<absl::Status> FailRead(absl::Status error);
+  runtime::Task<absl::Status> WithdrawIn(storage::GroupId group);
   // Checks that the locks are still held. With `through`, it makes sure that no conflicting write
   // gets a timestamp at or below that, and skips the groups for which this is known.
   runtime::Task<absl::Status> ConfirmLocks(std::optional<runtime::Timestamp> through,
@@ -267,6 +271,7 @@ class ReadWrite final : public Transaction {
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
   bool commit_failed_ = false;  // A commit request has certainly not committed.
   int reopenings_ = 0;
+  uint64_t withdrawals_ = 0;
   bool may_follow_ = false;
   // The proposed commits whose rows it has read, and their groups (TX-FOLLOW).
   std::map<TransactionId, storage::GroupId> followed_;

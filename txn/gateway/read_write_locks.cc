@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
@@ -21,6 +23,7 @@ namespace {
 // A transaction in more groups than this names them only once it has had to wait.
 constexpr size_t kGroupsAlwaysNamed = 64;
 constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
+constexpr runtime::Duration kWithdrawalMax = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -33,6 +36,7 @@ void ReadWrite::LimitLockWaits(runtime::Duration limit, absl::Status error) {
 
 proto::WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
   proto::WaitTerms terms;
+  terms.set_withdrawals(withdrawals_);
   if (patient()) {
     if (first_try && ledger_.groups().size() > kGroupsAlwaysNamed) {
       terms.set_try_max(kUnnamedTryMax.count());
@@ -65,6 +69,7 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Repl
     absl::StatusOr<Reply> reply =
         co_await core_.caller().CallPatiently(method, group, request, AfterWaits(deadline));
     if (reply.ok()) co_return reply;
+    if (!RefusalOf(reply.status())) ledger_.At(group).may_wait = true;
     if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
     if (state_ == State::kEnded) co_return end_;
     waited_at_ = GatewayCore::Now();
@@ -183,6 +188,39 @@ Task<absl::Status> ReadWrite::LockReadAhead(std::vector<Lock> others, MonotonicT
   read_through_ = std::max(read_through_, unlocked_.through());
   unlocked_.Confirmed();
   co_return absl::OkStatus();
+}
+
+// --- Withdrawing requests ---
+
+Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  const bool interrupted = cancel != nullptr && cancel->cancelled() && error == cancel->reason();
+  // Rows that were read ahead, or from a commit in progress, need a successful end of the call.
+  if (!interrupted || !patient() || state_ != State::kOpen || !unlocked_.empty() ||
+      !followed_.empty() || !core_.world().level().Allows(runtime::Level::k2)) {
+    co_return Fail(error);
+  }
+  ++withdrawals_;
+  std::vector<Task<absl::Status>> tasks;
+  for (auto& [group, known] : ledger_.groups()) {
+    if (std::exchange(known.may_wait, false)) tasks.push_back(WithdrawIn(group));
+  }
+  const absl::Status withdrawn = co_await runtime::Shielded(AllOrFirstError(std::move(tasks)));
+  if (!withdrawn.ok()) Fail(error).IgnoreError();
+  co_return error;
+}
+
+Task<absl::Status> ReadWrite::WithdrawIn(GroupId group) {
+  proto::KeepAliveRequest request;
+  SignRequest(group, &request);
+  request.set_withdrawals(withdrawals_);
+  // The client waits for its error meanwhile, so a silent leader gets little time.
+  const MonotonicTime deadline =
+      GatewayCore::Now() + kWithdrawalMax + 2 * core_.world().network().round_trip();
+  const absl::StatusOr<proto::KeepAliveReply> reply =
+      co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline);
+  ledger_.At(group).visited = true;
+  co_return reply.status();
 }
 
 // --- Confirming them ---

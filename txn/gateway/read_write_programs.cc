@@ -57,7 +57,7 @@ Task<absl::StatusOr<std::vector<ScanPage>>> ReadWrite::ScanWith(std::vector<Scan
   }
   if (locks.empty()) co_return pages;
   absl::Status status = co_await LockAll(locks, core_.Deadline());
-  if (!status.ok()) co_return Fail(status);
+  if (!status.ok()) co_return co_await FailRead(status);
 
   // The leaders' timestamps cover all earlier writes, even if this node's clock is behind.
   const absl::StatusOr<Timestamp> now = core_.NowLatest();

@@ -20,6 +20,12 @@ struct WaitTerms {
   runtime::Duration try_max{};
   std::vector<storage::GroupId> groups = {};
   std::string owner = {};
+  uint64_t withdrawals = 0;
+
+  // Only a request that its gateway repeats carries the count.
+  bool IsWithdrawnBy(uint64_t count) const {
+    return try_max > runtime::Duration(0) && withdrawals < count;
+  }
 };
 
 struct Attempt {
@@ -40,6 +46,7 @@ Attempt AttemptOf(const Request& request) {
     attempt.terms.try_max = runtime::Duration(request.terms().try_max());
     for (const uint64_t group : request.terms().groups()) attempt.terms.groups.emplace_back(group);
     attempt.terms.owner = request.terms().owner();
+    attempt.terms.withdrawals = request.terms().withdrawals();
   }
   return attempt;
 }

@@ -199,6 +199,13 @@ void LeaderLocks::DropAbandoned() {
   for (const RequestId request : abandoned) Cancel(request);
 }
 
+void LeaderLocks::Withdraw(const TransactionId& id, uint64_t withdrawals) {
+  for (const RequestId request : std::vector(table().RequestsOf(id))) {
+    const auto found = waiting_.find(request);
+    if (found != waiting_.end() && found->second->terms.IsWithdrawnBy(withdrawals)) Cancel(request);
+  }
+}
+
 const WaitTerms& LeaderLocks::TermsOf(RequestId request) const {
   return waiting_.at(request)->terms;
 }

@@ -73,6 +73,8 @@ class LeaderLocks {
   bool Holds(const TransactionId& id, const Lock& lock) const { return table().Holds(id, lock); }
   // Takes the requests out of the queue whose next try is overdue.
   void DropAbandoned();
+  // Ends the transaction's waiting requests that it made before this withdrawal (TX-WITHDRAW).
+  void Withdraw(const TransactionId& id, uint64_t withdrawals);
 
   // --- For the deadlock detector; these methods CHECK that the request waits ---
 

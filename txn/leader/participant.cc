@@ -263,6 +263,9 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   if (proposed_.IsUnlocked(attempt.id))
     co_return Refuse(Refusal::Kind::kInvalid, "it is committing");
   if (const auto open = open_.find(attempt.id); open != open_.end()) {
+    if (attempt.terms.IsWithdrawnBy(open->second.withdrawals)) {
+      co_return Refuse(Refusal::Kind::kAborted, "the request was withdrawn");
+    }
     proposed_.UnlockFor(locks, open->second.sees);
   }
   const uint64_t changes = key_changes_;
@@ -404,6 +407,11 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
   const Attempt attempt = AttemptOf(request);
   KeepHeirsAlive(attempt);
   RETURN_IF_ERROR(Enter(group, attempt));
+  if (uint64_t& known = open_.at(attempt.id).withdrawals; request.withdrawals() > known) {
+    known = request.withdrawals();
+    locks_.Withdraw(attempt.id, known);
+    context_.world.experiments().Probe("txn.request_withdrawn");
+  }
   if (request.commits_at() != 0) {
     // TX-READ-GUARD: the guard holds even if the gateway dies or the next leader's clock is behind.
     const Timestamp commits_at(request.commits_at());

@@ -192,6 +192,7 @@ class Participant {
     uint64_t known_generation = 0;
     std::vector<storage::GroupId> heirs = {};  // The children that were given some of its locks.
     bool suspended = false;                    // It holds locks in the closed range.
+    uint64_t withdrawals = 0;                  // Requests with a lower count are void.
     bool asked_to_commit = false;
     bool committing = false;
     Sees sees = Sees::kCertain;  // What its last request could take into account.

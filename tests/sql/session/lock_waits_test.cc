@@ -64,6 +64,43 @@ TEST_F(LockWaitsTest, LockTableHoldsAgainstAnOlderWriter) {
   EXPECT_EQ(Await("ada"), absl::OkStatus());
 }
 
+// TX-WITHDRAW
+TEST_F(LockWaitsTest, AnInterruptedWaitKeepsTheEarlierLocksAndLeavesTheQueue) {
+  const auto is_free = [this](const std::string& id) {
+    const std::string lock = "SELECT FROM jobs WHERE id = " + id + " FOR UPDATE";
+    const absl::Status status = cluster_.Run("cy", "SET lock_timeout = '1s'; " + lock).status();
+    EXPECT_TRUE(status.ok() || HasState(status, sqlstate::kLockNotAvailable)) << status;
+    return status.ok();
+  };
+  Must("ada", "SET isochron.replay = off");
+  for (const std::string limit : {"lock_timeout", "statement_timeout"}) {
+    for (const std::string level : {"serializable", "read committed"}) {
+      Must("ada", "SET default_transaction_isolation = '" + level + "'");
+      for (const std::string wait :
+           {"UPDATE jobs SET state = 'x' WHERE id = 2", "DELETE FROM jobs WHERE id > 1",
+            "SELECT FROM jobs FOR SHARE", "INSERT INTO jobs VALUES (2)", "LOCK jobs"}) {
+        SCOPED_TRACE(testing::Message() << limit << ", " << level << ": " << wait);
+        Must("ben", "BEGIN; DELETE FROM jobs WHERE id = 2");
+        Must("ada", "BEGIN; SELECT FROM jobs WHERE id = 1 FOR UPDATE; SAVEPOINT s");
+        Must("ada", "SET LOCAL " + limit + " = '300ms'");
+        EXPECT_THAT(ReportOf(cluster_.Run("ada", wait).status()).sqlstate,
+                    testing::AnyOf("55P03", "57014"));
+        Must("ben", "ROLLBACK");
+        EXPECT_TRUE(is_free("2"));
+        EXPECT_FALSE(is_free("1"));
+        Must("ada", "ROLLBACK TO s; UPDATE jobs SET state = 'done' WHERE id = 1; COMMIT");
+      }
+    }
+  }
+}
+
+TEST_F(LockWaitsTest, ATimeoutOutsideASavepointFreesAllLocks) {
+  Must("ben", "BEGIN; DELETE FROM jobs WHERE id = 2");
+  Must("ada", "SET lock_timeout = '1s'; BEGIN; DELETE FROM jobs WHERE id = 1");
+  EXPECT_FALSE(cluster_.Run("ada", "DELETE FROM jobs WHERE id = 2").status().ok());
+  EXPECT_EQ(Must("cy", "SELECT id FROM jobs WHERE id = 1 FOR UPDATE NOWAIT"), "1");
+}
+
 // An entry of an index that is not unique is locked only by the commit.
 TEST_F(LockWaitsTest, StatementTimeoutEndsTheWaitOfACommit) {
   Must("ada", "CREATE INDEX ON jobs (state)");
