@@ -79,11 +79,13 @@ class DeadKeysTest : public testing::TestWithParam<ScanOrder> {
                     })
                     .ok());
   }
-  // A store forgets its dead stretches when it is closed.
-  void CollectAndReopen() {
-    Collect();
-    rig_.Close();
-    ASSERT_TRUE(rig_.Open().ok());
+  // Leaves only tombstones, which the store does not know of, as after a restart.
+  void EraseJobs(absl::string_view table) {
+    const std::vector<Key> jobs = Jobs(table, 0, 2 * kFinishedJobs);
+    Change(jobs, true);
+    ApplyBatch batch = rig_.NewBatch();
+    for (const Key& job : jobs) batch.changes().Delete(DataKey(job, now_));
+    ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
   }
 
   // Returns the first key of the range, or "", and sets `cost_`.
@@ -138,16 +140,14 @@ TEST_P(DeadKeysTest, JobsMayHaveRandomKeys) {
 }
 
 TEST_P(DeadKeysTest, OnlyTheFirstScanPaysForTombstonesInAndAroundItsRange) {
-  for (const char* table : {"a", "jobs", "z"}) FinishJobs(table);
-  CollectAndReopen();
+  for (const char* table : {"a", "jobs", "z"}) EraseJobs(table);
   EXPECT_EQ(First(KeysOfTable("jobs")), "");
   EXPECT_GT(cost_, 4 * kFewComparisons);
   EXPECT_LT(RunJobs("jobs"), kFewComparisons);
 }
 
 TEST_P(DeadKeysTest, NoScanPaysForTheTombstonesThatACollectionHasMadeOrPassed) {
-  FinishJobs("jobs");
-  CollectAndReopen();
+  EraseJobs("jobs");
   Collect();
   EXPECT_EQ(First(KeysOfTable("jobs")), "");
   EXPECT_LT(cost_, kFewComparisons);
@@ -158,8 +158,7 @@ TEST_P(DeadKeysTest, NoScanPaysForTheTombstonesThatACollectionHasMadeOrPassed) {
 }
 
 TEST_P(DeadKeysTest, OnlyTheFirstLookupPaysForTheTombstonesBehindItsKey) {
-  FinishJobs("jobs");
-  CollectAndReopen();
+  EraseJobs("jobs");
   for (int i = 0; i < 50; ++i) {
     const uint64_t before = KeyComparisons();
     EXPECT_EQ(rig_.NewView().Get(NumberedKey("a", i), now_).value(), std::nullopt);
