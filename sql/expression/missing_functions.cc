@@ -39,7 +39,8 @@ bool IsMissingFunction(absl::string_view name) {
 
 bool IsFunctionOfLevel2(absl::string_view name) {
   return name == "normalize" || name == "is_normalized" || name == "aclexplode" ||
-         name == "pg_relation_is_updatable" || name == "pg_column_is_updatable";
+         name == "pg_relation_is_updatable" || name == "pg_column_is_updatable" ||
+         name == "pg_blocking_pids" || name == "pg_isolation_test_session_is_blocked";
 }
 
 }  // namespace sql

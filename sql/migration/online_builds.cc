@@ -36,6 +36,7 @@ OnlineBuilds::~OnlineBuilds() {
 // --- Starting ---
 
 Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Random* random) {
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<RowAccess> locks, co_await job->context().lock_tables());
   if (claim_ == 0) {
     const uint64_t claim = random->Next() | 1;
     const absl::Status made =
@@ -55,6 +56,7 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
   std::set<TableId> tables = roots;
   tables.insert(table.id);
   CO_RETURN_IF_ERROR(co_await Claim(std::move(tables), &outputs));
+  locks.reset();
 
   Build build(&service_.gateway(), claim_, std::move(job), std::move(roots));
   CO_RETURN_IF_ERROR(co_await build.Copy());

@@ -6,6 +6,7 @@
 #ifndef SQL_MIGRATION_ROW_JOB_H_
 #define SQL_MIGRATION_ROW_JOB_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -29,6 +30,9 @@ struct RowJobContext {
   SystemViews* views = nullptr;
   MemoryLimits memory = {};
   IndexProgress* progress = nullptr;
+  // Waits for the holders of LOCK TABLE before an online build marks their tables. The locks are
+  // those of the returned transaction, or of the client's if that is null.
+  std::function<runtime::Task<absl::StatusOr<std::unique_ptr<RowAccess>>>()> lock_tables = {};
 };
 
 class RowJob {

@@ -1,5 +1,6 @@
 // Schema changes, comments and maintenance commands.
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -8,7 +9,9 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/system_views.h"
 #include "sql/define/named_objects.h"
+#include "sql/define/texts.h"
 #include "sql/expression/missing_functions.h"
 #include "sql/expression/object_lookup.h"
 #include "sql/roles/roles.h"
@@ -39,12 +42,56 @@ Task<absl::Status> RequireRole(std::string name, const SessionFacts* session,
                      absl::StrCat("role \"", name, "\" does not exist"));
 }
 
-// Every node must be able to evaluate what a definition calls.
-Task<absl::Status> RequireLevelOfFunctions(const syntax::Statement* statement,
-                                           runtime::World* world) {
+bool IsSystemViewOfLevel2(TableId id) {
+  // These are pg_shadow to pg_replication_slots, and isochron.cluster_level.
+  return (id >= TableId(12200) && id <= TableId(12206)) || id == TableId(15032);
+}
+
+std::string NewerFeatureIn(const std::string& text) {
+  for (const syntax::NameInText& found :
+       syntax::FindNames(text).value_or(std::vector<syntax::NameInText>())) {
+    // Stored texts qualify the objects of users.
+    if (!found.names_object() || found.name.empty()) continue;
+    const std::string schema = found.name.size() == 1 ? "pg_catalog" : found.name.front();
+    const std::string& name = found.name.back();
+    if (found.kind == syntax::NameInText::Kind::kType && schema == "pg_catalog" &&
+        (name == "oidvector" || name == "int2vector")) {
+      return "the type " + name;
+    }
+    const Table* const view = FindSystemView(schema, name);
+    if (view != nullptr && IsSystemViewOfLevel2(view->id)) return "the view " + name;
+  }
+  return "";
+}
+
+// Returns a type, system view or column of level 2 that the object's definitions use, or "".
+std::string NewerFeatureIn(const Table& object) {
+  for (const auto& [part, text] : define::TextsOf(object)) {
+    if (std::string found = NewerFeatureIn(*text); !found.empty()) return found;
+  }
+  if (!object.view) return "";
+  const Table& sessions = *FindSystemView("isochron", "sessions");
+  const bool reads_replays =
+      std::ranges::any_of(object.view->dependencies, [&](const Dependency& used) {
+        return used.object == sessions.id &&
+               std::ranges::any_of(sessions.columns, [&](const Column& column) {
+                 return column.name == "replays" && std::ranges::count(used.columns, column.id) > 0;
+               });
+      });
+  return reads_replays ? "the column isochron.sessions.replays" : "";
+}
+
+// Every node must be able to evaluate a definition.
+Task<absl::Status> RequireLevelOfDefinitions(const syntax::Statement* statement,
+                                             const SchemaStep* step, runtime::World* world) {
+  if (world->level().Allows(runtime::Level::k2)) co_return absl::OkStatus();
   const auto newer = std::ranges::find_if(statement->functions, IsFunctionOfLevel2);
-  if (newer == statement->functions.end()) co_return absl::OkStatus();
-  co_return co_await world->level().Require(runtime::Level::k2, *newer + "() in a definition");
+  std::string feature = newer == statement->functions.end() ? "" : *newer + "()";
+  for (const auto& [id, object] : step->changes) {
+    if (feature.empty() && object != nullptr) feature = NewerFeatureIn(*object);
+  }
+  if (feature.empty()) co_return absl::OkStatus();
+  co_return co_await world->level().Require(runtime::Level::k2, feature + " in a definition");
 }
 
 // As in PostgreSQL, a table cannot change under the session's cursors or deferred checks.
@@ -75,19 +122,35 @@ bool ChangesOnlyNewObjects(const SchemaStep& step, const Catalog& committed) {
          std::ranges::all_of(step.changes, is_new, &CatalogChanges::value_type::first);
 }
 
-// Makes later changes of the same tables wait, instead of failing at their commit.
-Task<absl::Status> LockChangedTables(const SchemaStep* step, SqlTransaction* transaction) {
-  bool locked = false;
-  for (const auto& change : step->changes) {
-    const TableId id = change.first;
-    const Table* const table = transaction->migration().catalog().committed()->FindTable(id);
-    if (table == nullptr || !table->is_relation()) continue;
-    CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
-    locked = true;
+// Waits for the holders of LOCK TABLE. It also makes later changes of the same tables wait, instead
+// of failing at their commit. Returns whether there was a table to lock.
+Task<absl::StatusOr<bool>> LockChangedTables(const SchemaStep* step, const Catalog* committed,
+                                             SqlTransaction* transaction) {
+  std::set<TableId> ids = step->affected;
+  for (const auto& change : step->changes) ids.insert(change.first);
+  std::erase_if(ids, [committed](TableId id) {
+    const Table* const table = committed->FindTable(id);
+    return table == nullptr || !table->is_relation();
+  });
+  for (const TableId id : ids) CO_RETURN_IF_ERROR(co_await TakeSchemaLock(id, transaction));
+  co_return !ids.empty();
+}
+
+// Implements RowJobContext::lock_tables. A transaction that has not begun gets a stand-in, because
+// it must commit within an hour of its beginning, and a build may take longer.
+Task<absl::StatusOr<std::unique_ptr<RowAccess>>> LockTablesForBuild(
+    const SchemaStep* step, SqlTransaction* locker, SchemaService* schema, SessionRecord* record,
+    std::optional<runtime::Duration> timeout) {
+  const Catalog* const committed = locker->migration().catalog().committed().get();
+  std::unique_ptr<SqlTransaction> stand_in;
+  if (!locker->begun()) {
+    stand_in = std::make_unique<SqlTransaction>(
+        schema, SqlTransactionOptions{.shown_id = &record->transaction, .session = record});
+    stand_in->SetLockTimeout(timeout);
+    locker = stand_in.get();
   }
-  // The previous holder may have changed a table. This statement can still be retried for that.
-  if (locked) co_return (co_await transaction->Catalog()).status();
-  co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR((co_await LockChangedTables(step, committed, locker)).status());
+  co_return std::unique_ptr<RowAccess>(std::move(stand_in));
 }
 
 // A database cannot be dropped or renamed under its sessions.
@@ -128,7 +191,8 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(bound, transaction));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, tag, portals_, *transaction->pending_checks()));
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, bound->statement, &database_, this));
-  CO_RETURN_IF_ERROR(co_await RequireLevelOfFunctions(bound->statement, &database_.world()));
+  CO_RETURN_IF_ERROR(
+      co_await RequireLevelOfDefinitions(bound->statement, &step, &database_.world()));
   CO_RETURN_IF_ERROR(co_await UpdateRoles(bound->statement, transaction));
   for (const std::string& role : step.edit.required_roles) {
     CO_RETURN_IF_ERROR(co_await RequireRole(role, this, transaction));
@@ -137,12 +201,15 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   if (step.changes.empty() && step.affected.empty() && !step.edit.placement) co_return tag;
 
   Migration& migration = transaction->migration();
-  RowJobContext context{.before = VisibleCatalog(),
-                        .after = nullptr,
-                        .session = this,
-                        .views = &views_,
-                        .memory = Environment().memory,
-                        .progress = &record_.index};
+  RowJobContext context{
+      .before = VisibleCatalog(),
+      .after = nullptr,
+      .session = this,
+      .views = &views_,
+      .memory = Environment().memory,
+      .progress = &record_.index,
+      .lock_tables = std::bind_front(LockTablesForBuild, &step, transaction, &database_.schema(),
+                                     &record_, settings_.effects().lock_timeout)};
   migration.Apply(step);
   catalog_ = migration.catalog().current();
   context.after = VisibleCatalog();
@@ -150,7 +217,11 @@ Task<absl::StatusOr<std::string>> Session::Core::ChangeSchema(const BoundStateme
   std::ignore = absl::SimpleAtoi(*settings_.Get("isochron.online_build_rows"), &online_rows);
   CO_RETURN_IF_ERROR(co_await migration.Execute(&step, std::move(context), online_rows));
   transaction->Begin();
-  CO_RETURN_IF_ERROR(co_await LockChangedTables(&step, transaction));
+  CO_ASSIGN_OR_RETURN(
+      const bool locked,
+      co_await LockChangedTables(&step, migration.catalog().committed().get(), transaction));
+  // The previous holder may have changed a table. This statement can still be retried for that.
+  if (locked) CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
   if (const auto& population = step.edit.population) {
     CO_ASSIGN_OR_RETURN(const uint64_t rows,
                         co_await Populate(population->insert_text, bound, transaction));

@@ -63,6 +63,18 @@ TEST_F(TableLockTest, IsStillHeldAfterASchemaChangeOfItsBlock) {
   EXPECT_EQ(Conflict("LOCK t NOWAIT"), '.');
 }
 
+TEST_F(TableLockTest, SchemaChangesWaitForTheHolder) {
+  Ada("SET isochron.replay = off; CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1)");
+  cluster_.Run("ben", "SET isochron.online_build_rows = 0");
+  for (const std::string change : {"CREATE INDEX ON t (v)", "ALTER TABLE t ALTER v TYPE text",
+                                   "ALTER TABLE u ADD FOREIGN KEY (id) REFERENCES t",
+                                   "CREATE TABLE w (id int REFERENCES t)"}) {
+    Ada("BEGIN; LOCK t IN SHARE MODE; SELECT * FROM t");
+    EXPECT_EQ(Conflict(change), 'w') << change;
+    Ada("UPDATE t SET v = v + 1; COMMIT");
+  }
+}
+
 TEST_F(TableLockTest, NeedsABlockAndATable) {
   EXPECT_TRUE(HasState(cluster_.Run("ada", "LOCK t").status(), sqlstate::kNoActiveTransaction));
   Ada("BEGIN READ ONLY; LOCK t IN ACCESS SHARE MODE");
