@@ -5,12 +5,14 @@
 #include "runtime/check.h"
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/key_space.h"
 #include "sql/expression/evaluate.h"
 
 namespace sql {
 namespace {
 
-constexpr uint32_t kFirstFunctionOid = 10'000, kEndOfFunctionOids = 12'000;
+// As in PostgreSQL, an OID is unique only within its catalog, so system views use these too.
+constexpr uint32_t kFirstFunctionOid = 10'000, kEndOfFunctionOids = kFirstTableId;
 
 // A signature with `T` has an overload for each type. Those for arrays of the rarer types get no
 // OID, because the range of OIDs is small.

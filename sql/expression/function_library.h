@@ -3,7 +3,8 @@
 // Each floor that has bodies extends the library of the floor below it, and a catalog refers to the
 // topmost. A library never changes and lives as long as the process. All loops and nodes share it.
 //
-// The OIDs differ from PostgreSQL's. They are assigned in the order of registration.
+// The OIDs differ from PostgreSQL's. They are assigned in the order of registration, so they
+// change between releases. Stored definitions and messages name a function by its signature.
 #ifndef SQL_EXPRESSION_FUNCTION_LIBRARY_H_
 #define SQL_EXPRESSION_FUNCTION_LIBRARY_H_
 
