@@ -55,6 +55,11 @@ std::optional<size_t> Table::FindColumn(ColumnId column) const {
   return static_cast<size_t>(found - columns.begin());
 }
 
+const Trigger* Table::FindTrigger(std::string_view trigger) const {
+  const auto found = std::ranges::find(triggers, trigger, &Trigger::name);
+  return found == triggers.end() ? nullptr : &*found;
+}
+
 std::vector<size_t> Table::PositionsOf(const std::vector<ColumnId>& ids) const {
   std::vector<size_t> positions;
   for (const ColumnId column : ids) {

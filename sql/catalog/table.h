@@ -15,6 +15,7 @@
 #include "runtime/strong_id.h"
 #include "sql/catalog/definition.h"
 #include "sql/catalog/object.h"
+#include "sql/catalog/trigger.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
@@ -22,9 +23,6 @@ namespace sql {
 
 // Index ids are unique within a table, and are never reused after a DROP.
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
-
-// When a constraint is checked. SET CONSTRAINTS switches between the last two.
-enum class Deferral : uint8_t { kNotDeferrable, kInitiallyImmediate, kInitiallyDeferred };
 
 struct Column {
   // GENERATED ... AS IDENTITY. The default of such a column generates its values.
@@ -186,6 +184,7 @@ struct Table : Object, TableStorage {
   std::vector<Column> columns = {};
   ColumnId next_column = ColumnId(1);
   std::vector<Check> checks = {};
+  std::vector<Trigger> triggers = {};  // Sorted by name, which is the order in which they fire.
 
   // The bodies of the other kinds. A materialized view has both storage and a query.
   std::optional<ViewDefinition> view = {};
@@ -205,6 +204,7 @@ struct Table : Object, TableStorage {
   const Index* FindIndex(IndexId index) const;
   const Index* FindIndex(std::string_view index) const;
   std::optional<size_t> FindColumn(ColumnId column) const;
+  const Trigger* FindTrigger(std::string_view trigger) const;
   // Returns the positions of columns. CHECKs that they exist.
   std::vector<size_t> PositionsOf(const std::vector<ColumnId>& ids) const;
   // Returns the first full unique index on exactly these columns, in any order, or null.

@@ -28,7 +28,8 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       user_(parent->user_),
       statement_(statement),
       transaction_(transaction),
-      notices_(parent->notices_) {}
+      notices_(parent->notices_),
+      trigger_(parent->trigger()) {}
 
 absl::Status Frame::CheckWritable(absl::string_view command) const {
   const bool read_only = transaction_ != nullptr ? transaction_->read_only() : session_.read_only();

@@ -29,6 +29,8 @@
 
 namespace sql {
 
+struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
+
 class Frame final : public SessionFacts {
  public:
   // How many statements may run inside each other.
@@ -79,6 +81,10 @@ class Frame final : public SessionFacts {
   // Whether a query that this frame runs inside uses the table.
   bool IsUsedByCaller(TableId table) const;
 
+  // The call of the trigger whose function runs in this frame. It is null for a function that a
+  // query calls, also inside a trigger.
+  const TriggerCall* trigger() const { return plan_ == nullptr ? trigger_ : nullptr; }
+
   std::vector<ErrorReport>& notices() const { return *notices_; }
   // Sends the notices of this frame and its inner frames to `notices` and not to the client.
   void DivertNotices(std::vector<ErrorReport>* notices) { notices_ = notices; }
@@ -126,6 +132,8 @@ class Frame final : public SessionFacts {
   // is none until something may be written that the plan must not see.
   txn::ReadPoint read_point_;
   std::vector<ErrorReport>* notices_;
+  // In the frame of a QueryRun, the call whose transition tables the query can name.
+  const TriggerCall* trigger_ = nullptr;
 };
 
 }  // namespace sql
