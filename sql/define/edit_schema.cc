@@ -56,8 +56,8 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
 
 void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
   for (const Column& column : changed.columns) {
-    if (column.type.id == TypeId::kRegrole)
-      editor->result().feature_of_level_2 = "the type regrole";
+    if (IsOfLevel2(column.type.id))
+      editor->result().feature_of_level_2 = "the type " + TypeName({column.type.id});
   }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
   tables.push_back(&changed);

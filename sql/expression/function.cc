@@ -21,17 +21,18 @@ namespace sql {
 namespace {
 
 constexpr TypeId kElementTypes[] = {
-    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger,  TypeId::kBigint,
-    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric,  TypeId::kText,
-    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,     TypeId::kChar,
-    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,     TypeId::kTimestamp,
-    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,     TypeId::kJsonb,
-    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype,  TypeId::kRegproc,
-    TypeId::kRegnamespace, TypeId::kRegprocedure, TypeId::kJson,     TypeId::kJsonpath,
-    TypeId::kEnum,         TypeId::kRecord,       TypeId::kTimetz,   TypeId::kInet,
-    TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,      TypeId::kVarbit,
-    TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange, TypeId::kDateRange,
-    TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,
+    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger,       TypeId::kBigint,
+    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric,       TypeId::kText,
+    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,          TypeId::kChar,
+    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,          TypeId::kTimestamp,
+    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,          TypeId::kJsonb,
+    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype,       TypeId::kRegproc,
+    TypeId::kRegnamespace, TypeId::kRegprocedure, TypeId::kJson,          TypeId::kJsonpath,
+    TypeId::kEnum,         TypeId::kRecord,       TypeId::kTimetz,        TypeId::kInet,
+    TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,           TypeId::kVarbit,
+    TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange,      TypeId::kDateRange,
+    TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,       TypeId::kTsvector,
+    TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary,
 };
 
 // Parses a type in a signature, substituting `element` for T, V and R.

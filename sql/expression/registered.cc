@@ -79,6 +79,10 @@ constexpr KnownFunction kKnownFunctions[] = {
     {3506, "enum_in", Takes::kType},
     {3834, "range_in", Takes::kModifier},
     {4001, "jsonpath_in"},
+    {3610, "tsvectorin"},
+    {3612, "tsqueryin"},
+    {3736, "regconfigin"},
+    {3771, "regdictionaryin"},
 };
 
 absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_view text) {

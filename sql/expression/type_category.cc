@@ -23,6 +23,8 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
       return TypeCategory::kNumber;
     case TypeId::kText:
     case TypeId::kVarchar:
@@ -43,6 +45,8 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kJsonb:
     case TypeId::kJsonpath:
     case TypeId::kMacaddr:
+    case TypeId::kTsvector:
+    case TypeId::kTsquery:
       return TypeCategory::kUserDefined;
     case TypeId::kChar:
       return TypeCategory::kInternal;

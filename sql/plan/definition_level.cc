@@ -47,7 +47,7 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
 
  private:
   void See(const Type& type) {
-    if (IsVector(type) || type.id == TypeId::kRegrole) found_ = "the type " + TypeName(type);
+    if (IsVector(type) || IsOfLevel2(type.id)) found_ = "the type " + TypeName(type);
   }
   void See(const syntax::TypedValue& constant) {
     See(constant.type);

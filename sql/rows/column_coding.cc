@@ -305,6 +305,8 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
+    case TypeId::kTsvector:
+    case TypeId::kTsquery:
       return bytes(TextOf(type, value.text()));
     case TypeId::kInterval:
       return bytes(EncodeInterval(value.interval()));

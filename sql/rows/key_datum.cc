@@ -59,6 +59,8 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
       return KeyForm::kInteger;
     case TypeId::kReal:
     case TypeId::kDouble:
@@ -75,6 +77,7 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
+    case TypeId::kTsvector:
       return KeyForm::kText;
     case TypeId::kBpchar:
       return KeyForm::kBlankPadded;

@@ -17,6 +17,8 @@
 #include "sql/types/format.h"
 #include "sql/types/network.h"
 #include "sql/types/range.h"
+#include "sql/types/search/tsquery.h"
+#include "sql/types/search/tsvector.h"
 #include "sql/types/tuple_text.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/utf8.h"
@@ -56,6 +58,14 @@ class BinaryReader {
     const absl::string_view bytes = rest_.substr(0, count);
     rest_.remove_prefix(count);
     return bytes;
+  }
+
+  // Reads text that ends with a zero byte.
+  absl::StatusOr<absl::string_view> ReadTerminated() {
+    ASSIGN_OR_RETURN(const absl::string_view text, ReadBytes(rest_.find('\0')));
+    rest_.remove_prefix(1);
+    RETURN_IF_ERROR(CheckText(text));
+    return text;
   }
 
   size_t left() const { return rest_.size(); }
@@ -348,6 +358,39 @@ absl::StatusOr<Datum> ReadInterval(BinaryReader* in) {
   return Datum(interval);
 }
 
+// --- tsvector: each position has its weight in the two highest bits.
+
+constexpr int kWeightShift = 14;
+
+void AppendTsvector(const Datum& value, std::string* out) {
+  const search::StoredLexemes lexemes = search::ReadTsvector(value);
+  Append(static_cast<uint32_t>(lexemes.size()), out);
+  for (const search::StoredLexeme& lexeme : lexemes) {
+    out->append(lexeme.text.data(), lexeme.text.size()).push_back('\0');
+    Append(static_cast<uint16_t>(lexeme.size()), out);
+    for (size_t i = 0; i < lexeme.size(); ++i)
+      Append(static_cast<uint16_t>(lexeme[i].weight << kWeightShift | lexeme[i].place), out);
+  }
+}
+
+absl::StatusOr<Datum> ReadTsvector(BinaryReader* in) {
+  ASSIGN_OR_RETURN(const uint32_t count, in->Read<uint32_t>());
+  if (count > search::kContentBytesMax) return InvalidBinary("invalid size of tsvector");
+  std::vector<search::Lexeme> lexemes;
+  while (lexemes.size() < count) {
+    ASSIGN_OR_RETURN(const absl::string_view text, in->ReadTerminated());
+    ASSIGN_OR_RETURN(const uint16_t positions, in->Read<uint16_t>());
+    if (text.empty() || positions > search::kPositionsMax) return InvalidBinary("invalid tsvector");
+    lexemes.push_back({std::string(text)});
+    for (int i = 0; i < positions; ++i) {
+      ASSIGN_OR_RETURN(const uint16_t bits, in->Read<uint16_t>());
+      if ((bits & search::kPlaceMax) == 0) return InvalidBinary("invalid position in tsvector");
+      lexemes.back().positions.push_back({bits & search::kPlaceMax, bits >> kWeightShift});
+    }
+  }
+  return search::MakeTsvector(std::move(lexemes));
+}
+
 template <typename Integer>
 absl::StatusOr<Datum> ReadInteger(BinaryReader* in) {
   ASSIGN_OR_RETURN(const Integer value, in->Read<Integer>());
@@ -372,6 +415,7 @@ absl::StatusOr<Datum> ReadString(const Type& type, BinaryReader* in) {
   ASSIGN_OR_RETURN(const absl::string_view bytes,
                    in->ReadBytes(is_macaddr ? kMacaddrBytes : in->left()));
   if (type.id == TypeId::kBytea || is_macaddr) return Datum(std::string(bytes));
+  if (type.id == TypeId::kTsquery) return search::TsqueryFromBinary(bytes);
   return FromText(type, bytes, {});
 }
 
@@ -399,6 +443,8 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
       return ReadInteger<uint32_t>(in);
     case TypeId::kReal:
       return ReadReal<float, uint32_t>(in);
@@ -431,6 +477,8 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kBit:
     case TypeId::kVarbit:
       return ReadBits(in);
+    case TypeId::kTsvector:
+      return ReadTsvector(in);
     case TypeId::kRecord:
       return ReadRecord(type, in);
     default:
@@ -457,6 +505,8 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
       return Append(static_cast<uint32_t>(value.integer()), out);
     case TypeId::kBigint:
     case TypeId::kTime:
@@ -493,6 +543,8 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kBit:
     case TypeId::kVarbit:
       return AppendBits(value.text(), out);
+    case TypeId::kTsvector:
+      return AppendTsvector(value, out);
     case TypeId::kRecord:
       return AppendRecord(value.record(), out);
     case TypeId::kVoid:

@@ -12,6 +12,7 @@
 #include "sql/types/internal_error.h"
 #include "sql/types/json/jsonb.h"
 #include "sql/types/range.h"
+#include "sql/types/search/tsquery.h"
 
 namespace sql {
 namespace {
@@ -126,6 +127,8 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
+    case TypeId::kTsvector:
+    case TypeId::kTsquery:
     case TypeId::kVoid:
       return Datum::Kind::kText;
     case TypeId::kRecord:
@@ -156,6 +159,8 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
       return Datum::Kind::kInteger;
   }
   return Datum::Kind::kNull;
@@ -286,7 +291,10 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
+    case TypeId::kTsvector:
       return &a.text() == &b.text() ? 0 : a.text().compare(b.text());
+    case TypeId::kTsquery:
+      return search::SortKeyOfTsquery(a).compare(search::SortKeyOfTsquery(b));
     case TypeId::kJsonb:
       return a.Shares(b) ? 0 : CompareJsonb(Jsonb(a.text()), Jsonb(b.text()));
     case TypeId::kEnum:
@@ -339,7 +347,10 @@ size_t HashOfContent(const Type& type, const Datum& value) {
     case TypeId::kMacaddr:
     case TypeId::kBit:
     case TypeId::kVarbit:
+    case TypeId::kTsvector:
       return HashOfText(value.text());
+    case TypeId::kTsquery:
+      return HashOfText(search::SortKeyOfTsquery(value));
     case TypeId::kJsonb:
       return Mix(HashJsonb(Jsonb(value.text())));
     case TypeId::kEnum:

@@ -11,6 +11,7 @@
 //   string types, "char", bytea, json       std::string (raw bytes for bytea)
 //   bit, varbit, jsonpath                   std::string, the text format
 //   jsonb, enums, inet, cidr, macaddr       std::string (jsonb.h, enum_value.h, network.h)
+//   tsvector, tsquery                       std::string (search/tsvector.h, search/tsquery.h)
 //   timetz                                  int64_t (zoned_time.h)
 //   records, composite types                Record
 //   ranges                                  Array (range.h)

@@ -21,6 +21,8 @@
 #include "sql/types/json/jsonpath.h"
 #include "sql/types/network.h"
 #include "sql/types/number_text.h"
+#include "sql/types/search/tsquery.h"
+#include "sql/types/search/tsvector.h"
 #include "sql/types/time_zone.h"
 #include "sql/types/tuple_text.h"
 #include "sql/types/utf8.h"
@@ -162,6 +164,10 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
       return absl::StrAppend(out, InetText(type.id, Inet::Of(value)));
     case TypeId::kMacaddr:
       return absl::StrAppend(out, MacaddrText(value.text()));
+    case TypeId::kTsvector:
+      return search::AppendTsvectorText(value, out);
+    case TypeId::kTsquery:
+      return search::AppendTsqueryText(value, out);
     case TypeId::kRecord:
       return AppendRecordText(value.record(), options, out);
     case TypeId::kVoid:
@@ -227,6 +233,10 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kBit:
     case TypeId::kVarbit:
       return Wrap(ParseBits(text));
+    case TypeId::kTsvector:
+      return search::ParseTsvector(text);
+    case TypeId::kTsquery:
+      return search::ParseTsquery(text);
     case TypeId::kRecord:
       return ParseRecord(type, text, options);
     case TypeId::kVoid:

@@ -66,6 +66,10 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kTsRange, "tsrange", "tsrange", 3908, 3909, -1},
     {TypeId::kTstzRange, "tstzrange", "tstzrange", 3910, 3911, -1},
     {TypeId::kRegrole, "regrole", "regrole", 4096, 4097, 4},
+    {TypeId::kTsvector, "tsvector", "tsvector", 3614, 3643, -1},
+    {TypeId::kTsquery, "tsquery", "tsquery", 3615, 3645, -1},
+    {TypeId::kRegconfig, "regconfig", "regconfig", 3734, 3735, 4},
+    {TypeId::kRegdictionary, "regdictionary", "regdictionary", 3769, 3770, 4},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -163,7 +167,7 @@ bool IsText(TypeId id) {
 bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
          id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace ||
-         id == TypeId::kRegrole;
+         id == TypeId::kRegrole || id == TypeId::kRegconfig || id == TypeId::kRegdictionary;
 }
 
 bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }

@@ -64,10 +64,15 @@ enum class TypeId : uint8_t {
   kDateRange,
   kTsRange,
   kTstzRange,
-  kRegrole,  // Nodes of level 1 lack it.
+  kRegrole,  // Nodes of level 1 lack this type and those after it.
+  kTsvector,
+  kTsquery,
+  kRegconfig,
+  kRegdictionary,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kRegrole;
+inline constexpr TypeId kLastTypeId = TypeId::kRegdictionary;
+constexpr bool IsOfLevel2(TypeId id) { return id >= TypeId::kRegrole; }
 
 struct TypeDefinition;  // Defined in type_definition.h.
 

@@ -174,7 +174,7 @@ struct PortableNode {
 
 bool IsPortable(const Expression& expression) {
   return !AnyPart(expression, [](const Expression& part) {
-    return part.type.id == TypeId::kRegrole || !std::visit(PortableNode{}, part.node);
+    return IsOfLevel2(part.type.id) || !std::visit(PortableNode{}, part.node);
   });
 }
 

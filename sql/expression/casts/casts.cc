@@ -64,6 +64,12 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kRegrole, TypeId::kOid, kImplicit},
     {TypeId::kRegnamespace, TypeId::kBigint, kAssignment},
     {TypeId::kRegrole, TypeId::kBigint, kAssignment},
+    {TypeId::kOid, TypeId::kRegconfig, kImplicit},
+    {TypeId::kRegconfig, TypeId::kOid, kImplicit},
+    {TypeId::kRegconfig, TypeId::kBigint, kAssignment},
+    {TypeId::kOid, TypeId::kRegdictionary, kImplicit},
+    {TypeId::kRegdictionary, TypeId::kOid, kImplicit},
+    {TypeId::kRegdictionary, TypeId::kBigint, kAssignment},
 };
 
 absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const std::string& text,
@@ -243,6 +249,8 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegconfig:
+    case TypeId::kRegdictionary:
     case TypeId::kReal:
     case TypeId::kDouble:
     case TypeId::kBytea:
