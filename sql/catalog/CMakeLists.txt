@@ -11,6 +11,9 @@ add_floor(
     object_set.cc
     object_tree.cc
     oids.cc
+    privileges.cc
+    rights.cc
+    rights_records.cc
     removals.cc
     table.cc
     table_ids.cc
@@ -21,4 +24,4 @@ add_floor(
     schema_lease.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
-  PACKAGES absl::function_ref absl::status absl::statusor absl::strings)
+  PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

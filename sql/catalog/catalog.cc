@@ -4,6 +4,7 @@
 
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 
 namespace sql {
 namespace {
@@ -62,9 +63,11 @@ std::shared_ptr<const Catalog> Catalog::Recording(std::shared_ptr<const Catalog>
 }
 
 void Catalog::ResolvePath() {
-  const auto append_unless_listed = [this](std::string_view name, std::vector<std::string>* path) {
+  const Rights rights(*this);
+  const auto append_unless_listed = [&](std::string_view name, std::vector<std::string>* path) {
     const Object* const schema = FindSchema(name);
-    if (schema != nullptr && std::ranges::count(search_path_, schema->name) == 0) {
+    if (schema != nullptr && std::ranges::count(search_path_, schema->name) == 0 &&
+        (name == "pg_catalog" || rights.Require(*schema, privilege::kUsage).ok())) {
       path->push_back(schema->name);
     }
   };

@@ -29,6 +29,8 @@ struct NameScope {
   // The session's temporary schema, for which "pg_temp" stands. It need not exist yet.
   std::string temporary_schema = {};
   DateOrder date_order = DateOrder::kMdy;
+  // The current user (rights.h). It is empty for the node itself, and until rights are enforced.
+  std::string user = {};
 
   friend auto operator<=>(const NameScope&, const NameScope&) = default;
 };
@@ -74,6 +76,8 @@ class Catalog {
   // Whether roles and comments are part of this version. If not, it lacks them until
   // WithLegacyRows() adds them (legacy_rows.h).
   bool holds_roles() const { return Find(kBuiltInOwner) != nullptr; }
+  // Whether a privilege statement has turned PostgreSQL's rules on. That is never undone.
+  bool enforces_rights() const { return enforces_rights_; }
   std::vector<const Role*> roles() const;  // Without the built-in owner.
   const Role* FindRole(std::string_view name) const;
   const Role* FindRole(const RoleReference& role) const;
@@ -93,7 +97,7 @@ class Catalog {
   // Returns the same objects in another scope. The result is cached for the life of this catalog,
   // so all callers must share one loop.
   const std::shared_ptr<const Catalog>& WithScope(const NameScope& scope) const;
-  // The existing schemas of the scope's path, each once.
+  // The schemas of the scope's path that exist and that its user may use, each once.
   const std::vector<std::string>& search_path() const { return search_path_; }
   // The same, after the temporary schema and pg_catalog unless the path lists them.
   const std::vector<std::string>& lookup_path() const { return lookup_path_; }
@@ -133,6 +137,7 @@ class Catalog {
   const uint64_t version_;
   const ObjectSet objects_;
   const NameScope scope_;
+  const bool enforces_rights_ = objects_.Find(kDatabaseOwnerRole) != nullptr;
   std::vector<std::string> search_path_;
   std::vector<std::string> lookup_path_;
   std::shared_ptr<CatalogUses> uses_;        // Null unless it records.

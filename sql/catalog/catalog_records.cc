@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.pb.h"
+#include "sql/catalog/rights_records.h"
 #include "sql/types/format.h"
 #include "sql/types/value_coding.h"
 
@@ -98,6 +99,8 @@ void Encode(const ViewDefinition& view, proto::View* out) {
   }
   out->set_check_option(static_cast<uint32_t>(view.check_option));
   out->set_populated(view.populated);
+  if (view.security_barrier) out->set_security_barrier(*view.security_barrier);
+  if (view.security_invoker) out->set_security_invoker(*view.security_invoker);
 }
 
 void Encode(const Column& column, proto::Column* out) {
@@ -154,12 +157,18 @@ void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
   out->set_value(setting.value);
 }
 
-void Encode(const std::vector<Grant>& grants, proto::Privileges* out) {
-  for (const Grant& grant : grants) {
-    proto::Privileges::Grant* const out_grant = out->add_grants();
-    out_grant->set_grantee(grant.grantee.value());
-    out_grant->set_grantor(grant.grantor.value());
-    out_grant->set_rights(grant.rights);
+void Encode(const RowSecurity& security, proto::RowSecurity* out) {
+  out->set_enabled(security.enabled);
+  out->set_forced(security.forced);
+  for (const Policy& policy : security.policies) {
+    proto::RowSecurity::Policy* const record = out->add_policies();
+    record->set_name(policy.name);
+    record->set_command(policy.command);
+    record->set_restrictive(!policy.permissive);
+    for (const ObjectId role : policy.roles) record->add_roles(role.value());
+    Encode(policy.visible, record->mutable_visible());
+    Encode(policy.check, record->mutable_check());
+    record->set_oid(policy.oid);
   }
 }
 
@@ -185,6 +194,10 @@ void EncodeBody(const Table& table, proto::Table* out) {
   if (table.type.definition) AppendType(table.type, out->mutable_defined_type());
   out->set_on_commit(static_cast<uint32_t>(table.on_commit));
   out->set_build_claim(table.build_claim);
+  if (const RowSecurity& security = table.row_security;
+      security.enabled || security.forced || !security.policies.empty()) {
+    Encode(security, out->mutable_row_security());
+  }
 }
 
 void EncodeRecord(const Object& object, proto::Table* out) {
@@ -195,7 +208,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   if (object.database != kInitialDatabase) out->set_database(object.database.value());
   out->set_owner(object.owner.name);
   out->set_owner_id(object.owner.id.value());
-  if (object.privileges) Encode(*object.privileges, out->mutable_privileges());
+  EncodeAcls(object.acls, out);
   out->set_revision(object.revision);
   if (const auto* const table = object.As<Table>()) {
     EncodeBody(*table, out);
@@ -205,8 +218,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
   } else if (const auto* const role = object.As<Role>()) {
-    out->mutable_role()->set_can_login(role->can_login);
-    out->mutable_role()->set_verifier(role->verifier);
+    EncodeRole(*role, out->mutable_role());
   }
 }
 
@@ -282,10 +294,27 @@ Definition Decode(const std::string& text, const proto::Resolved& in) {
 
 absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
   ViewDefinition view{.query = Decode(in.query_text(), in.query()), .populated = in.populated()};
+  if (in.has_security_barrier()) view.security_barrier = in.security_barrier();
+  if (in.has_security_invoker()) view.security_invoker = in.security_invoker();
   if (!view.query.resolved()) view.query.uses = Decode(in.dependencies());
   ASSIGN_OR_RETURN(view.check_option,
                    DecodeEnum(in.check_option(), ViewDefinition::CheckOption::kCascaded));
   return view;
+}
+
+RowSecurity Decode(const proto::RowSecurity& in) {
+  RowSecurity security{.enabled = in.enabled(), .forced = in.forced()};
+  for (const proto::RowSecurity::Policy& record : in.policies()) {
+    Policy policy{.name = record.name(),
+                  .command = static_cast<PrivilegeSet>(record.command()),
+                  .permissive = !record.restrictive(),
+                  .visible = Decode("", record.visible()),
+                  .check = Decode("", record.check()),
+                  .oid = record.oid()};
+    for (const uint64_t role : record.roles()) policy.roles.emplace_back(role);
+    security.policies.push_back(std::move(policy));
+  }
+  return security;
 }
 
 // Decodes the fields that only some kinds of Table have.
@@ -410,6 +439,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   for (const proto::ForeignKey& key : in.foreign_keys()) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));
   }
+  table.row_security = Decode(in.row_security());
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   return table;
 }
@@ -423,12 +453,7 @@ absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
               .database = in.has_database() ? ObjectId(in.database()) : kInitialDatabase,
               .owner = {ObjectId(in.owner_id()), in.owner()},
               .revision = in.revision()};
-  if (in.has_privileges()) {
-    std::vector<Grant>& grants = head.privileges.emplace();
-    for (const proto::Privileges::Grant& grant : in.privileges().grants()) {
-      grants.push_back({ObjectId(grant.grantee()), ObjectId(grant.grantor()), grant.rights()});
-    }
-  }
+  head.acls = DecodeAcls(in);
   for (const proto::Comment& comment : in.comments()) head.comments[comment.key()] = comment.text();
   return head;
 }
@@ -481,8 +506,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
           {setting.role(), setting.every_database(), setting.name(), setting.value()});
     }
   } else if (auto* const role = object->As<Role>()) {
-    role->can_login = in.role().can_login();
-    role->verifier = in.role().verifier();
+    DecodeRole(in.role(), role);
   }
   return object;
 }

@@ -127,10 +127,11 @@ std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const 
   for (const Object* extension : catalog.extensions()) add_all(*extension);
   for (const Object* schema : catalog.schemas()) add_all(*schema);
   for (const Object* database : catalog.databases()) add_all(*database);
+  const std::string& owner = *NameOfRole(catalog, kOwnerOid, user);
   for (const Role* role : catalog.roles()) {
-    if (role->name != user) add_all(*role);
+    if (role->name != owner) add_all(*role);
   }
-  add({ObjectClass::kRole, kOwnerOid}, PlaceOfRoleComment(catalog, user));
+  add({ObjectClass::kRole, kOwnerOid}, PlaceOfRoleComment(catalog, owner));
   return comments;
 }
 

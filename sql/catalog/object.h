@@ -38,12 +38,21 @@ struct RoleReference {
   friend bool operator==(const RoleReference&, const RoleReference&) = default;
 };
 
+// The bits of sql/catalog/privileges.h.
+using PrivilegeSet = uint16_t;
+
 // What one role has granted to another: an aclitem.
 struct Grant {
   ObjectId grantee;  // 0 for PUBLIC.
   ObjectId grantor;
-  std::string rights;  // PostgreSQL's letters, each with a star if it may be granted on: "r*w".
+  PrivilegeSet privileges = 0;
+  PrivilegeSet options = 0;  // Those that the grantee may grant on.
+
+  friend bool operator==(const Grant&, const Grant&) = default;
 };
+using Acl = std::vector<Grant>;
+// By their keys (privileges.h). What has no key here has its default privileges.
+using Acls = std::map<std::string, Acl>;
 
 // Texts by their keys (comments.h). None is empty.
 using Comments = std::map<std::string, std::string>;
@@ -70,9 +79,9 @@ struct Object {
   Kind kind = Kind::kStored;
   ObjectId database = kInitialDatabase;  // For a database, its own id.
   RoleReference owner = {};
-  std::optional<std::vector<Grant>> privileges = {};  // If unset, the defaults of the kind.
-  Comments comments = {};                             // On the object and on its parts.
-  // Changes whenever a transaction changes the definition. Comments are not part of that.
+  Acls acls = {};          // On the object and on its parts.
+  Comments comments = {};  // Likewise.
+  // Changes whenever a transaction changes the definition. ACLs and comments are not part of that.
   uint64_t revision = 0;
 
   // Returns the object with its body, or null if it is not a T.
@@ -139,12 +148,44 @@ struct Role : Object {
   bool can_login = false;
   // The password's verifier, in the format of ParseScramVerifier(). Empty if there is no password.
   std::string verifier = {};
+
+  // The initial values are those of a role that was stored at level 1.
+  struct Attributes {
+    bool superuser = true;
+    bool creates_databases = true;
+    bool creates_roles = true;
+    bool bypasses_row_security = true;
+    bool inherits = true;
+    bool replicates = false;
+    int32_t connection_limit = -1;
+    std::optional<int64_t> valid_until = {};  // A timestamptz, after which the password is void.
+  };
+  Attributes attributes = {};
+
+  struct Membership {
+    ObjectId role;
+    ObjectId grantor;
+    bool admin = false;
+  };
+  std::vector<Membership> memberships = {};  // The roles that were granted to this one.
 };
 
 // A role may have the OID of another object, so its id has one more bit.
 constexpr ObjectId IdOfRole(uint32_t oid) { return ObjectId(uint64_t{1} << 32 | oid); }
 // The built-in owner. It has no name, and its record marks a catalog that holds its roles.
 inline constexpr ObjectId kBuiltInOwner = IdOfRole(10);
+
+// The predefined roles (rights.h). They have records once the cluster enforces rights.
+inline constexpr ObjectId kDatabaseOwnerRole = IdOfRole(6171);
+inline constexpr ObjectId kReadAllDataRole = IdOfRole(6181);
+inline constexpr ObjectId kWriteAllDataRole = IdOfRole(6182);
+inline constexpr ObjectId kMonitorRole = IdOfRole(3373);
+inline constexpr ObjectId kReadAllSettingsRole = IdOfRole(3374);
+inline constexpr ObjectId kReadAllStatsRole = IdOfRole(3375);
+inline constexpr ObjectId kSignalBackendRole = IdOfRole(4200);
+inline constexpr ObjectId kCheckpointRole = IdOfRole(4544);
+// From then on, this role is the built-in owner, and always a superuser.
+inline constexpr std::string_view kBootstrapRole = "isochron";
 
 }  // namespace sql
 

@@ -1,6 +1,7 @@
 #include "sql/catalog/oids.h"
 
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/privileges.h"
 
 namespace sql {
 namespace {
@@ -73,14 +74,22 @@ ObjectClass ListingOf(const Object& object) {
   }
 }
 
-uint32_t OidOfRole(const Role* role, const std::string& user) {
-  return role == nullptr || role->name == user ? kOwnerOid : OidOf(*role);
+uint32_t OidOfRole(const Catalog& catalog, const Role* role, const std::string& user) {
+  return role == nullptr || role->name == *NameOfRole(catalog, kOwnerOid, user) ? kOwnerOid
+                                                                                : OidOf(*role);
 }
 
 const std::string* NameOfRole(const Catalog& catalog, uint32_t oid, const std::string& user) {
-  if (oid == kOwnerOid) return &user;
+  const std::string& owner =
+      catalog.enforces_rights() ? catalog.Find(BuiltInOwner(catalog))->name : user;
+  if (oid == kOwnerOid) return &owner;
   const Object* const role = catalog.Find(IdOfRole(oid));
-  return role != nullptr && role->name != user ? &role->name : nullptr;
+  return role != nullptr && role->name != owner ? &role->name : nullptr;
+}
+
+ObjectId RoleWithOid(const Catalog& catalog, uint32_t oid, const std::string& user) {
+  if (oid == kOwnerOid) return BuiltInOwner(catalog);
+  return NameOfRole(catalog, oid, user) != nullptr ? IdOfRole(oid) : ObjectId();
 }
 
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {

@@ -19,6 +19,9 @@ namespace sql {
 // The database template1, which is always empty. Only its own sessions see it in pg_database.
 inline constexpr TableId kTemplateDatabase = TableId(1);
 
+// The system views from this OID on are views in PostgreSQL too. The others are tables there.
+inline constexpr uint32_t kFirstSystemView = 12'000;
+
 uint32_t OidOf(const Object& object);
 // Returns the OID of an index. A constraint that the index implements has the same OID.
 uint32_t OidOf(const Table& table, const Index& index);
@@ -82,12 +85,15 @@ absl::Span<const SchemaOid> Schemas();
 uint32_t OidOfSchema(absl::string_view name);
 
 // pg_authid: the built-in role that owns every object without a recorded owner. Each session shows
-// it under the name of the session's user.
+// it under the name of the session's user, until the cluster enforces rights. Then it is
+// kBootstrapRole.
 inline constexpr uint32_t kOwnerOid = static_cast<uint32_t>(kBuiltInOwner.value());
 // These two translate for a session of `user`. A null role is the built-in one. The name is null
 // for an unknown OID.
-uint32_t OidOfRole(const Role* role, const std::string& user);
+uint32_t OidOfRole(const Catalog& catalog, const Role* role, const std::string& user);
 const std::string* NameOfRole(const Catalog& catalog, uint32_t oid, const std::string& user);
+// Returns the id of the role with this OID, or 0 if there is none.
+ObjectId RoleWithOid(const Catalog& catalog, uint32_t oid, const std::string& user);
 
 }  // namespace sql
 

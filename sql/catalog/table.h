@@ -153,6 +153,26 @@ struct ViewDefinition {
   Definition query;
   CheckOption check_option = CheckOption::kNone;
   bool populated = true;  // False for a materialized view WITH NO DATA, which cannot be read.
+  // These are unset unless they were written, which is how pg_class shows them.
+  std::optional<bool> security_barrier = {};
+  std::optional<bool> security_invoker = {};
+};
+
+struct Policy {
+  std::string name;
+  // The privilege that the policy's command needs (privileges.h), or 0 for ALL.
+  PrivilegeSet command = 0;
+  bool permissive = true;
+  std::vector<ObjectId> roles = {};  // 0 is PUBLIC.
+  Definition visible = {};           // USING.
+  Definition check = {};             // WITH CHECK.
+  uint32_t oid = 0;
+};
+
+struct RowSecurity {
+  bool enabled = false;
+  bool forced = false;                // It applies to the owner too.
+  std::vector<Policy> policies = {};  // Sorted by name.
 };
 
 // The body of a stored table or a materialized view. It is empty for all other kinds.
@@ -190,6 +210,7 @@ struct Table : Object, TableStorage {
   std::optional<ViewDefinition> view = {};
   std::optional<SequenceDefinition> sequence = {};
   Type type = {};  // For a composite type, an enum or a domain: the type that it defines.
+  RowSecurity row_security = {};
 
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
   // Returns the objects that the definition refers to by id, each once. It may include this one.
@@ -213,8 +234,8 @@ struct Table : Object, TableStorage {
 };
 
 // Calls visit(kind, name, definition) for each definition of a Table or a const Table. `name` is
-// that of the column, the check or the index.
-enum class DefinitionKind : uint8_t { kDefault, kGeneration, kCheck, kPredicate, kQuery };
+// that of the column, the check, the index or the policy.
+enum class DefinitionKind : uint8_t { kDefault, kGeneration, kCheck, kPredicate, kPolicy, kQuery };
 template <typename AnyTable, typename Visit>
 void ForEachDefinition(AnyTable& table, const Visit& visit) {
   const auto offer = [&](DefinitionKind kind, const std::string& name, auto& definition) {
@@ -226,6 +247,10 @@ void ForEachDefinition(AnyTable& table, const Visit& visit) {
   }
   for (auto& check : table.checks) offer(DefinitionKind::kCheck, check.name, check.condition);
   for (auto& index : table.indexes) offer(DefinitionKind::kPredicate, index.name, index.predicate);
+  for (auto& policy : table.row_security.policies) {
+    offer(DefinitionKind::kPolicy, policy.name, policy.visible);
+    offer(DefinitionKind::kPolicy, policy.name, policy.check);
+  }
   if (table.view) offer(DefinitionKind::kQuery, table.name, table.view->query);
 }
 

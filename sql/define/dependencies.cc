@@ -51,7 +51,8 @@ void AddUsingParts(const Table& user, ObjectId object,
         if (use == nullptr || !matters(*use)) return;
         const Part part = PartOf(user, kind, name);
         // The checks and indexes of a table go with its columns.
-        found->push_back({part, user.id == object && part.kind != Part::Kind::kColumn});
+        found->push_back({part, user.id == object && part.kind != Part::Kind::kColumn &&
+                                    part.kind != Part::Kind::kPolicy});
       });
 }
 
@@ -133,6 +134,8 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
       return {Part::Kind::kCheck, table.id, name};
     case DefinitionKind::kPredicate:
       return {Part::Kind::kIndex, table.id, name};
+    case DefinitionKind::kPolicy:
+      return {Part::Kind::kPolicy, table.id, name};
     case DefinitionKind::kQuery:
       break;
   }
@@ -168,6 +171,8 @@ std::string Describe(const Editor& editor, const Part& part) {
   switch (part.kind) {
     case Part::Kind::kObject:
       return whole;
+    case Part::Kind::kPolicy:
+      return absl::StrCat("policy ", part.name, " on ", whole);
     case Part::Kind::kColumn:
       return absl::StrCat("column ", part.name, " of ", whole);
     case Part::Kind::kDefault:

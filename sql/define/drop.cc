@@ -102,6 +102,9 @@ absl::Status ErasePart(const Part& part, Editor* editor) {
     case Part::Kind::kForeignKey:
       std::erase_if(table->foreign_keys, named);
       break;
+    case Part::Kind::kPolicy:
+      std::erase_if(table->row_security.policies, named);
+      break;
     case Part::Kind::kCheck:
       std::erase_if(table->checks, named);
       break;

@@ -148,7 +148,7 @@ absl::StatusOr<int64_t> FindRoleOid(const SessionFacts& session, absl::string_vi
   ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text));
   if (name.size() != 1) return SqlError("42602", "invalid name syntax");
   RETURN_IF_ERROR(RequireRole(name[0], session));
-  return OidOfRole(session.catalog().FindRole(name[0]), session.user());
+  return OidOfRole(session.catalog(), session.catalog().FindRole(name[0]), session.user());
 }
 
 std::string RelationName(const Catalog& catalog, int64_t oid) {

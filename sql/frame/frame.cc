@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/privileges.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/settings/exact_time.h"
@@ -13,7 +14,7 @@
 namespace sql {
 
 Frame::Frame(SessionState* session)
-    : session_(*session), base_(*this), user_(session->record.user), notices_(&session->notices) {}
+    : session_(*session), base_(*this), notices_(&session->notices) {}
 
 Frame::Frame(Frame* parent, const BoundStatement* statement)
     : Frame(parent, statement, parent->transaction_) {
@@ -25,7 +26,7 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       base_(parent->base_),
       parent_(parent),
       depth_(parent->depth_),
-      user_(parent->user_),
+      acting_user_(parent->acting_user_),
       statement_(statement),
       transaction_(transaction),
       notices_(parent->notices_),
@@ -69,7 +70,15 @@ const std::shared_ptr<const Catalog>& Frame::stored_catalog() const {
 const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
   const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
   session_.scope.set_date_order(settings().effects().date_order);
-  return session_.scope.Apply(stored_catalog(), settings().effects().search_path);
+  return session_.scope.Apply(stored_catalog(), settings().effects().search_path, user());
+}
+
+void Frame::ActAsOwnerOf(const Object& object) {
+  const Catalog& known = *stored_catalog();
+  const Role* const owner = known.FindRole(RoleReference{.id = OwnerOf(known, object)});
+  // Until rights are enforced, an owner need not have a role, and the built-in one has no name.
+  std::string name = owner != nullptr && !owner->name.empty() ? owner->name : object.owner.name;
+  acting_user_ = std::make_shared<const std::string>(name.empty() ? user() : std::move(name));
 }
 
 bool Frame::IsUsedByCaller(TableId table) const {

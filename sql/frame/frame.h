@@ -85,6 +85,11 @@ class Frame final : public SessionFacts {
   // query calls, also inside a trigger.
   const TriggerCall* trigger() const { return plan_ == nullptr ? trigger_ : nullptr; }
 
+  // Makes the owner of `object` the current user of this frame and of those that start above it, as
+  // for SECURITY DEFINER. The frame must have a catalog.
+  void ActAsOwnerOf(const Object& object);
+  bool acts_as_owner() const { return acting_user_ != nullptr; }
+
   std::vector<ErrorReport>& notices() const { return *notices_; }
   // Sends the notices of this frame and its inner frames to `notices` and not to the client.
   void DivertNotices(std::vector<ErrorReport>* notices) { notices_ = notices; }
@@ -99,7 +104,9 @@ class Frame final : public SessionFacts {
   int64_t statement_start() const override { return session_.request.statement_start; }
   int64_t clock() const override;
   runtime::Random& random() const override { return session_.inputs.random(); }
-  const std::string& user() const override { return user_; }
+  const std::string& user() const override {
+    return acting_user_ != nullptr ? *acting_user_ : session_.record.user;
+  }
   const std::string& database() const override { return session_.record.database; }
   int32_t process_id() const override { return session_.record.process_id; }
   int64_t NewRowId() const override;
@@ -123,7 +130,7 @@ class Frame final : public SessionFacts {
   Frame& base_;
   Frame* parent_ = nullptr;
   int depth_ = 0;
-  const std::string& user_;
+  std::shared_ptr<const std::string> acting_user_;  // Null unless ActAsOwnerOf() has set it.
   const BoundStatement* statement_ = nullptr;
   SqlTransaction* transaction_ = nullptr;
   std::shared_ptr<const Catalog> catalog_;  // Null while the frame uses its parent's.

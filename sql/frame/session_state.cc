@@ -34,7 +34,7 @@ SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId d
     : database(*shared),
       database_aliases(std::move(aliases)),
       record(std::move(identity)),
-      scope(database_id, record.user),
+      scope(database_id),
       setting_writer(std::bind_front(&SessionState::SetConfig, this)) {
   record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);

@@ -57,35 +57,49 @@ Datum SchemaOidOf(const SessionFacts& session, const Object& object) {
   return Number(schema != nullptr ? OidOf(*schema) : 0);
 }
 
+Datum RoleOidOf(const SessionFacts& session, ObjectId role) {
+  if (role == ObjectId()) return Number(0);
+  const Catalog& catalog = session.catalog();
+  return Number(OidOfRole(catalog, ObjectAs<Role>(catalog.Find(role)), session.user()));
+}
+
+const std::string& RoleNameOf(const SessionFacts& session, ObjectId role) {
+  const auto oid = static_cast<uint32_t>(RoleOidOf(session, role).integer());
+  return *NameOfRole(session.catalog(), oid == 0 ? kOwnerOid : oid, session.user());
+}
+
 Datum OwnerOidOf(const SessionFacts& session, const Object& object) {
-  return Number(OidOfRole(session.catalog().FindRole(object.owner), session.user()));
+  return RoleOidOf(session, OwnerOf(session.catalog(), object));
 }
 
 Datum OwnerNameOf(const SessionFacts& session, const Object& object) {
-  const Role* const owner = session.catalog().FindRole(object.owner);
-  return Text(owner != nullptr ? owner->name : session.user());
+  return Text(RoleNameOf(session, OwnerOf(session.catalog(), object)));
+}
+
+Datum AclItems(const SessionFacts& session, const Acl& acl) {
+  Array items;
+  for (const Grant& grant : acl) {
+    items.elements.emplace_back(
+        AclItemText(grant.grantee == ObjectId() ? "" : RoleNameOf(session, grant.grantee), grant,
+                    RoleNameOf(session, grant.grantor)));
+  }
+  return Datum(std::move(items));
+}
+
+Datum PrivilegesOf(const SessionFacts& session, const Securable& securable) {
+  const Acl* const stored = StoredAcl(session.catalog(), securable);
+  return stored != nullptr ? AclItems(session, *stored) : Datum();
 }
 
 Datum PrivilegesOf(const SessionFacts& session, const Object& object) {
-  const auto name_of = [&session](ObjectId id) {
-    const Role* const role = id == kBuiltInOwner ? nullptr : session.catalog().FindRole({.id = id});
-    return QuoteIdentifier(role != nullptr ? role->name : session.user());
-  };
-  Array items;
-  if (object.privileges) {
-    for (const Grant& grant : *object.privileges) {
-      items.elements.emplace_back(
-          absl::StrCat(grant.grantee == ObjectId() ? "" : name_of(grant.grantee), "=", grant.rights,
-                       "/", name_of(grant.grantor)));
-    }
-  } else if (object.kind == Object::Kind::kSchema && object.name == "public") {
-    // Every role may use this schema. Without the list, pg_dump would revoke that right.
-    const std::string owner = QuoteIdentifier(OwnerNameOf(session, object).text());
-    items.elements = {Datum(absl::StrCat(owner, "=UC/", owner)), Datum("=U/" + owner)};
-  } else {
-    return Datum();
+  const Catalog& catalog = session.catalog();
+  Securable securable = SecurableOf(catalog, object);
+  if (object.kind != Object::Kind::kSchema || object.name != "public") {
+    return PrivilegesOf(session, securable);
   }
-  return Datum(std::move(items));
+  // Every role may use this schema at first. Without the list, pg_dump would revoke that right.
+  if (!catalog.enforces_rights()) securable.granted = privilege::kUsage;
+  return AclItems(session, AclOf(catalog, securable));
 }
 
 Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns) {
@@ -100,9 +114,8 @@ Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns) {
 bool IsPrimary(const Table& table, const Index& index) { return &index == &table.primary(); }
 
 bool IsView(const Table& table) {
-  constexpr uint32_t kFirstView = 12'000;
   if (table.kind == Table::Kind::kView) return true;
-  return table.kind == Table::Kind::kSystemView && OidOf(table) >= kFirstView;
+  return table.kind == Table::Kind::kSystemView && OidOf(table) >= kFirstSystemView;
 }
 
 }  // namespace sql

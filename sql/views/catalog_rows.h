@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sql/catalog/oids.h"
+#include "sql/catalog/privileges.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/registry.h"
 #include "sql/views/view_rows.h"
@@ -62,8 +63,13 @@ std::vector<ListedConstraint> ListConstraints(const ViewRows& rows);
 Datum SchemaOidOf(const SessionFacts& session, const Object& object);
 Datum OwnerOidOf(const SessionFacts& session, const Object& object);
 Datum OwnerNameOf(const SessionFacts& session, const Object& object);
+// The OID and the name under which the session sees a role. PUBLIC has the OID 0.
+Datum RoleOidOf(const SessionFacts& session, ObjectId role);
+const std::string& RoleNameOf(const SessionFacts& session, ObjectId role);
+Datum AclItems(const SessionFacts& session, const Acl& acl);
 // Returns the value of relacl and similar columns, which is null for the default privileges.
 Datum PrivilegesOf(const SessionFacts& session, const Object& object);
+Datum PrivilegesOf(const SessionFacts& session, const Securable& securable);
 // Returns the values of pg_attribute.attnum for positions in a table; 0 for an index expression.
 Datum AttributeNumbers(const Table& table, const std::vector<size_t>& columns);
 

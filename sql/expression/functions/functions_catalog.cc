@@ -83,7 +83,8 @@ absl::StatusOr<int64_t> RoleOfAclItem(const Evaluation& in, absl::string_view qu
   if (quoted.empty()) return 0;
   ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(quoted));
   RETURN_IF_ERROR(RequireRole(name.back(), *in.session));
-  return OidOfRole(in.session->catalog().FindRole(name.back()), in.session->user());
+  return OidOfRole(in.session->catalog(), in.session->catalog().FindRole(name.back()),
+                   in.session->user());
 }
 
 // Implements aclexplode(): a row for each privilege of items such as "ada=r*w/ben".

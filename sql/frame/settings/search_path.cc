@@ -51,8 +51,11 @@ std::optional<std::vector<std::string>> ParseSearchPath(absl::string_view text) 
 }
 
 const std::shared_ptr<const Catalog>& SessionScope::Apply(
-    const std::shared_ptr<const Catalog>& catalog, const std::vector<std::string>& path) {
-  if (path != path_) {
+    const std::shared_ptr<const Catalog>& catalog, const std::vector<std::string>& path,
+    const std::string& user) {
+  if (path != path_ || user != user_ || catalog->enforces_rights() == scope_.user.empty()) {
+    user_ = user;
+    scope_.user = catalog->enforces_rights() ? user : "";
     scope_.search_path = path_ = path;
     // The default role must not match the system schema of the same name.
     if (user_ == "isochron") std::erase(scope_.search_path, "$user");

@@ -22,8 +22,7 @@ std::optional<std::vector<std::string>> ParseSearchPath(absl::string_view text);
 // The database, the search path and the temporary schema of one session.
 class SessionScope {
  public:
-  SessionScope(TableId database, std::string user)
-      : user_(std::move(user)), scope_{.database = database, .search_path = {}} {}
+  explicit SessionScope(TableId database) : scope_{.database = database, .search_path = {}} {}
 
   TableId database() const { return scope_.database; }
   // Empty until the session first creates a temporary object.
@@ -31,14 +30,16 @@ class SessionScope {
   void set_temporary_schema(std::string name) { scope_.temporary_schema = std::move(name); }
   void set_date_order(DateOrder order) { scope_.date_order = order; }
 
-  // Returns `catalog` as the session sees it, given the value of search_path. The result lives as
-  // long as `catalog`.
+  // Returns `catalog` as the session sees it, given search_path and the current user. The result
+  // lives as long as `catalog`.
   const std::shared_ptr<const Catalog>& Apply(const std::shared_ptr<const Catalog>& catalog,
-                                              const std::vector<std::string>& path);
+                                              const std::vector<std::string>& path,
+                                              const std::string& user);
 
  private:
-  const std::string user_;
-  std::vector<std::string> path_;  // The value of the setting from which `scope_` was made.
+  // The arguments from which `scope_` was made.
+  std::vector<std::string> path_;
+  std::string user_;
   NameScope scope_;
 };
 

@@ -72,14 +72,13 @@ TEST(CatalogRecords, KeepTheHeadOfEveryKind) {
                    .name = "one",
                    .kind = kind,
                    .owner = {.id = IdOfRole(16384)},
-                   .privileges = std::vector<Grant>{{IdOfRole(16385), IdOfRole(16384), "r*w"}},
+                   .acls = {{"t", {{IdOfRole(16385), IdOfRole(16384), 6, 2}}}},
                    .comments = {{"t", "a remark"}},
                    .revision = 7});
     const std::shared_ptr<Object> back = *DecodeObject(EncodeObject(*object));
     EXPECT_EQ(back->kind, kind);
     EXPECT_EQ(back->owner.id, IdOfRole(16384));
-    EXPECT_EQ(back->privileges->at(0).grantee, IdOfRole(16385));
-    EXPECT_EQ(back->privileges->at(0).rights, "r*w");
+    EXPECT_EQ(back->acls, object->acls);
     EXPECT_EQ(back->comments, object->comments);
     EXPECT_EQ(back->revision, 7U);
     EXPECT_THAT((*DecodeObject(EncodeDefinition(*object)))->comments, SizeIs(0));

@@ -8,6 +8,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "sql/catalog/privileges.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
@@ -57,7 +58,8 @@ std::shared_ptr<const Catalog> MakeCatalog() {
       {.id = ColumnId(3), .name = "row_id", .type = kBigintType, .not_null = true, .hidden = true},
   };
   u.indexes = {{.id = IndexId(1), .name = "u_pkey", .unique = true, .columns = {{2}}}};
-  u.privileges = {{kBuiltInOwner, kBuiltInOwner, "arwdDxt"}, {ObjectId(), kBuiltInOwner, "r"}};
+  u.acls["t"] = {{kBuiltInOwner, kBuiltInOwner, AllPrivileges(AclKind::kTable)},
+                 {ObjectId(), kBuiltInOwner, privilege::kSelect}};
   const ObjectSet empty = ObjectSet().WithBuiltins(&SessionBuiltins());
   CatalogChanges tables = {{t.id, std::make_shared<const Table>(t)},
                            {u.id, std::make_shared<const Table>(u)}};

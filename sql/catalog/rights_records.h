@@ -1,0 +1,18 @@
+// The parts of the catalog's records that hold roles and ACLs (catalog_records.h).
+#ifndef SQL_CATALOG_RIGHTS_RECORDS_H_
+#define SQL_CATALOG_RIGHTS_RECORDS_H_
+
+#include "sql/catalog/catalog.pb.h"
+#include "sql/catalog/object.h"
+
+namespace sql {
+
+void EncodeRole(const Role& role, isochron::sql::Role* out);
+void DecodeRole(const isochron::sql::Role& in, Role* role);
+
+void EncodeAcls(const Acls& acls, isochron::sql::Table* out);
+Acls DecodeAcls(const isochron::sql::Table& in);
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_RIGHTS_RECORDS_H_
