@@ -18,7 +18,7 @@ add_floor(
     table.cc
     table_ids.cc
     versioned_catalog.cc
-    comments.cc
+    comments.cc extensions.cc
     change_announcer.cc
     loop_lease.cc
     schema_lease.cc

@@ -131,6 +131,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
     out_column->set_descending(column.order.descending);
     out_column->set_nulls_first(column.order.nulls_first);
     out_column->set_operator_class(column.operator_class);
+    out_column->set_extension(column.extension);
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
   for (const RepeatedColumn& again : index.repeated) {
@@ -377,8 +378,10 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));
-    index.columns.push_back(
-        {position, {column.descending(), column.nulls_first()}, column.operator_class()});
+    index.columns.push_back({position,
+                             {column.descending(), column.nulls_first()},
+                             column.operator_class(),
+                             column.extension()});
   }
   for (const uint32_t column : in.include()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column));

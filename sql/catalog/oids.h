@@ -55,6 +55,8 @@ enum class ObjectClass : uint16_t {
   kDefault = 2604,
   kConstraint = 2606,
   kSchema = 2615,
+  kOperatorClass = 2616,
+  kOperator = 2617,
   kRule = 2618,
   kExtension = 3079,
 };

@@ -52,6 +52,7 @@ struct IndexColumn {
   size_t column = 0;  // Its position in Table::columns.
   SortOrder order = {};
   std::string operator_class = {};  // As written. It does not affect the order.
+  std::string extension = {};       // Brings its operator class, which may be a default one.
 };
 
 // A column that the definition of an index lists again. That changes no order, so entries hold the

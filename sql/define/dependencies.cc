@@ -7,6 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/extensions.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/identifier.h"
@@ -20,6 +21,9 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
   if (const Object* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
   if (const Table* const table = object.As<Table>()) {
     for (const ObjectId used : table->UsedObjects()) ids.insert(used);
+    for (const absl::string_view name : ExtensionsUsedBy(*table)) {
+      if (const Object* const extension = CreatedExtension(scoped, name)) ids.insert(extension->id);
+    }
   }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
@@ -122,6 +126,23 @@ std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& sche
   return found;
 }
 
+// Types and operator classes name their extension instead of its id, so no list has their users.
+std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& extension) {
+  std::vector<Dependent> found;
+  for (const Table* user : editor.catalog().database_objects()) {
+    for (const Column& column : user->columns) {
+      if (ExtensionOf(column.type) != extension.name) continue;
+      found.push_back({DroppablePart(*user, {Part::Kind::kColumn, user->id, column.name})});
+    }
+    for (const Index& index : user->indexes) {
+      if (std::ranges::count(index.columns, extension.name, &IndexColumn::extension) > 0)
+        found.push_back({{Part::Kind::kIndex, user->id, index.name}});
+    }
+    AddUsingParts(*user, extension.id, AnyUse, &found);
+  }
+  return found;
+}
+
 }  // namespace
 
 Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
@@ -145,6 +166,7 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   const Object& head = *editor.FindObject(part.object);
   if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
+  if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
   if (!Table::HasKind(head.kind)) return {};
   const Table& object = *head.As<Table>();
   if (part.kind == Part::Kind::kColumn) {
@@ -164,7 +186,7 @@ std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
 
 std::string Describe(const Editor& editor, const Part& part) {
   const Object& object = *editor.FindObject(part.object);
-  const bool visible = object.schema.empty() ||
+  const bool visible = object.schema.empty() || object.kind == Object::Kind::kExtension ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
   std::string whole = absl::StrCat(object.is_type() ? "type" : NameOf(KindOf(object)), " ",
                                    visible ? QuoteIdentifier(object.name) : QualifiedName(object));

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/errors.h"
 #include "sql/expression/functions/identifier.h"
@@ -188,7 +189,10 @@ absl::Status CheckRelationNameFree(const Editor& editor, const std::string& sche
 
 absl::Status CheckTypeNameFree(const Editor& editor, const std::string& schema,
                                const std::string& name) {
-  if (editor.catalog().FindType(schema, name) == nullptr) return absl::OkStatus();
+  const std::optional<TypeId> brought = FindExtensionType(name);
+  if (editor.catalog().FindType(schema, name) == nullptr &&
+      !(brought && HasExtensionIn(editor.catalog(), ExtensionOf(*brought), schema)))
+    return absl::OkStatus();
   return Error(sqlstate::kDuplicateObject, "type ", Quoted(name), " already exists");
 }
 

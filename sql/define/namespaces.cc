@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
@@ -16,13 +17,6 @@
 
 namespace sql::define {
 namespace {
-
-// The functions of these extensions are built in. Creating one only records it.
-struct Extension {
-  const char* name;
-  const char* version;
-};
-constexpr Extension kExtensions[] = {{"pgcrypto", "1.3"}, {"plpgsql", "1.0"}, {"uuid-ossp", "1.1"}};
 
 bool IsInitialSchema(const Object& object) {
   return object.kind == Object::Kind::kSchema && object.id.value() < kFirstTableId;
@@ -195,8 +189,8 @@ absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
     return editor->SkipIf(written.if_not_exists, Error(sqlstate::kDuplicateObject, "extension ",
                                                        Quoted(written.name), " already exists"));
   }
-  const Extension* const known = std::ranges::find(kExtensions, written.name, &Extension::name);
-  if (known == std::end(kExtensions)) {
+  const Extension* const known = FindKnownExtension(written.name);
+  if (known == nullptr) {
     return Error(sqlstate::kFeatureNotSupported, "extension ", Quoted(written.name),
                  " is not available");
   }
@@ -213,6 +207,10 @@ absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
   }
   ASSIGN_OR_RETURN(const Object* const home,
                    ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));
+  if (!known->always_present) editor->result().feature_of_level_2 = "the extension " + written.name;
+  // An extension that brings a type gives it its own name.
+  if (FindExtensionType(written.name))
+    RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, written.name));
   ASSIGN_OR_RETURN(Object* const extension,
                    editor->CreateObject(Object::Kind::kExtension, home->name, written.name));
   extension->As<ExtensionDefinition>()->version = known->version;

@@ -186,7 +186,7 @@ absl::Status CheckInvertedClass(absl::string_view name, const Type& type) {
 }
 
 absl::Status CheckCollatable(const Type& type) {
-  if (IsText(type.id)) return absl::OkStatus();
+  if (IsText(type.id) || type.id == TypeId::kCitext) return absl::OkStatus();
   return SqlError(sqlstate::kDatatypeMismatch,
                   absl::StrCat("collations are not supported by type ", TypeName(type)));
 }

@@ -24,7 +24,7 @@ add_floor(
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
           functions/stored_tree.cc
           json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc
-          json/reading.cc
+          json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc

@@ -32,7 +32,8 @@ constexpr TypeId kElementTypes[] = {
     TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,           TypeId::kVarbit,
     TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange,      TypeId::kDateRange,
     TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,       TypeId::kTsvector,
-    TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary,
+    TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary, TypeId::kCitext,
+    TypeId::kHstore,
 };
 
 // Parses a type in a signature, substituting `element` for T, V and R.
@@ -51,7 +52,8 @@ Type TypeOf(absl::string_view written, TypeId element) {
   } else if (written == "any" || written == "anyelement") {
     type.id = TypeId::kUnknown;
   } else {
-    const std::optional<TypeId> id = FindType(written);
+    std::optional<TypeId> id = FindType(written);
+    if (!id) id = FindExtensionType(written);
     CHECK(id) << "a signature names the type " << written;
     type.id = *id;
   }
@@ -138,7 +140,8 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
   };
   const bool all = names('T'), no_text = names('V'), ranges = names('R');
   for (const TypeId element : kElementTypes) {
-    if (all || (no_text && !IsText(element)) || (ranges && IsRange(element))) add(element);
+    const bool is_string = IsText(element) || element == TypeId::kCitext;
+    if (all || (no_text && !is_string) || (ranges && IsRange(element))) add(element);
   }
   if (functions.empty()) add(TypeId::kUnknown);
   return functions;

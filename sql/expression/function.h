@@ -197,7 +197,8 @@ struct Function {
   std::string column = {};                 // The name of its only result column, if not `name`.
   std::vector<Parameter> parameters = {};  // Empty unless the arguments have names.
   absl::string_view schema = "pg_catalog";
-  uint32_t oid = 0;  // 0 if pg_proc does not list it.
+  absl::string_view extension = {};  // If set, it is in the schema of that extension instead.
+  uint32_t oid = 0;                  // 0 if pg_proc does not list it.
 
   bool Has(FunctionTrait trait) const { return (traits & trait) != 0; }
   bool waits() const { return std::holds_alternative<WaitingBody>(body); }
@@ -220,7 +221,7 @@ std::string QualifiedName(const Function& function);
 // set-returning functions, or all none of these.
 struct Overloads {
   std::string name;  // For error messages.
-  absl::Span<const Function* const> functions;
+  std::vector<const Function*> functions;
 
   bool are_aggregates() const { return !functions.empty() && functions[0]->is_aggregate(); }
   bool are_windows() const { return !functions.empty() && functions[0]->is_window(); }

@@ -5,6 +5,7 @@
 #include "runtime/check.h"
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/evaluate.h"
 
@@ -21,6 +22,13 @@ bool IsRareOverload(const Function& function) {
                              [](const Type& type) { return type.array && type.id > TypeId::kOid; });
 }
 
+// No schema can have this name.
+constexpr absl::string_view kExtensionsKey = "pg_extension";
+
+bool NeedsItsExtension(const Function& function) {
+  return !function.extension.empty() && !FindKnownExtension(function.extension)->always_present;
+}
+
 std::vector<FunctionTable> CoreTables() {
   return {
       {"Strings", TextFunctions()},
@@ -34,7 +42,11 @@ std::vector<FunctionTable> CoreTables() {
       {"Ranges", RangeFunctions()},
       {"Network addresses", NetworkFunctions()},
       {"Bits and bytes", BitFunctions()},
-      {"UUIDs and digests", ExtensionFunctions()},
+      {.subject = "UUIDs and digests", .entries = UuidFunctions(), .extension = "uuid-ossp"},
+      {.subject = "UUIDs and digests", .entries = DigestFunctions(), .extension = "pgcrypto"},
+      {.subject = "Extension citext", .entries = CitextFunctions(), .extension = "citext"},
+      {.subject = "Extension citext", .entries = CitextAggregates(), .extension = "citext"},
+      {.subject = "Extension hstore", .entries = HstoreFunctions(), .extension = "hstore"},
       {"Regular expressions", RegexFunctions()},
       {"Numbers", NumberFunctions()},
       {"Dates and times", TimeFunctions()},
@@ -75,6 +87,8 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
     for (const FunctionEntry& entry : table.entries) {
       for (Function& function : FunctionsOf(entry)) {
         function.schema = table.schema;
+        function.extension = table.extension;
+        if (NeedsItsExtension(function)) function.traits |= kSinceLevel2;
         own_.push_back(std::move(function));
       }
     }
@@ -90,6 +104,8 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
 void FunctionLibrary::Add(const Function* function) {
   if (function->oid != 0) numbered_.push_back(function);
   if (function->is_operator) operators_.push_back(function);
+  if (!function->extension.empty()) by_name_[{kExtensionsKey, function->name}].push_back(function);
+  if (NeedsItsExtension(*function) && function->comparison == Comparison::kNone) return;
   by_name_[{function->is_operator ? "" : function->schema, function->name}].push_back(function);
 }
 
@@ -101,6 +117,10 @@ FunctionLibrary::List FunctionLibrary::Named(absl::string_view schema,
 
 FunctionLibrary::List FunctionLibrary::Operators(absl::string_view name) const {
   return Named("", name);
+}
+
+FunctionLibrary::List FunctionLibrary::OfExtensions(absl::string_view name) const {
+  return Named(kExtensionsKey, name);
 }
 
 const Function* FunctionLibrary::Find(int64_t oid) const {
@@ -123,6 +143,41 @@ const FunctionLibrary& LibraryOf(const Catalog* catalog) {
 
 const FunctionLibrary& LibraryOf(const Evaluation& in) {
   return LibraryOf(in.session == nullptr ? nullptr : &in.session->catalog());
+}
+
+absl::string_view SchemaOf(const Catalog& catalog, const Function& function) {
+  for (const Type& type : function.arguments) {
+    if (SchemaOfMember(catalog, ExtensionOf(type.id)).empty()) return "";
+  }
+  return function.extension.empty() ? function.schema : SchemaOfMember(catalog, function.extension);
+}
+
+void AddExtensionFunctions(const Catalog& catalog, absl::string_view schema, absl::string_view name,
+                           std::vector<const Function*>* functions) {
+  for (const Function* const function : LibraryOf(&catalog).OfExtensions(name)) {
+    if (std::ranges::count(*functions, function) > 0) continue;
+    if (schema == "pg_catalog" ? CreatedExtension(catalog, function->extension) != nullptr
+                               : HasExtensionIn(catalog, function->extension, schema))
+      functions->push_back(function);
+  }
+}
+
+absl::string_view ExtensionOfCall(const Catalog& catalog, absl::string_view name,
+                                  absl::Span<const Type> arguments) {
+  const FunctionLibrary& library = LibraryOf(&catalog);
+  const auto takes = [](const Type& taken, const Type& given) {
+    return given.id == TypeId::kUnknown || (taken.id == given.id && taken.array == given.array);
+  };
+  const auto is_typed = [](const Type& type) { return type.id != TypeId::kUnknown; };
+  // Without a type, an argument says nothing against an overload of pg_catalog.
+  const bool shares_name =
+      !library.Named("pg_catalog", name).empty() || !library.Operators(name).empty();
+  for (const Function* const function : library.OfExtensions(name)) {
+    if (!NeedsItsExtension(*function)) return function->extension;
+    if (shares_name && std::ranges::none_of(arguments, is_typed)) continue;
+    if (std::ranges::equal(function->arguments, arguments, takes)) return function->extension;
+  }
+  return "";
 }
 
 }  // namespace sql

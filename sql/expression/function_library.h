@@ -32,6 +32,9 @@ class FunctionLibrary {
 
   List Named(absl::string_view schema, absl::string_view name) const;
   List Operators(absl::string_view name) const;
+  // The functions or operators of all extensions. The two lists above have only those that need no
+  // CREATE EXTENSION, and the comparisons, which need an operand of the extension's type.
+  List OfExtensions(absl::string_view name) const;
   // Returns null if no function has this OID.
   const Function* Find(int64_t oid) const;
 
@@ -47,7 +50,7 @@ class FunctionLibrary {
   std::vector<Function> own_;
   std::vector<const Function*> numbered_;
   std::vector<const Function*> operators_;
-  // By schema and name. Operators have an empty schema here.
+  // By schema and name. Operators have an empty schema here, and extensions a reserved one.
   absl::flat_hash_map<std::pair<absl::string_view, absl::string_view>, std::vector<const Function*>>
       by_name_;
 };
@@ -57,6 +60,17 @@ const FunctionLibrary& CoreFunctions();
 // These return CoreFunctions() if there is no catalog or no session.
 const FunctionLibrary& LibraryOf(const Catalog* catalog);
 const FunctionLibrary& LibraryOf(const Evaluation& in);
+
+// Returns the schema in which the catalog's database has a built-in function or operator. It is
+// empty if the database lacks an extension that brings the function or one of its types.
+absl::string_view SchemaOf(const Catalog& catalog, const Function& function);
+// Appends the functions or operators of this name that extensions have brought to `schema`. An
+// empty schema means the lookup path, and pg_catalog means any schema.
+void AddExtensionFunctions(const Catalog& catalog, absl::string_view schema, absl::string_view name,
+                           std::vector<const Function*>* functions);
+// Returns the extension of the function or operator that a resolved tree calls, or an empty name.
+absl::string_view ExtensionOfCall(const Catalog& catalog, absl::string_view name,
+                                  absl::Span<const Type> arguments);
 
 }  // namespace sql
 

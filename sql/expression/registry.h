@@ -37,6 +37,8 @@ struct FunctionTable {
   absl::string_view subject;  // A heading in the manual. Several tables may share one.
   FunctionEntries entries;
   absl::string_view schema = "pg_catalog";
+  // If set, the functions exist only after CREATE EXTENSION (sql/catalog/extensions.h).
+  absl::string_view extension = {};
 };
 
 FunctionEntries TextFunctions();
@@ -52,7 +54,11 @@ FunctionEntries EnumFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();
 FunctionEntries BitFunctions();
-FunctionEntries ExtensionFunctions();
+FunctionEntries UuidFunctions();
+FunctionEntries DigestFunctions();
+FunctionEntries CitextFunctions();
+FunctionEntries CitextAggregates();
+FunctionEntries HstoreFunctions();
 FunctionEntries MomentTextFunctions();
 FunctionEntries MomentReadingFunctions();
 FunctionEntries NumberTextFunctions();

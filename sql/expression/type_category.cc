@@ -30,6 +30,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kVarchar:
     case TypeId::kBpchar:
     case TypeId::kName:
+    case TypeId::kCitext:
       return TypeCategory::kString;
     case TypeId::kDate:
     case TypeId::kTime:
@@ -47,6 +48,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kMacaddr:
     case TypeId::kTsvector:
     case TypeId::kTsquery:
+    case TypeId::kHstore:
       return TypeCategory::kUserDefined;
     case TypeId::kChar:
       return TypeCategory::kInternal;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
+#include "sql/catalog/extensions.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
 
@@ -81,19 +82,19 @@ size_t FirstUntypedArgument(const std::string& function) {
   return takes_any ? 0 : SIZE_MAX;
 }
 
-std::string FunctionName(const PrintOptions& options, const syntax::Name& written) {
+std::string FunctionName(const PrintOptions& options, const syntax::FunctionCall& call) {
+  const syntax::Name& written = call.name;
   const std::string& name = written.back();
   const std::string schema = written.size() > 1 ? written[written.size() - 2] : "";
   if (schema == "isochron" || schema == "information_schema") return QuoteQualified(schema, name);
-  // The functions of extensions are built in here, but PostgreSQL needs their schema in a dump.
-  const Catalog& catalog = *options.catalog;
-  const bool is_crypto = name == "digest" || name == "hmac";
-  const auto* const extension = name.starts_with("uuid_") ? catalog.FindExtension("uuid-ossp")
-                                : is_crypto               ? catalog.FindExtension("pgcrypto")
-                                                          : nullptr;
-  const bool visible = options.portable || extension == nullptr ||
-                       std::ranges::count(catalog.lookup_path(), extension->schema) > 0;
-  return visible ? QuoteIdentifier(name) : QuoteQualified(extension->schema, name);
+  if (options.extension_of == nullptr) return QuoteIdentifier(name);
+  std::vector<Type> types;
+  types.reserve(call.arguments.size());
+  for (const syntax::ExpressionPtr& argument : call.arguments) types.push_back(argument->type);
+  const absl::string_view extension = options.extension_of(*options.catalog, name, types);
+  // PostgreSQL needs the schema in a dump even where pg_catalog has the function here.
+  const bool bare = options.portable && SchemaOfMember(*options.catalog, extension) == "pg_catalog";
+  return (bare ? "" : SchemaPrefix(*options.catalog, extension)) + QuoteIdentifier(name);
 }
 
 std::string PrintArguments(Printer* printer, const syntax::FunctionCall& call, const Type& result) {
@@ -178,7 +179,7 @@ Piece PrintCall(Printer* printer, const syntax::FunctionCall& call, const Type& 
   if (std::optional<std::string> text = WithKeywords(printer, call))
     return {*std::move(text), Shape::kCall};
   std::string text =
-      absl::StrCat(FunctionName(printer->options, call.name), "(", call.distinct ? "DISTINCT " : "",
+      absl::StrCat(FunctionName(printer->options, call), "(", call.distinct ? "DISTINCT " : "",
                    PrintArguments(printer, call, type));
   if (!call.order_by.empty()) text += " ORDER BY " + PrintOrder(printer, call.order_by);
   text += ")";

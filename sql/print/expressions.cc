@@ -164,9 +164,9 @@ Piece NodePrinter::Pairwise(std::vector<Piece> left, const std::string& name,
 
 Piece NodePrinter::operator()(const syntax::Operator& node) const {
   if (node.left == nullptr) {
-    return join_.Operation(
-        absl::StrCat(node.name, " ", join_.Operand(Shown(*node.right), Shape::kTest)),
-        Shape::kTest);
+    return join_.Operation(absl::StrCat(join_.OperatorName(node.name, {node.right->type}), " ",
+                                        join_.Operand(Shown(*node.right), Shape::kTest)),
+                           Shape::kTest);
   }
   const auto* const row = NodeOf<syntax::RowOf>(*node.left);
   const auto* const other = NodeOf<syntax::RowOf>(*node.right);
@@ -205,8 +205,11 @@ Piece NodePrinter::operator()(const syntax::DistinctFrom& node) const {
 Piece NodePrinter::Quantified(Piece left, const std::string& name, bool all, Piece array,
                               const std::string& label) const {
   DropWidening(name, &left, &array);
+  const std::string shown = join_.OperatorName(
+      name,
+      {left.converted.value_or(left.type), ElementTypeOf(array.converted.value_or(array.type))});
   return join_.Operation(
-      absl::StrCat(join_.Operand(join_.Shown(std::move(left)), Shape::kLoose), " ", name,
+      absl::StrCat(join_.Operand(join_.Shown(std::move(left)), Shape::kLoose), " ", shown,
                    all ? " ALL (" : " ANY (",
                    join_.Operand(join_.Shown(std::move(array)), Shape::kLoose), label, ")"),
       Shape::kLoose);
@@ -381,10 +384,14 @@ Piece NodePrinter::operator()(const syntax::Subquery& node) const {
   const bool binds_weakly =
       !fields.empty() && fields[0].shape >= Shape::kTest && fields[0].type == kBooleanType;
   const bool enclosed = fields.size() > 1 || (binds_weakly && printer_->options.pretty);
+  const Type compared = fields.empty() ? Type() : fields[0].converted.value_or(fields[0].type);
+  const std::string name = fields.size() == 1
+                               ? join_.OperatorName(node.operator_name, {compared, compared})
+                               : node.operator_name;
   const std::string left = List(std::move(fields));
-  const std::string how = node.kind == Kind::kAll     ? node.operator_name + " ALL"
-                          : node.operator_name == "=" ? "IN"
-                                                      : node.operator_name + " ANY";
+  const std::string how = node.kind == Kind::kAll ? name + " ALL"
+                          : name == "="           ? "IN"
+                                                  : name + " ANY";
   return {absl::StrCat("(", enclosed ? Parenthesized(left) : left, " ", how, " ", query, ")"),
           Shape::kTest};
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/syntax/keywords.h"
 #include "sql/types/type_definition.h"
 
@@ -38,6 +39,8 @@ std::string QuoteQualified(absl::string_view schema, absl::string_view name) {
 }
 
 bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
+  if (const absl::string_view extension = ExtensionOf(type); !extension.empty())
+    return HasExtensionIn(catalog, extension, "");
   if (!type.definition || type.definition->oid == 0) return true;
   const TypeDefinition& defined = *type.definition;
   if (FindType(defined.name)) return defined.schema == "pg_catalog";
@@ -45,8 +48,15 @@ bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
   return found != nullptr && found->schema == defined.schema;
 }
 
+std::string SchemaPrefix(const Catalog& catalog, absl::string_view extension) {
+  const ExtensionDefinition* const created = CreatedExtension(catalog, extension);
+  if (created == nullptr || HasExtensionIn(catalog, extension, "")) return "";
+  return QuoteIdentifier(created->schema) + ".";
+}
+
 std::string ShownName(const Catalog& catalog, const Type& type) {
-  if (!type.definition || type.definition->oid == 0) return TypeName(type);
+  if (!type.definition || type.definition->oid == 0)
+    return SchemaPrefix(catalog, ExtensionOf(type)) + TypeName(type);
   const TypeDefinition& defined = *type.definition;
   return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
                                                     : QuoteQualified(defined.schema, defined.name),

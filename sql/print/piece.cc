@@ -128,14 +128,24 @@ Piece Joiner::Operation(std::string text, Shape shape) const {
   return {options_.pretty ? std::move(text) : Parenthesized(text), shape, kBooleanType};
 }
 
+std::string Joiner::OperatorName(absl::string_view name, absl::Span<const Type> operands) const {
+  if (options_.portable || options_.extension_of == nullptr) return std::string(name);
+  const Catalog& catalog = *options_.catalog;
+  const std::string prefix = SchemaPrefix(catalog, options_.extension_of(catalog, name, operands));
+  return prefix.empty() ? std::string(name) : absl::StrCat("OPERATOR(", prefix, name, ")");
+}
+
 Piece Joiner::Binary(Piece left, absl::string_view name, Piece right) const {
   DropWidening(name == "IS DISTINCT FROM" ? "=" : name, &left, &right);
   const Shape shape = name == "+" || name == "-"                  ? Shape::kSum
                       : name == "*" || name == "/" || name == "%" ? Shape::kProduct
                                                                   : Shape::kTest;
-  return Operation(absl::StrCat(Operand(Shown(std::move(left)), shape), " ", name, " ",
-                                Operand(Shown(std::move(right)), shape, /*is_first=*/false)),
-                   shape);
+  left = Shown(std::move(left));
+  right = Shown(std::move(right));
+  return Operation(
+      absl::StrCat(Operand(left, shape), " ", OperatorName(name, {left.type, right.type}), " ",
+                   Operand(right, shape, /*is_first=*/false)),
+      shape);
 }
 
 Piece Joiner::Negation(const Piece& term) const {

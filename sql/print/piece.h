@@ -58,6 +58,8 @@ class Joiner {
   std::string Operand(const Piece& piece, Shape parent, bool is_first = true) const;
   // Returns an operation, in parentheses unless the output is pretty.
   Piece Operation(std::string text, Shape shape) const;
+  // Returns the name of an operator, as OPERATOR(schema.name) if the search path does not find it.
+  std::string OperatorName(absl::string_view name, absl::Span<const Type> operands) const;
   Piece Binary(Piece left, absl::string_view name, Piece right) const;
   Piece Negation(const Piece& term) const;
   // Joins the terms with AND or OR. A single term is returned as it is.

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "sql/catalog/catalog.h"
 #include "sql/syntax/resolved.h"
 #include "sql/types/format.h"
@@ -26,6 +28,9 @@ struct PrintOptions {
   bool portable = false;
   // The type to which the value of the expression is assigned, if any.
   const Type* assigned_to = nullptr;
+  // Returns the extension of the function or operator for these argument types, or an empty name.
+  absl::string_view (*extension_of)(const Catalog& catalog, absl::string_view name,
+                                    absl::Span<const Type> arguments) = nullptr;
 };
 
 std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options);

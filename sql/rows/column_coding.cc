@@ -307,6 +307,8 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     case TypeId::kVarbit:
     case TypeId::kTsvector:
     case TypeId::kTsquery:
+    case TypeId::kCitext:
+    case TypeId::kHstore:
       return bytes(TextOf(type, value.text()));
     case TypeId::kInterval:
       return bytes(EncodeInterval(value.interval()));

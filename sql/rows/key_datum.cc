@@ -10,6 +10,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/rows/nested_key.h"
+#include "sql/types/citext.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
@@ -32,6 +33,7 @@ enum class KeyForm : uint8_t {
   kNumeric,
   kText,
   kBlankPadded,
+  kFolded,
   kUuid,
   kInterval,
   kEnum,
@@ -81,6 +83,10 @@ KeyForm FormOf(const Type& type) {
       return KeyForm::kText;
     case TypeId::kBpchar:
       return KeyForm::kBlankPadded;
+    case TypeId::kCitext:
+      return KeyForm::kFolded;
+    case TypeId::kHstore:
+      return KeyForm::kNested;
     case TypeId::kUuid:
       return KeyForm::kUuid;
     case TypeId::kInterval:
@@ -219,6 +225,9 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
     case KeyForm::kBlankPadded:
       key->AppendText(WithoutBlanks(value.text()), ordering);
       return;
+    case KeyForm::kFolded:
+      key->AppendText(FoldCitext(value.text()), ordering);
+      return;
     case KeyForm::kUuid:
       key->AppendUuid(value.uuid(), ordering);
       return;
@@ -254,6 +263,7 @@ absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* 
       return FromNumeric(type, *value);
     }
     case KeyForm::kText:
+    case KeyForm::kFolded:
       return DatumOf(key->ReadText(ordering));
     case KeyForm::kBlankPadded: {
       ASSIGN_OR_RETURN(std::optional<std::string> value, key->ReadText(ordering));
@@ -298,6 +308,8 @@ bool KeyHasAll(const Type& type, const Datum& value) {
       return value.interval() == Interval{.days = static_cast<int32_t>(normal.days),
                                           .microseconds = normal.microseconds};
     }
+    case KeyForm::kFolded:
+      return FoldCitext(value.text()) == value.text();
     case KeyForm::kNested:
       return false;
     default:

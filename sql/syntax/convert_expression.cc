@@ -44,13 +44,11 @@ ExpressionPtr FromColumn(const PgQuery__ColumnRef& column, Conversion* conversio
   return MakeExpression(ColumnName{std::move(name)}, position);
 }
 
-// Returns an operator's name without the schema that OPERATOR(pg_catalog.+) adds.
-absl::StatusOr<std::string> OperatorName(PgNodes nodes, int position) {
-  std::vector<std::string> name = ToStrings(nodes);
-  if (name.size() > 1 && name.front() != "pg_catalog") {
-    return NotSupported(absl::StrCat("an operator of schema ", name.front()), position);
-  }
-  return name.back();
+// Returns "+" for OPERATOR(pg_catalog.+). Any other schema stays before the name: "public.+".
+std::string OperatorName(PgNodes nodes) {
+  const std::vector<std::string> name = ToStrings(nodes);
+  if (name.size() == 1 || name[name.size() - 2] == "pg_catalog") return name.back();
+  return absl::StrCat(name[name.size() - 2], ".", name.back());
 }
 
 // The operand and the two bounds of a BETWEEN. Each use after the first converts the part again.
@@ -115,7 +113,7 @@ Converted FromOperator(const PgQuery__AExpr& written, Conversion* conversion) {
   if (written.kind >= PG_QUERY__A__EXPR__KIND__AEXPR_BETWEEN) {
     return FromBetween(written, conversion);
   }
-  ASSIGN_OR_RETURN(std::string name, OperatorName(List(written.n_name, written.name), position));
+  std::string name = OperatorName(List(written.n_name, written.name));
   ASSIGN_OR_RETURN(ExpressionPtr left, ToExpression(written.lexpr, conversion));
   if (written.kind == PG_QUERY__A__EXPR__KIND__AEXPR_IN) {
     const PgQuery__List& list = *written.rexpr->list;
@@ -229,8 +227,7 @@ Converted FromSubquery(const PgQuery__SubLink& written, Conversion* conversion) 
   if (result.kind == Subquery::Kind::kAny || result.kind == Subquery::Kind::kAll) {
     result.operator_name = "=";  // IN means = ANY.
     if (written.n_oper_name > 0) {
-      ASSIGN_OR_RETURN(result.operator_name,
-                       OperatorName(List(written.n_oper_name, written.oper_name), position));
+      result.operator_name = OperatorName(List(written.n_oper_name, written.oper_name));
     }
   }
   ASSIGN_OR_RETURN(result.select, ToSelect(written.subselect, "an expression", conversion));

@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "sql/types/array_shape.h"
+#include "sql/types/citext.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
@@ -129,6 +130,8 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kVarbit:
     case TypeId::kTsvector:
     case TypeId::kTsquery:
+    case TypeId::kCitext:
+    case TypeId::kHstore:
     case TypeId::kVoid:
       return Datum::Kind::kText;
     case TypeId::kRecord:
@@ -295,6 +298,9 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
       return &a.text() == &b.text() ? 0 : a.text().compare(b.text());
     case TypeId::kTsquery:
       return search::SortKeyOfTsquery(a).compare(search::SortKeyOfTsquery(b));
+    case TypeId::kCitext:
+      return CompareCitext(a.text(), b.text());
+    case TypeId::kHstore:
     case TypeId::kJsonb:
       return a.Shares(b) ? 0 : CompareJsonb(Jsonb(a.text()), Jsonb(b.text()));
     case TypeId::kEnum:
@@ -351,6 +357,9 @@ size_t HashOfContent(const Type& type, const Datum& value) {
       return HashOfText(value.text());
     case TypeId::kTsquery:
       return HashOfText(search::SortKeyOfTsquery(value));
+    case TypeId::kCitext:
+      return HashOfText(FoldCitext(value.text()));
+    case TypeId::kHstore:
     case TypeId::kJsonb:
       return Mix(HashJsonb(Jsonb(value.text())));
     case TypeId::kEnum:

@@ -15,6 +15,7 @@
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/error.h"
+#include "sql/types/hstore.h"
 #include "sql/types/interval.h"
 #include "sql/types/interval_style.h"
 #include "sql/types/json/json_text.h"
@@ -157,6 +158,8 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
       return AppendUuid(value.uuid(), out);
     case TypeId::kJsonb:
       return absl::StrAppend(out, JsonbText(Jsonb(value.text())));
+    case TypeId::kHstore:
+      return AppendHstoreText(Jsonb(value.text()), out);
     case TypeId::kEnum:
       return absl::StrAppend(out, EnumNameOf(value));
     case TypeId::kInet:
@@ -206,7 +209,10 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kBpchar:
     case TypeId::kName:
     case TypeId::kChar:
+    case TypeId::kCitext:
       return StringFromText(type, text);
+    case TypeId::kHstore:
+      return ParseHstore(text);
     case TypeId::kBytea:
       return Wrap(ParseBytea(text));
     case TypeId::kDate:

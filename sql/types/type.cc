@@ -17,6 +17,7 @@ struct TypeFacts {
   uint32_t oid;
   uint32_t array_oid;  // 0 if the type has no array type.
   int16_t length;
+  absl::string_view extension = {};
 };
 
 // In the order of TypeId.
@@ -70,6 +71,8 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kTsquery, "tsquery", "tsquery", 3615, 3645, -1},
     {TypeId::kRegconfig, "regconfig", "regconfig", 3734, 3735, 4},
     {TypeId::kRegdictionary, "regdictionary", "regdictionary", 3769, 3770, 4},
+    {TypeId::kCitext, "citext", "citext", 14'900, 14'901, -1, "citext"},
+    {TypeId::kHstore, "hstore", "hstore", 14'902, 14'903, -1, "hstore"},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -142,7 +145,7 @@ absl::string_view ShortTypeName(TypeId id) { return FactsOf(id).short_name; }
 
 std::optional<TypeId> FindType(absl::string_view name) {
   for (const TypeFacts& facts : kTypes) {
-    if (facts.id == TypeId::kEnum) continue;
+    if (facts.id == TypeId::kEnum || !facts.extension.empty()) continue;
     if (facts.short_name == name || facts.name == name) return facts.id;
   }
   for (const Alias& alias : kAliases) {
@@ -150,6 +153,15 @@ std::optional<TypeId> FindType(absl::string_view name) {
   }
   return std::nullopt;
 }
+
+std::optional<TypeId> FindExtensionType(absl::string_view name) {
+  for (const TypeFacts& facts : kTypes) {
+    if (!facts.extension.empty() && facts.name == name) return facts.id;
+  }
+  return std::nullopt;
+}
+
+absl::string_view ExtensionOf(TypeId id) { return FactsOf(id).extension; }
 
 bool IsInteger(TypeId id) {
   return id == TypeId::kSmallint || id == TypeId::kInteger || id == TypeId::kBigint;

@@ -69,9 +69,11 @@ enum class TypeId : uint8_t {
   kTsquery,
   kRegconfig,
   kRegdictionary,
+  kCitext,  // The types of extensions (ExtensionOf()).
+  kHstore,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kRegdictionary;
+inline constexpr TypeId kLastTypeId = TypeId::kHstore;
 constexpr bool IsOfLevel2(TypeId id) { return id >= TypeId::kRegrole; }
 
 struct TypeDefinition;  // Defined in type_definition.h.
@@ -175,6 +177,10 @@ std::string TypeName(const Type& type);
 absl::string_view ShortTypeName(TypeId id);
 // Looks up a type by any of its lower-case names, without a modifier: "int4", "integer", "int".
 std::optional<TypeId> FindType(absl::string_view name);
+// The type of an extension has a name only after CREATE EXTENSION, so FindType() does not know it.
+std::optional<TypeId> FindExtensionType(absl::string_view name);
+// Returns the extension that brings the type, or an empty name for a type of pg_catalog.
+absl::string_view ExtensionOf(TypeId id);
 
 bool IsInteger(TypeId id);     // True for smallint, integer and bigint.
 bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.

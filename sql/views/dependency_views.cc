@@ -2,6 +2,7 @@
 // the sequence of a column.
 #include <string>
 
+#include "sql/catalog/extensions.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/views/catalog_rows.h"
@@ -52,6 +53,24 @@ class DependencyRows {
       Add(AddressOf(object), AddressOf(*schema), kNormal);
   }
 
+  // pg_dump leaves out the members of an extension.
+  void AddMember(const ObjectAddress& member, absl::string_view extension) {
+    const Object* const created = CreatedExtension(catalog_, extension);
+    if (created != nullptr && !FindKnownExtension(extension)->always_present)
+      Add(member, AddressOf(*created), kMember);
+  }
+
+  void AddMembers() {
+    for (const TypeId id : ElementTypes()) {
+      AddMember({ObjectClass::kType, OidOf(Type{id})}, ExtensionOf(id));
+      AddMember({ObjectClass::kType, OidOf(Type{id, /*array=*/true})}, ExtensionOf(id));
+    }
+    for (const Function* const function : LibraryOf(&catalog_).numbered())
+      AddMember({ObjectClass::kFunction, function->oid}, function->extension);
+    for (uint32_t oid = kFirstOperator; const Function* const each : CoreFunctions().operators())
+      AddMember({ObjectClass::kOperator, oid++}, each->extension);
+  }
+
   void AddObject(const Table& object) {
     const ObjectAddress self = AddressOf(object);
     AddSchemaOf(object);
@@ -65,7 +84,7 @@ class DependencyRows {
     if (object.kind == Table::Kind::kDomain)
       AddUses(self, object, object.columns.front().default_value);
     for (const Column& column : object.columns) {
-      if (column.hidden || !column.type.definition) continue;
+      if (column.hidden || (!column.type.definition && ExtensionOf(column.type).empty())) continue;
       Add(object.is_relation() ? AddressOf(object.id, column.id) : self,
           {ObjectClass::kType, OidOf(column.type)}, kNormal);
     }
@@ -122,6 +141,7 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
     if (function->schema == "isochron")
       dependencies.Add({ObjectClass::kFunction, function->oid}, isochron, kMember);
   }
+  dependencies.AddMembers();
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);

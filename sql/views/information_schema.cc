@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_text.h"
@@ -157,9 +158,12 @@ Datum IdentityGeneration(const Column& column) {
 // Sets the columns that the views columns, domains and element_types have in common.
 void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows) {
   const Measures measures = MeasuresOf(type);
-  rows->Amend({{"data_type", Text(type.array        ? "ARRAY"
-                                  : type.definition ? "USER-DEFINED"
-                                                    : TypeName({type.id}))},
+  const bool is_named = type.definition && type.definition->oid != 0;
+  const absl::string_view schema =
+      is_named ? type.definition->schema : SchemaOfMember(session.catalog(), ExtensionOf(type));
+  rows->Amend({{"data_type", Text(type.array                               ? "ARRAY"
+                                  : is_named || !ExtensionOf(type).empty() ? "USER-DEFINED"
+                                                                           : TypeName({type.id}))},
                {"character_maximum_length", measures.characters},
                {"character_octet_length", measures.bytes},
                {"numeric_precision", measures.precision},
@@ -167,7 +171,7 @@ void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows
                {"numeric_scale", measures.scale},
                {"datetime_precision", measures.second_digits},
                {"udt_catalog", Text(session.database())},
-               {"udt_schema", Text(type.definition ? type.definition->schema : "pg_catalog")},
+               {"udt_schema", Text(schema)},
                {"udt_name", Text(InternalNameOf(type))}});
 }
 
@@ -273,12 +277,14 @@ void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
 
 void FillRoutines(const SessionFacts& session, ViewRows* rows) {
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
+    const absl::string_view schema = SchemaOf(session.catalog(), *function);
+    if (schema.empty()) continue;
     const bool is_plain = !function->is_aggregate() && !function->is_window();
     rows->Add({{"specific_catalog", Text(session.database())},
-               {"specific_schema", Text(function->schema)},
+               {"specific_schema", Text(schema)},
                {"specific_name", Text(absl::StrCat(function->name, "_", function->oid))},
                {"routine_catalog", Text(session.database())},
-               {"routine_schema", Text(function->schema)},
+               {"routine_schema", Text(schema)},
                {"routine_name", Text(function->name)},
                {"routine_type", is_plain ? Datum("FUNCTION") : Datum()},
                {"data_type", Text(function->result.array ? "ARRAY" : TypeName(function->result))},
@@ -290,9 +296,11 @@ void FillRoutines(const SessionFacts& session, ViewRows* rows) {
 
 void FillParameters(const SessionFacts& session, ViewRows* rows) {
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
+    const absl::string_view schema = SchemaOf(session.catalog(), *function);
+    if (schema.empty()) continue;
     for (int64_t position = 0; const Type& type : function->arguments) {
       rows->Add({{"specific_catalog", Text(session.database())},
-                 {"specific_schema", Text(function->schema)},
+                 {"specific_schema", Text(schema)},
                  {"specific_name", Text(absl::StrCat(function->name, "_", function->oid))},
                  {"ordinal_position", Number(++position)},
                  {"parameter_mode", Datum("IN")}});

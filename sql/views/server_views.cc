@@ -2,6 +2,7 @@
 #include <optional>
 #include <string>
 
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
 #include "sql/types/zone_list.h"
 #include "sql/views/catalog_rows.h"
@@ -48,20 +49,19 @@ void FillExtension(const SessionFacts& session, ViewRows* rows) {
                {"extname", Text(object->name)},
                {"extowner", OwnerOidOf(session, *object)},
                {"extnamespace", SchemaOidOf(session, *object)},
+               {"extrelocatable", Datum(object->name != "plpgsql")},
                {"extversion", Text(object->version)}});
   }
 }
 
 void FillAvailableExtensions(const SessionFacts& session, ViewRows* rows) {
-  const auto add = [&](const char* name, const char* version, const char* comment) {
-    const ExtensionDefinition* const installed = session.catalog().FindExtension(name);
-    rows->Add({{"name", Datum(name)},
-               {"default_version", Datum(version)},
+  for (const Extension& known : KnownExtensions()) {
+    const ExtensionDefinition* const installed = CreatedExtension(session.catalog(), known.name);
+    rows->Add({{"name", Text(known.name)},
+               {"default_version", Datum(known.version)},
                {"installed_version", installed != nullptr ? Text(installed->version) : Datum()},
-               {"comment", Datum(comment)}});
-  };
-  add("pgcrypto", "1.3", "digests and random UUIDs");
-  add("uuid-ossp", "1.1", "functions that generate UUIDs");
+               {"comment", Datum(known.comment)}});
+  }
 }
 
 void FillTablespace(const SessionFacts&, ViewRows* rows) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/casts/casts.h"
@@ -87,6 +88,8 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kDateRange, {"R", false, 3834}},
     {TypeId::kTsRange, {"R", false, 3834}},
     {TypeId::kTstzRange, {"R", false, 3834}},
+    {TypeId::kCitext, {"S", false, 46}},
+    {TypeId::kHstore, {"U", false, 0}},
 };
 
 // The operator classes that an index can name. Each type also has a default class.
@@ -225,11 +228,16 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
   };
   for (const TypeRow& row : kTypes) {
     const std::string name(ShortTypeName(row.id));
-    if (wanted(OidOf(Type{row.id}), name)) AddType({row.id}, name, row.use, rows);
-    const Type array{row.id, /*array=*/true};
-    const char* const category = IsPseudo(row.id) ? "P" : "A";
-    if (OidOf(array) != 0 && wanted(OidOf(array), "_" + name))
-      AddType(array, "_" + name, {category, false, kArrayInput}, rows);
+    const absl::string_view extension = ExtensionOf(row.id);
+    const Object* const created = CreatedExtension(session.catalog(), extension);
+    const auto add = [&](const Type& type, const std::string& type_name, const TypeUse& use) {
+      if (OidOf(type) == 0 || !wanted(OidOf(type), type_name)) return;
+      AddType(type, type_name, use, rows);
+      if (created != nullptr) rows->Amend({{"typnamespace", SchemaOidOf(session, *created)}});
+    };
+    if (!extension.empty() && created == nullptr) continue;
+    add({row.id}, name, row.use);
+    add({row.id, /*array=*/true}, "_" + name, {IsPseudo(row.id) ? "P" : "A", false, kArrayInput});
   }
   if (wanted(OidOf(kInt2VectorType), "int2vector"))
     AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
@@ -288,6 +296,7 @@ void FillOperatorClasses(const SessionFacts&, ViewRows* rows) {
                {"opcdefault", Datum(oid < kFirstNamedClass)}});
   };
   for (const TypeRow& row : kTypes) {
+    if (!ExtensionOf(row.id).empty()) continue;
     if (IsPseudo(row.id) || row.id == TypeId::kVarchar || !IsComparable({row.id})) continue;
     add(InternalNameOf({row.id}) + "_ops", {row.id});
   }
@@ -311,8 +320,14 @@ const char* VolatilityOf(const Function* function) {
   return function->volatility == Volatility::kStable ? "s" : "v";
 }
 
+const Object* SchemaObjectOf(const Catalog& catalog, const Function& function) {
+  return catalog.FindSchema(std::string(SchemaOf(catalog, function)));
+}
+
 void FillProc(const SessionFacts& session, ViewRows* rows) {
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
+    const Object* const schema = SchemaObjectOf(session.catalog(), *function);
+    if (schema == nullptr) continue;
     std::vector<int64_t> types;
     for (const Type& type : function->arguments) types.push_back(DeclaredTypeOid(*function, type));
     Array names;
@@ -320,7 +335,7 @@ void FillProc(const SessionFacts& session, ViewRows* rows) {
       names.elements.emplace_back(parameter.name);
     rows->Add({{"oid", Number(function->oid)},
                {"proname", Text(function->name)},
-               {"pronamespace", Number(OidOfSchema(function->schema))},
+               {"pronamespace", Number(OidOf(*schema))},
                {"proowner", Number(kOwnerOid)},
                {"prolang", Number(kInternalLanguage)},
                {"procost", Datum(1.0)},
@@ -339,19 +354,18 @@ void FillProc(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-// Operators and casts have no fixed oids, so they are numbered consecutively.
-constexpr int64_t kFirstOperator = 10'000;
-
-void FillOperator(const SessionFacts&, ViewRows* rows) {
-  int64_t number = 0;
+void FillOperator(const SessionFacts& session, ViewRows* rows) {
+  int64_t oid = kFirstOperator - 1;
   for (const Function* const listed : CoreFunctions().operators()) {
     const Function& function = *listed;
+    const Object* const schema = SchemaObjectOf(session.catalog(), function);
+    ++oid;
     // PostgreSQL does not treat subscripting as an operator.
-    if (function.name == "[]") continue;
+    if (function.name == "[]" || schema == nullptr) continue;
     const bool is_prefix = function.arguments.size() == 1;
-    rows->Add({{"oid", Number(kFirstOperator + number++)},
+    rows->Add({{"oid", Number(oid)},
                {"oprname", Text(function.name)},
-               {"oprnamespace", Number(OidOfSchema("pg_catalog"))},
+               {"oprnamespace", Number(OidOf(*schema))},
                {"oprowner", Number(kOwnerOid)},
                {"oprkind", Datum(is_prefix ? "l" : "b")},
                {"oprleft", Number(is_prefix ? 0 : OidOf(function.arguments.front()))},
@@ -372,12 +386,16 @@ const char* ContextOf(CastContext context) {
   return "e";
 }
 
-void FillCast(const SessionFacts&, ViewRows* rows) {
+void FillCast(const SessionFacts& session, ViewRows* rows) {
+  const auto is_absent = [&session](TypeId id) {
+    return SchemaOfMember(session.catalog(), ExtensionOf(id)).empty();
+  };
   int64_t number = 0;
   for (const TypeId from : ElementTypes()) {
     for (const TypeId to : ElementTypes()) {
       const CastPath& path = FindCast({from}, {to});
-      if (from == to || path.kind == CastPath::Kind::kNone) continue;
+      if (from == to || path.kind == CastPath::Kind::kNone || is_absent(from) || is_absent(to))
+        continue;
       const bool is_relabel = path.kind == CastPath::Kind::kRelabel;
       rows->Add({{"oid", Number(kFirstOperator + number++)},
                  {"castsource", Number(OidOf({from}))},
@@ -502,7 +520,7 @@ int64_t InvertedClassOf(const Type& type, const std::string& name) {
 
 int64_t CollationOf(const Type& type) {
   if (type.id == TypeId::kName) return kBytesCollation;
-  return IsText(type.id) ? kDefaultCollation : 0;
+  return IsText(type.id) || type.id == TypeId::kCitext ? kDefaultCollation : 0;
 }
 
 const char* StorageOf(const Type& type) {

@@ -119,8 +119,8 @@ class CastTable {
     for (const Relabel& relabel : kRelabels) {
       At({relabel.from}, {relabel.to}) = {CastPath::Kind::kRelabel, relabel.context};
     }
-    for (const auto& entries :
-         {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts()}) {
+    for (const auto& entries : {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(),
+                                NetworkCasts(), BitCasts(), CitextCasts(), HstoreCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -177,8 +177,9 @@ class CastTable {
                                     .result = kTextType,
                                     .body = Wrap<Output>,
                                     .volatility = TextVolatility(type)});
-    for (const TypeId text : {TypeId::kText, TypeId::kVarchar, TypeId::kBpchar, TypeId::kName}) {
-      if (!type.array && IsText(type.id)) continue;
+    for (const TypeId text :
+         {TypeId::kText, TypeId::kVarchar, TypeId::kBpchar, TypeId::kName, TypeId::kCitext}) {
+      if (CategoryOf(type) == TypeCategory::kString) continue;
       if (CastPath& to = At(type, {text}); to.kind == CastPath::Kind::kNone) {
         to = {CastPath::Kind::kFunction, kAssignment, outputs_[IndexOf(type)]};
       }

@@ -57,6 +57,8 @@ absl::Span<const CastEntry> TimeCasts();
 absl::Span<const CastEntry> JsonCasts();
 absl::Span<const CastEntry> NetworkCasts();
 absl::Span<const CastEntry> BitCasts();
+absl::Span<const CastEntry> CitextCasts();
+absl::Span<const CastEntry> HstoreCasts();
 
 // Casts an integer to bit(n). Unlike other casts it depends on the modifier: it keeps the last n
 // bits.

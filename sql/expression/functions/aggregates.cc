@@ -405,8 +405,14 @@ constexpr FunctionEntry kAggregates[] = {
     {"array_agg(T[]) T[]", Make<Collected>, kCollects},
 };
 
+constexpr FunctionEntry kCitextAggregates[] = {
+    {"min(citext) citext", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"max(citext) citext", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+};
+
 }  // namespace
 
+FunctionEntries CitextAggregates() { return kCitextAggregates; }
 FunctionEntries PlainAggregates() { return kAggregates; }
 
 }  // namespace sql

@@ -161,7 +161,8 @@ bool IsVisible(int64_t) { return true; }
 std::optional<bool> FunctionIsVisible(const Evaluation& in, int64_t oid) {
   const Function* const function = LibraryOf(in).Find(oid);
   if (function == nullptr) return std::nullopt;
-  return std::ranges::count(in.session->catalog().lookup_path(), function->schema) > 0;
+  return std::ranges::count(in.session->catalog().lookup_path(),
+                            SchemaOf(in.session->catalog(), *function)) > 0;
 }
 
 std::optional<std::string> FunctionArguments(const Evaluation& in, int64_t oid) {

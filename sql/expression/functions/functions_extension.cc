@@ -89,7 +89,7 @@ Uuid NamespaceUuid() {
   return UuidOfHalves(0x6ba7b810'9dad'11d1 + (kNumber << 32), 0x80b4'00c04fd430c8);
 }
 
-constexpr FunctionEntry kExtensionFunctions[] = {
+constexpr FunctionEntry kUuidFunctions[] = {
     {"uuid_generate_v1() uuid", Wrap<TimeBasedUuid>, kVolatile},
     {"uuid_generate_v1mc() uuid", Wrap<TimeBasedUuid>, kVolatile},
     {"uuid_generate_v3(uuid, text) uuid", Wrap<NameBasedUuid<3>>},
@@ -100,7 +100,9 @@ constexpr FunctionEntry kExtensionFunctions[] = {
     {"uuid_ns_url() uuid", Wrap<NamespaceUuid<1>>},
     {"uuid_ns_oid() uuid", Wrap<NamespaceUuid<2>>},
     {"uuid_ns_x500() uuid", Wrap<NamespaceUuid<4>>},
+};
 
+constexpr FunctionEntry kDigestFunctions[] = {
     {"digest(text, text) bytea", Wrap<NamedDigest>},
     {"digest(bytea, text) bytea", Wrap<NamedDigest>},
     {"hmac(text, text, text) bytea", Wrap<KeyedDigest>},
@@ -109,6 +111,7 @@ constexpr FunctionEntry kExtensionFunctions[] = {
 
 }  // namespace
 
-FunctionEntries ExtensionFunctions() { return kExtensionFunctions; }
+FunctionEntries UuidFunctions() { return kUuidFunctions; }
+FunctionEntries DigestFunctions() { return kDigestFunctions; }
 
 }  // namespace sql

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/extensions.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
@@ -117,7 +118,11 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
     if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};
     const Table* const object =
         catalog != nullptr ? catalog->FindType(schema, std::string(wanted)) : nullptr;
-    return object != nullptr ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+    if (object != nullptr) return TypeDefinedBy(*object);
+    const std::optional<TypeId> id = FindExtensionType(wanted);
+    if (id && catalog != nullptr && HasExtensionIn(*catalog, ExtensionOf(*id), schema))
+      return Type{*id};
+    return std::nullopt;
   };
   absl::string_view element = name.name.back();
   if (const std::optional<Type> type = find(element)) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/registered.h"
@@ -106,12 +107,14 @@ std::string NameWithSchema(const Table& object) {
 std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree) {
   const Catalog pathless(catalog, {.database = catalog.scope().database, .search_path = {}});
   const NamesInCatalog names(&pathless);
-  return std::string(absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,
-                                                                 .owner = owner,
-                                                                 .format = {.names = &names},
-                                                                 .pretty = true,
-                                                                 .wrap_column = -1,
-                                                                 .portable = true})));
+  return std::string(
+      absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,
+                                                  .owner = owner,
+                                                  .format = {.names = &names},
+                                                  .pretty = true,
+                                                  .wrap_column = -1,
+                                                  .portable = true,
+                                                  .extension_of = ExtensionOfCall})));
 }
 
 std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column) {
@@ -136,7 +139,8 @@ std::string ShownText(const Display& display, const Table* owner, const Definiti
                            .format = format,
                            .pretty = display.pretty,
                            .wrap_column = display.wrap_column,
-                           .assigned_to = assigned_to});
+                           .assigned_to = assigned_to,
+                           .extension_of = ExtensionOfCall});
 }
 
 std::string ShownDefault(const Display& display, const Table& table, const Column& column) {
@@ -167,9 +171,10 @@ std::string ShownIndex(const Display& display, const Table& table, const Index& 
   std::vector<std::string> parts;
   parts.reserve(index.columns.size());
   for (const IndexColumn& part : index.WrittenColumns()) {
-    parts.push_back(absl::StrCat(ShownIndexColumn(display, table, part.column),
-                                 part.operator_class.empty() ? "" : " ", part.operator_class,
-                                 OrderClause(part.order)));
+    parts.push_back(absl::StrCat(
+        ShownIndexColumn(display, table, part.column),
+        part.operator_class.empty() ? "" : " " + SchemaPrefix(*display.catalog, part.extension),
+        part.operator_class, OrderClause(part.order)));
   }
   return absl::StrCat(
       "CREATE ", index.unique || index.constraint ? "UNIQUE " : "", "INDEX ",

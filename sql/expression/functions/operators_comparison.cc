@@ -72,7 +72,8 @@ std::vector<Function> ComparisonOperators() {
                            .result = kBooleanType,
                            .body = Wrap<CompareValues>,
                            .comparison = operation.comparison,
-                           .is_operator = true});
+                           .is_operator = true,
+                           .extension = left.array ? "" : ExtensionOf(left.id)});
     }
   };
   for (const TypeId type : ElementTypes()) {

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/rows/column_coding.h"
@@ -100,6 +102,7 @@ class UseCollector final : public syntax::TreeVisitor {
     const syntax::Expression::Node& node = (*expression)->node;
     if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) keys_.insert(*key);
     if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) Add(*constant);
+    AddCalled(node);
     const auto* const field = std::get_if<syntax::Field>(&node);
     if (field == nullptr || field->id == 0) return;
     used_[ObjectId(IdentityOf(field->row->type))].emplace(field->id);
@@ -140,6 +143,25 @@ class UseCollector final : public syntax::TreeVisitor {
   }
   void Add(const Type& type) {
     if (type.definition) Add(ObjectId(type.definition->oid));
+    AddExtension(ExtensionOf(type));
+  }
+
+  void AddExtension(absl::string_view name) {
+    const Object* const created = CreatedExtension(catalog_, name);
+    if (created != nullptr && !FindKnownExtension(name)->always_present) Add(created->id);
+  }
+
+  void AddCalled(const syntax::Expression::Node& node) {
+    std::vector<Type> types;
+    if (const auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
+      for (const syntax::ExpressionPtr& argument : call->arguments) types.push_back(argument->type);
+      if (call->name.front() == "pg_catalog")
+        AddExtension(ExtensionOfCall(catalog_, call->name.back(), types));
+    } else if (const auto* const operation = std::get_if<syntax::Operator>(&node)) {
+      if (operation->left != nullptr) types.push_back(operation->left->type);
+      types.push_back(operation->right->type);
+      AddExtension(ExtensionOfCall(catalog_, operation->name, types));
+    }
   }
   void Add(const syntax::TypedValue& constant) {
     Add(constant.type);

@@ -56,6 +56,7 @@ class JsonWriter {
     if (value.is_null()) return AppendLimited(out_, {"null"});
     if (type.array) return WriteArray({type.id}, value.array(), separator);
     if (type.id == TypeId::kRecord) return WriteRecord(value.record(), separator);
+    if (type.id == TypeId::kHstore) return AppendLimited(out_, {JsonbText(Jsonb(value.text()))});
     std::string text = TextOf(type, value, in_);
     // JSON numbers cannot be NaN or infinite, so those values become strings.
     const bool is_number = IsNumber(type.id) && absl::ascii_isdigit(text.back());

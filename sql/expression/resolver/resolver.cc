@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
@@ -254,14 +255,20 @@ Type WithElementType(const Type& result, const Type& element) {
   return AnonymousRecordType(std::move(fields));
 }
 
-// The functions of information_schema and of extensions are registered in pg_catalog.
+// The functions of information_schema are registered in pg_catalog. So are some that PostgreSQL has
+// in the schema of pgcrypto or uuid-ossp, such as gen_random_uuid().
 bool StandsForPgCatalog(const Catalog* catalog, const std::string& schema) {
   if (schema == "pg_catalog" || schema == "information_schema") return true;
-  for (const char* const extension : {"uuid-ossp", "pgcrypto"}) {
-    const auto* const created = catalog == nullptr ? nullptr : catalog->FindExtension(extension);
-    if (created != nullptr && created->schema == schema) return true;
-  }
-  return false;
+  return catalog != nullptr && (HasExtensionIn(*catalog, "uuid-ossp", schema) ||
+                                HasExtensionIn(*catalog, "pgcrypto", schema));
+}
+
+std::vector<const Function*> Copied(FunctionLibrary::List list) {
+  return {list.begin(), list.end()};
+}
+
+bool IsComparison(FunctionLibrary::List operators) {
+  return !operators.empty() && operators[0]->comparison != Comparison::kNone;
 }
 
 // Lists the built-in functions of a schema, such as "There are isochron.drain(node), ...".
@@ -283,7 +290,7 @@ Resolver::Resolver(ParameterTypes* parameters, const Catalog* catalog)
     : parameters_(*parameters), catalog_(catalog), library_(LibraryOf(catalog)) {}
 
 Overloads Resolver::BuiltIn(absl::string_view name) const {
-  return {std::string(name), library_.Named("pg_catalog", name)};
+  return {std::string(name), Copied(library_.Named("pg_catalog", name))};
 }
 
 absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> name,
@@ -291,15 +298,18 @@ absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> 
   const std::string& last = name.back();
   if (name.size() == 1) {
     if (catalog_ == nullptr) return BuiltIn(last);
+    Overloads found{last, {}};
     for (const std::string& schema : catalog_->lookup_path()) {
-      const FunctionLibrary::List found = library_.Named(schema, last);
-      if (!found.empty()) return Overloads{last, found};
+      if (found.functions.empty()) found.functions = Copied(library_.Named(schema, last));
     }
-    return Overloads{last, {}};
+    AddExtensionFunctions(*catalog_, "", last, &found.functions);
+    return found;
   }
   const std::string& schema = name[name.size() - 2];
-  Overloads found{absl::StrCat(schema, ".", last), library_.Named(schema, last)};
-  if (schema != "pg_catalog" && !found.functions.empty()) return found;
+  Overloads found{schema == "pg_catalog" ? last : absl::StrCat(schema, ".", last),
+                  Copied(library_.Named(schema, last))};
+  if (catalog_ != nullptr) AddExtensionFunctions(*catalog_, schema, last, &found.functions);
+  if (!found.functions.empty()) return found;
   if (StandsForPgCatalog(catalog_, schema)) return BuiltIn(last);
   if (catalog_ == nullptr || !catalog_->HasSchema(schema)) {
     return SqlError(sqlstate::kInvalidSchema,
@@ -458,7 +468,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
     return CallOf(candidates[choice.index], std::move(arguments), position);
   }
   // A call of a type name, such as int4(x), is a cast.
-  if (const std::optional<TypeId> type = FindType(name); type && types.size() == 1) {
+  std::optional<TypeId> type = FindType(name);
+  if (!type && catalog_ != nullptr && HasExtensionIn(*catalog_, name, ""))
+    type = FindExtensionType(name);
+  if (type && types.size() == 1) {
     if (CanCast(types[0], {*type}, CastContext::kExplicit)) {
       return Cast(std::move(arguments[0]), {*type}, CastContext::kExplicit, position);
     }
@@ -503,7 +516,19 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
   if (name == "!=") name = "<>";
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
-  const absl::Span<const Function* const> candidates = library_.Operators(name);
+  // OPERATOR(schema.name) is one of an extension. Those are found without their schema too.
+  const size_t dot = name.rfind('.');
+  FunctionLibrary::List candidates = library_.Operators(name);
+  std::vector<const Function*> extended;
+  if (catalog_ != nullptr && dot != name.npos) {
+    AddExtensionFunctions(*catalog_, name.substr(0, dot), name.substr(dot + 1), &extended);
+    candidates = extended;
+  } else if (catalog_ != nullptr && !IsComparison(candidates) &&
+             !library_.OfExtensions(name).empty()) {
+    extended = Copied(candidates);
+    AddExtensionFunctions(*catalog_, "pg_catalog", name, &extended);
+    candidates = extended;
+  }
   const Choice choice = ChooseAmong(candidates, types, true);
   if (choice.result != Choice::Result::kFound) {
     return OperatorError(choice.result, name, types, position);

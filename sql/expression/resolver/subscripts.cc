@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/records.h"
+#include "sql/expression/json/hstore_functions.h"
 #include "sql/expression/json/jsonb_edits.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
@@ -209,6 +210,13 @@ absl::StatusOr<ExpressionPtr> JsonbPathOf(Resolver* resolver, const Subscripts& 
   return resolver->MakeArray(std::move(steps), position);
 }
 
+absl::StatusOr<ExpressionPtr> HstoreKeyOf(Resolver* resolver, const Subscripts& subscripts,
+                                          int position) {
+  if (subscripts.size() > 1 || HasSlice(subscripts))
+    return SqlError(sqlstate::kFeatureNotSupported, "hstore allows only one subscript", position);
+  return resolver->Cast(subscripts[0].upper, kTextType, CastContext::kAssignment, position);
+}
+
 }  // namespace
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeSubscripts(ExpressionPtr container,
@@ -221,6 +229,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeSubscripts(ExpressionPtr container,
   if (type == kJsonbType) {
     ASSIGN_OR_RETURN(const ExpressionPtr path, JsonbPathOf(this, subscripts, position));
     return MakeOperator("#>", {container, path}, position);
+  }
+  if (type == Type{TypeId::kHstore}) {
+    ASSIGN_OR_RETURN(const ExpressionPtr key, HstoreKeyOf(this, subscripts, position));
+    return MakeOperator("->", {container, key}, position);
   }
   const bool slice = HasSlice(subscripts), single = !slice && subscripts.size() == 1;
   if (!type.array && (type.id != TypeId::kName || !single)) return NoSubscripts(type, position);
@@ -237,6 +249,11 @@ absl::StatusOr<ExpressionPtr> Resolver::AssignSubscripts(ExpressionPtr container
                                                          Subscripts subscripts, ExpressionPtr value,
                                                          int position) {
   const Type type = BaseTypeOf(container->type);
+  if (type == Type{TypeId::kHstore}) {
+    ASSIGN_OR_RETURN(const ExpressionPtr key, HstoreKeyOf(this, subscripts, position));
+    ASSIGN_OR_RETURN(value, Cast(std::move(value), kTextType, CastContext::kAssignment, position));
+    return InternalCall<AssignInHstore, false>("assign", type, {std::move(container), key, value});
+  }
   if (!type.array && type != kJsonbType) return NoSubscripts(type, position);
   const bool slice = HasSlice(subscripts);
   const Type wanted = slice ? type : ElementTypeOf(type);

@@ -48,6 +48,15 @@ void RemoveImplicitCast(syntax::ExpressionPtr* expression) {
   if (cast != nullptr && cast->implicit) *expression = std::exchange(cast->operand, nullptr);
 }
 
+// The name of an operator and the types of its operands select it, in whichever schema it is.
+void RemoveOperatorSchema(syntax::Expression::Node* node) {
+  std::string* name = nullptr;
+  if (auto* const plain = std::get_if<syntax::Operator>(node)) name = &plain->name;
+  if (auto* const any = std::get_if<syntax::ArrayComparison>(node)) name = &any->operator_name;
+  if (auto* const subquery = std::get_if<syntax::Subquery>(node)) name = &subquery->operator_name;
+  if (name != nullptr) name->erase(0, name->rfind('.') + 1);
+}
+
 // Whether a cast can name the type.
 bool HasName(const Type& type) {
   if (type.id == TypeId::kRecord || type.id == TypeId::kEnum) return IdentityOf(type) != 0;
@@ -166,6 +175,7 @@ absl::Status Resolution::Rewriter::ResolveCall(syntax::FunctionCall* call) {
 
 void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
   syntax::Expression::Node& node = expression->node;
+  RemoveOperatorSchema(&node);
   if (auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
     status_.Update(ResolveCall(call));
   } else if (auto* const field = std::get_if<syntax::Field>(&node)) {

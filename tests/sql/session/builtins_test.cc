@@ -58,7 +58,8 @@ class BuiltinsTest : public testing::Test {
 TEST(BuiltinRecords, OverloadsAgreeOnTheirKind) {
   const FunctionLibrary& library = *SessionBuiltins().functions;
   for (const Function* const function : library.numbered()) {
-    const Function& first = *library.Named(function->schema, function->name).front();
+    const FunctionLibrary::List named = library.Named(function->schema, function->name);
+    const Function& first = *(named.empty() ? library.OfExtensions(function->name) : named).front();
     EXPECT_EQ(library.Find(function->oid), function);
     EXPECT_EQ(function->is_aggregate(), first.is_aggregate()) << function->name;
     EXPECT_EQ(function->is_window(), first.is_window()) << function->name;

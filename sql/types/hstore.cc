@@ -1,0 +1,113 @@
+#include "sql/types/hstore.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "sql/types/error.h"
+#include "sql/types/utf8.h"
+
+namespace sql {
+namespace {
+
+// Reads `key => value, ...`, where a word may be in double quotes and a backslash escapes.
+class HstoreReader {
+ public:
+  explicit HstoreReader(absl::string_view text) : text_(text), rest_(text) {}
+
+  absl::StatusOr<HstorePairs> ReadPairs() {
+    HstorePairs pairs;
+    while (SkipBlanks()) {
+      ASSIGN_OR_RETURN(std::string key, ReadWord('='));
+      SkipBlanks();
+      if (!absl::ConsumePrefix(&rest_, "=") || !absl::ConsumePrefix(&rest_, ">") || !SkipBlanks())
+        return Unexpected();
+      const bool quoted = rest_[0] == '"';
+      ASSIGN_OR_RETURN(std::string value, ReadWord(','));
+      const bool is_null = !quoted && absl::EqualsIgnoreCase(value, "null");
+      pairs.emplace_back(std::move(key), is_null ? Datum() : Datum(std::move(value)));
+      if (SkipBlanks() && !absl::ConsumePrefix(&rest_, ",")) return Unexpected();
+    }
+    return pairs;
+  }
+
+ private:
+  // Returns whether anything is left.
+  bool SkipBlanks() {
+    rest_ = absl::StripLeadingAsciiWhitespace(rest_);
+    return !rest_.empty();
+  }
+
+  // A word without quotes ends at a blank, or at `end` after its first character.
+  absl::StatusOr<std::string> ReadWord(char end) {
+    if (end == '=' && rest_[0] == '=') return Unexpected();
+    const bool quoted = absl::ConsumePrefix(&rest_, "\"");
+    std::string word;
+    for (; !rest_.empty(); rest_.remove_prefix(1)) {
+      if (quoted && absl::ConsumePrefix(&rest_, "\"")) return word;
+      const bool is_blank = absl::ascii_isspace(static_cast<unsigned char>(rest_[0]));
+      if (!quoted && !word.empty() && (is_blank || rest_[0] == end)) return word;
+      if (absl::ConsumePrefix(&rest_, "\\") && rest_.empty()) return Unexpected();
+      word += rest_[0];
+    }
+    if (quoted) return Unexpected();
+    return word;
+  }
+
+  absl::Status Unexpected() const {
+    if (rest_.empty()) return SqlError(sqlstate::kSyntaxError, "Unexpected end of string");
+    return SqlError(sqlstate::kSyntaxError,
+                    absl::StrCat("Syntax error near \"", rest_.substr(0, OffsetOf(rest_, 1)),
+                                 "\" at position ", text_.size() - rest_.size()));
+  }
+
+  const absl::string_view text_;
+  absl::string_view rest_;
+};
+
+void AppendHstoreWord(absl::string_view word, std::string* out) {
+  out->push_back('"');
+  for (const char c : word) {
+    if (c == '"' || c == '\\') out->push_back('\\');
+    out->push_back(c);
+  }
+  out->push_back('"');
+}
+
+}  // namespace
+
+absl::StatusOr<Datum> MakeHstore(const HstorePairs& pairs) {
+  JsonbBuilder object(JsonKind::kObject);
+  for (auto pair = pairs.rbegin(); pair != pairs.rend(); ++pair) {
+    const auto& [key, value] = *pair;
+    object.Add(key, Jsonb(value.is_null() ? JsonbNull() : JsonbString(value.text())));
+  }
+  ASSIGN_OR_RETURN(std::string bytes, std::move(object).Finish());
+  return Datum(std::move(bytes));
+}
+
+Datum HstoreValue(Jsonb member) {
+  return member.kind() == JsonKind::kNull ? Datum() : Datum(std::string(member.text()));
+}
+
+absl::StatusOr<Datum> ParseHstore(absl::string_view text) {
+  RETURN_IF_ERROR(CheckText(text));
+  ASSIGN_OR_RETURN(const HstorePairs pairs, HstoreReader(text).ReadPairs());
+  return MakeHstore(pairs);
+}
+
+void AppendHstoreText(Jsonb hstore, std::string* out) {
+  for (size_t i = 0; i < hstore.size(); ++i) {
+    if (i > 0) out->append(", ");
+    AppendHstoreWord(hstore.key(i), out);
+    out->append("=>");
+    if (hstore.value(i).kind() == JsonKind::kNull) {
+      out->append("NULL");
+    } else {
+      AppendHstoreWord(hstore.value(i).text(), out);
+    }
+  }
+}
+
+}  // namespace sql
