@@ -14,7 +14,10 @@ add_floor(
     privileges.cc
     rights.cc
     rights_records.cc
+    definition_records.cc
     removals.cc
+    routine.cc
+    routine_records.cc
     table.cc
     table_ids.cc
     versioned_catalog.cc

@@ -5,6 +5,7 @@
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -121,6 +122,8 @@ const Object* Catalog::Find(ObjectId id) const {
   return view != views.end() && (*view)->id == id ? view->get() : BuiltIns().Find(id).get();
 }
 
+const Routine* Catalog::FindRoutine(ObjectId id) const { return ObjectAs<Routine>(Find(id)); }
+
 const DatabaseDefinition* Catalog::FindDatabase(ObjectId id) const {
   return ObjectAs<DatabaseDefinition>(Find(id));
 }
@@ -165,6 +168,7 @@ std::vector<Catalog::Reference> Catalog::ReferencesTo(TableId table) const {
 
 const Table* Catalog::FindOwnedSequence(TableId table, ColumnId column) const {
   return ObjectAs<Table>(objects().FindIn(ObjectSet::List::UsersOf(table), [&](const Object& user) {
+    if (user.kind != Object::Kind::kSequence) return false;
     const std::optional<SequenceDefinition>& sequence = user.As<Table>()->sequence;
     return sequence && sequence->owner_table == table && sequence->owner_column == column;
   }));
@@ -194,6 +198,12 @@ std::vector<const Object*> Catalog::ObjectsIn(std::string_view schema) const {
 std::vector<const ExtensionDefinition*> Catalog::extensions() const {
   std::vector<const ExtensionDefinition*> found =
       objects().Listed<ExtensionDefinition>(ObjectSet::List::OfKind(Object::Kind::kExtension));
+  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
+  return found;
+}
+
+std::vector<const Routine*> Catalog::routines() const {
+  std::vector found = objects().Listed<Routine>(ObjectSet::List::OfKind(Object::Kind::kRoutine));
   std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
   return found;
 }
@@ -236,6 +246,19 @@ const Table* Catalog::FindIndexOwner(std::string_view schema, std::string_view i
 
 const Table* Catalog::FindType(std::string_view schema, std::string_view name) const {
   return Search(NameSpace::kType, schema, name);
+}
+
+std::vector<const Routine*> Catalog::FindRoutines(std::string_view schema,
+                                                  std::string_view name) const {
+  if (schema == "pg_temp") schema = scope_.temporary_schema;
+  const ObjectName wanted{NameSpace::kRoutine, scope_.database, schema, name};
+  std::vector<const Routine*> routines;
+  for (const Object* const found : objects_.FindAll(wanted)) {
+    if (uses_ != nullptr) uses_->NoteId(found->id);
+    routines.push_back(found->As<Routine>());
+  }
+  if (uses_ != nullptr) uses_->NoteMissing(wanted, routines.size());
+  return routines;
 }
 
 const SchemaDefinition* Catalog::FindSchema(std::string_view name) const {

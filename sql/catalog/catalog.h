@@ -21,6 +21,8 @@
 
 namespace sql {
 
+struct Routine;  // Defined in routine.h.
+
 // What the names and the dates in a session's statements refer to.
 struct NameScope {
   TableId database = kInitialDatabase;
@@ -70,6 +72,7 @@ class Catalog {
   // Like Find(), but only for an object with a record.
   const std::shared_ptr<const Object>& Share(ObjectId id) const;
   const Table* FindTable(TableId id) const { return ObjectAs<Table>(Find(id)); }
+  const Routine* FindRoutine(ObjectId id) const;
   const DatabaseDefinition* FindDatabase(ObjectId id) const;
   const DatabaseDefinition* FindDatabase(std::string_view name) const;
 
@@ -104,9 +107,10 @@ class Catalog {
 
   // The relations and types that users created in this database.
   std::vector<const Table*> database_objects() const;
-  // The relations, types and extensions that users created in a schema.
+  // The relations, types, routines and extensions that users created in a schema.
   std::vector<const Object*> ObjectsIn(std::string_view schema) const;
   std::vector<const ExtensionDefinition*> extensions() const;
+  std::vector<const Routine*> routines() const;
   // The built-in schemas come first. A schema's id is its OID.
   std::vector<const SchemaDefinition*> schemas() const;
 
@@ -116,6 +120,8 @@ class Catalog {
   const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
   // Finds a user-defined type, or a table or view, which names its row type.
   const Table* FindType(std::string_view schema, std::string_view name) const;
+  // Returns the overloads of a name in one schema.
+  std::vector<const Routine*> FindRoutines(std::string_view schema, std::string_view name) const;
   const SchemaDefinition* FindSchema(std::string_view name) const;
   bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }
   const ExtensionDefinition* FindExtension(std::string_view name) const;

@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.pb.h"
+#include "sql/catalog/definition_records.h"
 #include "sql/catalog/rights_records.h"
+#include "sql/catalog/routine_records.h"
 #include "sql/types/format.h"
 #include "sql/types/value_coding.h"
 
@@ -31,7 +33,6 @@ absl::StatusOr<Message> Parse(absl::string_view bytes) {
 }
 
 using ColumnNumbers = google::protobuf::RepeatedField<uint32_t>;
-using DependencyRecords = google::protobuf::RepeatedPtrField<proto::Dependency>;
 
 // --- Writing. Columns are named by their ids. ---
 
@@ -72,30 +73,18 @@ void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
   if (sequence.home) out->set_home(sequence.home->value());
 }
 
-void Encode(const std::vector<Dependency>& uses, DependencyRecords* out) {
-  for (const Dependency& use : uses) {
-    proto::Dependency* const record = out->Add();
-    record->set_object(use.object.value());
-    Encode(use.columns, record->mutable_columns());
-    record->set_primary_key(use.primary_key);
-  }
-}
-
 bool IsStoredResolved(const Definition& definition) {
   return definition.text.empty() && definition.resolved();
 }
 
-void Encode(const Definition& definition, proto::Resolved* out) {
-  out->set_tree(definition.tree);
-  Encode(definition.uses, out->mutable_uses());
-}
+void Encode(const Definition& definition, proto::Resolved* out) { EncodeResolved(definition, out); }
 
 void Encode(const ViewDefinition& view, proto::View* out) {
   out->set_query_text(view.query.text);
   if (IsStoredResolved(view.query)) {
     Encode(view.query, out->mutable_query());
   } else {
-    Encode(view.query.uses, out->mutable_dependencies());
+    EncodeUses(view.query.uses, out->mutable_dependencies());
   }
   out->set_check_option(static_cast<uint32_t>(view.check_option));
   out->set_populated(view.populated);
@@ -218,6 +207,8 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
+  } else if (const auto* const routine = object.As<Routine>()) {
+    EncodeRoutine(*routine, out->mutable_routine());
   } else if (const auto* const role = object.As<Role>()) {
     EncodeRole(*role, out->mutable_role());
   }
@@ -282,22 +273,15 @@ absl::StatusOr<SequenceDefinition> Decode(const proto::Sequence& in) {
   return sequence;
 }
 
-std::vector<Dependency> Decode(const DependencyRecords& in) {
-  std::vector<Dependency> uses;
-  for (const proto::Dependency& use : in)
-    uses.push_back({ObjectId(use.object()), Decode(use.columns()), use.primary_key()});
-  return uses;
-}
-
 Definition Decode(const std::string& text, const proto::Resolved& in) {
-  return {.text = text, .tree = in.tree(), .uses = Decode(in.uses())};
+  return {.text = text, .tree = in.tree(), .uses = DecodeUses(in.uses())};
 }
 
 absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
   ViewDefinition view{.query = Decode(in.query_text(), in.query()), .populated = in.populated()};
   if (in.has_security_barrier()) view.security_barrier = in.security_barrier();
   if (in.has_security_invoker()) view.security_invoker = in.security_invoker();
-  if (!view.query.resolved()) view.query.uses = Decode(in.dependencies());
+  if (!view.query.resolved()) view.query.uses = DecodeUses(in.dependencies());
   ASSIGN_OR_RETURN(view.check_option,
                    DecodeEnum(in.check_option(), ViewDefinition::CheckOption::kCascaded));
   return view;
@@ -448,7 +432,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kRole));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kRoutine));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -508,6 +492,8 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
       database->settings.push_back(
           {setting.role(), setting.every_database(), setting.name(), setting.value()});
     }
+  } else if (auto* const routine = object->As<Routine>()) {
+    static_cast<RoutineBody&>(*routine) = DecodeRoutine(in.routine());
   } else if (auto* const role = object->As<Role>()) {
     DecodeRole(in.role(), role);
   }

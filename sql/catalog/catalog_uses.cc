@@ -12,6 +12,7 @@ namespace {
 // once for each catalog, so a plan may use these objects without a lookup.
 void AddImpliedUses(const Catalog& catalog, const Table& table, std::set<ObjectId>* ids) {
   for (const ObjectId id : table.UsedObjects()) {
+    if (catalog.FindRoutine(id) != nullptr) ids->insert(id);
     const Table* const used = catalog.FindTable(id);
     if (used == nullptr || (used->kind == Object::Kind::kStored && table.interleave_in != id)) {
       continue;
@@ -39,14 +40,15 @@ void CatalogUses::NoteId(ObjectId id) {
   if (!closed_ && std::ranges::count(ids_, id) == 0) ids_.push_back(id);
 }
 
-void CatalogUses::NoteMissing(const ObjectName& name) {
+void CatalogUses::NoteMissing(const ObjectName& name, size_t overloads) {
   // Users cannot create anything in pg_catalog.
   if (closed_ || name.schema == "pg_catalog") return;
   const auto is_it = [&name](const MissingName& known) {
     return name == ObjectName{known.space, known.database, known.schema, known.name};
   };
   if (std::ranges::any_of(missing_, is_it)) return;
-  missing_.push_back({name.space, name.database, std::string(name.schema), std::string(name.name)});
+  missing_.push_back(
+      {name.space, name.database, std::string(name.schema), std::string(name.name), overloads});
 }
 
 void CatalogUses::NoteList() {
@@ -56,7 +58,8 @@ void CatalogUses::NoteList() {
 bool CatalogUses::HoldIn(const Catalog& now, const Catalog& then, bool writes) const {
   if (listed_) return now.version() == then.version();
   for (const MissingName& name : missing_) {
-    if (now.objects().Find({name.space, name.database, name.schema, name.name})) return false;
+    const ObjectName wanted{name.space, name.database, name.schema, name.name};
+    if (now.objects().FindAll(wanted).size() > name.overloads) return false;
   }
   std::set<ObjectId> ids(ids_.begin(), ids_.end());
   for (const ObjectId id : ids_) {

@@ -5,6 +5,7 @@
 #ifndef SQL_CATALOG_CATALOG_USES_H_
 #define SQL_CATALOG_CATALOG_USES_H_
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ class CatalogUses {
  public:
   // A catalog calls these for its lookups (Catalog::Recording()). They do nothing after Close().
   void NoteId(ObjectId id);
-  void NoteMissing(const ObjectName& name);
+  // Records that the name has no object, or no more than `overloads` routines.
+  void NoteMissing(const ObjectName& name, size_t overloads = 0);
   void NoteList();
   void Close() { closed_ = true; }
 
@@ -33,6 +35,7 @@ class CatalogUses {
     ObjectId database;
     std::string schema;
     std::string name;
+    size_t overloads;
   };
 
   std::vector<ObjectId> ids_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sql/catalog/routine.h"
 #include "sql/catalog/table.h"
 
 namespace sql {
@@ -23,6 +24,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<DatabaseDefinition>(whole);
     case Object::Kind::kRole:
       return CopyOrMake<Role>(whole);
+    case Object::Kind::kRoutine:
+      return CopyOrMake<Routine>(whole);
     default:
       return CopyOrMake<Table>(whole);
   }

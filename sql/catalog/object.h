@@ -71,6 +71,7 @@ struct Object {
     kExtension,
     kDatabase,
     kRole,
+    kRoutine,  // A function, a procedure or an aggregate (routine.h).
   };
 
   ObjectId id;

@@ -7,6 +7,7 @@
 
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -43,6 +44,8 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
       return visit({NameSpace::kSchema, object.database, "", object.name});
     case Object::Kind::kExtension:
       return visit({NameSpace::kExtension, object.database, "", object.name});
+    case Object::Kind::kRoutine:
+      return in_schema(NameSpace::kRoutine, object.name);
     default:
       return (object.is_relation() && in_schema(NameSpace::kRelation, object.name)) ||
              (object.kind != Object::Kind::kSequence && in_schema(NameSpace::kType, object.name)) ||
@@ -74,6 +77,8 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
     add_beyond_block(table->checks);
     add_beyond_block(table->foreign_keys);
     for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
+  } else if (const Routine* const routine = object.As<Routine>()) {
+    for (const ObjectId used : routine->UsedObjects()) lists.push_back(List::UsersOf(used));
   }
   return lists;
 }
@@ -155,6 +160,14 @@ const Object* ObjectSet::Find(const ObjectName& name) const {
   return FindIn({kByName, HashOfName(name)}, [&name](const Object& object) {
     return AnyName(object, [&name](const ObjectName& own) { return own == name; });
   });
+}
+
+std::vector<const Object*> ObjectSet::FindAll(const ObjectName& name) const {
+  std::vector<const Object*> found = Listed({kByName, HashOfName(name)});
+  std::erase_if(found, [&name](const Object* object) {
+    return !AnyName(*object, [&name](const ObjectName& own) { return own == name; });
+  });
+  return found;
 }
 
 size_t ObjectSet::CountBefore(List list, ObjectId id) const {

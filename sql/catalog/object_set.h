@@ -23,12 +23,22 @@ namespace sql {
 struct Builtins;
 
 // Objects in different name spaces may have the same name. kIndex leads to the index's table.
-enum class NameSpace : uint8_t { kRelation, kIndex, kType, kSchema, kExtension, kDatabase, kRole };
+// Only routines share a name within their space.
+enum class NameSpace : uint8_t {
+  kRelation,
+  kIndex,
+  kType,
+  kSchema,
+  kExtension,
+  kDatabase,
+  kRole,
+  kRoutine,
+};
 
 struct ObjectName {
   NameSpace space;
   ObjectId database;        // 0 for a database or a role.
-  std::string_view schema;  // Empty unless it is the name of a relation, an index or a type.
+  std::string_view schema;  // Empty for a schema, an extension, a database or a role.
   std::string_view name;
 
   friend bool operator==(const ObjectName&, const ObjectName&) = default;
@@ -76,6 +86,9 @@ class ObjectSet {
   const std::shared_ptr<const Object>& Find(ObjectId id) const;
   const Object* Find(const ObjectName& name) const;
   const Object* FindIn(List list, absl::FunctionRef<bool(const Object&)> wanted) const;
+
+  // Returns all objects of a name, sorted by id.
+  std::vector<const Object*> FindAll(const ObjectName& name) const;
 
   // Returns how many objects of a list have an id below `id`.
   size_t CountBefore(List list, ObjectId id) const;

@@ -69,6 +69,8 @@ ObjectClass ListingOf(const Object& object) {
       return ObjectClass::kDatabase;
     case Object::Kind::kRole:
       return ObjectClass::kRole;
+    case Object::Kind::kRoutine:
+      return ObjectClass::kFunction;
     default:
       return object.is_type() ? ObjectClass::kType : ObjectClass::kRelation;
   }

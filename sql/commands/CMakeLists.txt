@@ -16,6 +16,7 @@ add_floor(
     do_block.cc
     explain.cc
     listen_notify.cc
+    routines/languages.cc
     schema/maintenance.cc
     schema/on_commit.cc
     schema/schema_change.cc

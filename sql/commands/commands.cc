@@ -12,6 +12,7 @@
 #include "sql/commands/do_block.h"
 #include "sql/commands/explain.h"
 #include "sql/commands/listen_notify.h"
+#include "sql/commands/routines/languages.h"
 #include "sql/commands/schema/maintenance.h"
 #include "sql/commands/schema/on_commit.h"
 #include "sql/commands/schema/schema_change.h"
@@ -146,6 +147,10 @@ Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* fram
     co_return NotSupported("a parameter in a statement of this kind");
   }
   co_return description;
+}
+
+Task<absl::StatusOr<Datum>> SessionCommands::RunBody(Frame* frame, RoutineCall* call) {
+  return LanguageOf(*call->function->routine).run(frame, call);
 }
 
 Task<absl::Status> SessionCommands::RunOnCommitActions(Frame* frame) {

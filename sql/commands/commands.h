@@ -24,6 +24,7 @@ class SessionCommands final : public CommandRunner {
 
   runtime::Task<absl::Status> Run(Frame* frame, ResultSink* sink) override;
   runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) override;
+  runtime::Task<absl::StatusOr<Datum>> RunBody(Frame* frame, RoutineCall* call) override;
 
   void BeforeWrite(Frame* frame) override { portals_.HideWrites(frame); }
   runtime::Task<absl::Status> BeforeBlockCommit(Frame* frame) override {

@@ -50,6 +50,7 @@ ObjectKind KindOf(const Object& object) {
     case Table::Kind::kStored:
       return object.As<Table>()->view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
     case Table::Kind::kSystemView:
+    case Table::Kind::kRoutine:
     case Table::Kind::kRole:  // No statement names it by an ObjectKind.
       break;
     case Table::Kind::kComposite:

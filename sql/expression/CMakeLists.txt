@@ -4,7 +4,7 @@ add_floor(
   sql/expression
   SOURCES array_search.cc evaluator.cc expression.cc expression_text.cc fold.cc function.cc
           letters.cc program.cc shared_operands.cc
-          function_library.cc function_text.cc registered.cc type_category.cc
+          function_library.cc function_text.cc registered.cc routine_function.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc

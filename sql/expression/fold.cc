@@ -103,7 +103,8 @@ class Folder {
     }
     const Volatility volatility_max =
         run_ != nullptr && run_->session != nullptr ? Volatility::kStable : Volatility::kImmutable;
-    if (function.volatility > volatility_max || !AllConstant(call.arguments)) return expression;
+    if (function.volatility > volatility_max || function.waits() || !AllConstant(call.arguments))
+      return expression;
     return Evaluated(expression);
   }
 

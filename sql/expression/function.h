@@ -30,6 +30,7 @@ class Frame;  // The running statement. Only bodies on the floors above the exec
 class FunctionLibrary;
 class WindowPlace;
 struct Evaluation;  // Defined in evaluate.h.
+struct Routine;     // Defined in sql/catalog/routine.h.
 
 // Determines how early a call may be evaluated.
 enum class Volatility : uint8_t {
@@ -134,7 +135,7 @@ using FunctionBody = std::variant<PlainBody, WaitingBody, SetBody, AggregateBody
 // release has. A plan collects the traits of all its calls and system views.
 enum FunctionTrait : unsigned {
   kStable = 1 << 0,
-  kVolatile = 1 << 1,  // A function that waits is always volatile.
+  kVolatile = 1 << 1,  // A built-in function that waits is always volatile.
   kTakesNulls = 1 << 2,
   // Nodes of level 1 lack it. It is never sent to a shard, and a definition that calls it needs
   // level 2.
@@ -199,6 +200,8 @@ struct Function {
   absl::string_view schema = "pg_catalog";
   absl::string_view extension = {};  // If set, it is in the schema of that extension instead.
   uint32_t oid = 0;                  // 0 if pg_proc does not list it.
+  uint32_t oid = 0;                  // 0 if pg_proc does not list it.
+  const Routine* routine = nullptr;  // Set for a user's routine (routine_function.h).
 
   bool Has(FunctionTrait trait) const { return (traits & trait) != 0; }
   bool waits() const { return std::holds_alternative<WaitingBody>(body); }

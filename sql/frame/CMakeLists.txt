@@ -7,6 +7,7 @@ add_floor(
     frame.cc
     query_run.cc
     replayer.cc
+    routine_call.cc
     run_statement.cc
     session_sequences.cc
     session_state.cc

@@ -13,6 +13,7 @@
 namespace sql {
 
 class Frame;
+struct RoutineCall;  // Defined in routine_call.h.
 
 class CommandRunner {
  public:
@@ -21,6 +22,8 @@ class CommandRunner {
   // These run and describe the frame's statement, which is not a query.
   virtual runtime::Task<absl::Status> Run(Frame* frame, ResultSink* sink) = 0;
   virtual runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) = 0;
+  // Runs the code of a routine, in the frame that RunRoutine() has made for it.
+  virtual runtime::Task<absl::StatusOr<Datum>> RunBody(Frame* frame, RoutineCall* call) = 0;
 
   // A query in `frame` is about to change rows. Open portals must not see that.
   virtual void BeforeWrite(Frame* frame) = 0;

@@ -9,6 +9,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/loop_access.h"
+#include "sql/frame/routine_call.h"
 #include "sql/frame/settings/exact_time.h"
 
 namespace sql {
@@ -112,7 +113,10 @@ MemoryLimits Frame::memory_limits() const {
 // A plan sees its frame as constant facts, but a body may run statements above it.
 runtime::Task<absl::StatusOr<Datum>> Frame::Call(const Function* function, Row arguments) const {
   const runtime::OnLoop on_loop;
-  return StayOnLoop(CallInFrame(const_cast<Frame*>(this), function, std::move(arguments)));
+  auto* const frame = const_cast<Frame*>(this);
+  return StayOnLoop(function->routine != nullptr
+                        ? RunRoutine(frame, {function, std::move(arguments)})
+                        : CallInFrame(frame, function, std::move(arguments)));
 }
 
 runtime::Task<absl::StatusOr<std::vector<Row>>> Frame::ReadView(const ViewRequest* request) const {

@@ -1,0 +1,51 @@
+#include "sql/catalog/routine.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace sql {
+
+bool IsPolymorphic(uint32_t type) {
+  return type == pseudo_type::kAnyElement || type == pseudo_type::kAnyArray ||
+         type == pseudo_type::kAnyNonArray || type == pseudo_type::kAnyEnum ||
+         type == pseudo_type::kAnyRange ||
+         (type >= pseudo_type::kAnyCompatible && type <= pseudo_type::kAnyCompatibleRange);
+}
+
+DerivedList::~DerivedList() {
+  for (const Item* item = first(); item != nullptr;) delete std::exchange(item, item->next);
+}
+
+bool DerivedList::AddBefore(const Item* seen, std::unique_ptr<Item> item) const {
+  item->next = seen;
+  const Item* const added = item.release();
+  if (first_.compare_exchange_strong(seen, added, std::memory_order_acq_rel)) return true;
+  delete added;
+  return false;
+}
+
+std::vector<uint32_t> Routine::InputTypes() const {
+  std::vector<uint32_t> types;
+  for (const Parameter& parameter : parameters) {
+    if (parameter.is_input()) types.push_back(parameter.type);
+  }
+  return types;
+}
+
+bool Routine::is_variadic() const {
+  return std::ranges::count(parameters, Parameter::Mode::kVariadic, &Parameter::mode) > 0;
+}
+
+std::vector<ObjectId> Routine::UsedObjects() const {
+  std::set<ObjectId> ids(used_types.begin(), used_types.end());
+  for (const ObjectId support : {aggregate.transition.routine, aggregate.final.routine}) {
+    if (support != ObjectId()) ids.insert(support);
+  }
+  ForEachDefinitionOfRoutine(*this, [&ids](const Definition& definition) {
+    for (const Dependency& used : definition.uses) ids.insert(used.object);
+  });
+  return {ids.begin(), ids.end()};
+}
+
+}  // namespace sql
