@@ -8,7 +8,7 @@ add_floor(
           bind/record_binder.cc bind/recursion_binder.cc bind/resolution.cc
           bind/row_function.cc bind/same_subquery.cc
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
-          bind/type_name.cc
+          bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
           optimize/join_planner.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc

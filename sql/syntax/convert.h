@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "sql/syntax/expression.h"
+#include "sql/syntax/parse.h"
 #include "sql/syntax/statement.h"
 
 namespace sql::syntax {
@@ -74,6 +75,8 @@ class Conversion {
   PgNodes windows = {};
   // Collected for Statement::names_with_database.
   std::vector<Name> names_with_database = {};
+  // Null outside the body of a routine.
+  VariableFinder find_variable = nullptr;
 
  private:
   const int start_;

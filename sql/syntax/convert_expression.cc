@@ -38,10 +38,12 @@ ExpressionPtr FromColumn(const PgQuery__ColumnRef& column, Conversion* conversio
   const int position = conversion->At(column.location);
   const PgNodes fields = List(column.n_fields, column.fields);
   Name name = ToStrings(fields);
+  VariableUse variable;
+  if (conversion->find_variable && !name.empty()) variable = conversion->find_variable(name);
   if (fields.back()->node_case == PG_QUERY__NODE__NODE_A_STAR) {
-    return MakeExpression(Star{std::move(name)}, position);
+    return MakeExpression(Star{std::move(name), variable}, position);
   }
-  return MakeExpression(ColumnName{std::move(name)}, position);
+  return MakeExpression(ColumnName{std::move(name), variable}, position);
 }
 
 // Returns "+" for OPERATOR(pg_catalog.+). Any other schema stays before the name: "public.+".

@@ -45,8 +45,20 @@ struct Literal {
   std::string text = {};
 };
 
+// The variable of a routine that a name may mean. The statement gets its value as a parameter.
+struct VariableUse {
+  // What the name means if a column has it too.
+  enum class Conflict : uint8_t { kError, kUseVariable, kUseColumn };
+
+  int parameter = 0;  // The n of $n, or 0 if no variable has the name.
+  // This many leading parts of the name mean the variable. One more part may select a field.
+  uint8_t parts = 1;
+  Conflict conflict = Conflict::kError;
+};
+
 struct ColumnName {
   Name name;  // Has the form `column`, `table.column` or `schema.table.column`.
+  VariableUse variable = {};
 };
 
 // The resolved form of a Literal. Its type is unknown only where no context gave it one.
@@ -68,6 +80,7 @@ struct ColumnKey {
 // A wildcard for all columns: `*` or `table.*`.
 struct Star {
   Name table;
+  VariableUse variable = {};
 };
 
 // A parameter reference. $1 has the number 1.

@@ -51,11 +51,13 @@ size_t SkipBlanks(absl::string_view text, size_t position) {
   return position;
 }
 
-absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_view text) {
+absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_view text,
+                                      const VariableFinder& finder) {
   const size_t start = SkipBlanks(text, raw.stmt_location);
   const size_t end = raw.stmt_len == 0 ? text.size() : raw.stmt_location + raw.stmt_len;
   const absl::string_view own = absl::StripTrailingAsciiWhitespace(text.substr(start, end - start));
   Conversion conversion(static_cast<int>(start), own.size());
+  conversion.find_variable = finder;
   ASSIGN_OR_RETURN(Statement::Node node, ToStatement(raw.stmt, own, &conversion));
   return Statement{.node = std::move(node),
                    .text = std::string(own),
@@ -82,6 +84,10 @@ absl::Status Conversion::SeeParameter(int32_t number, int position) {
 }
 
 absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text) {
+  return Parse(text, nullptr);
+}
+
+absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text, const VariableFinder& finder) {
   RETURN_IF_ERROR(CheckSource(text));
   const std::string terminated(text);
   RETURN_IF_ERROR(CheckNesting(terminated));
@@ -89,7 +95,7 @@ absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text) {
   std::vector<Statement> statements;
   statements.reserve(tree.statements().size());
   for (const PgQuery__RawStmt* raw : tree.statements()) {
-    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, terminated));
+    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, terminated, finder));
     statements.push_back(std::move(statement));
   }
   return statements;

@@ -3,6 +3,7 @@
 #define SQL_SYNTAX_PARSE_H_
 
 #include <cstddef>
+#include <functional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -18,6 +19,11 @@ inline constexpr size_t kTextMax = 64 << 20;
 // comments. Fails with 42601 for a syntax error, and with 0A000 and the feature's name for
 // unsupported syntax. The error includes the position.
 absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text);
+
+// Returns the variable that a name in an expression may mean.
+using VariableFinder = std::function<VariableUse(const Name& name)>;
+// Parses a text in the body of a routine. Statement::parameters does not count the variables.
+absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text, const VariableFinder& finder);
 
 // Parses a single expression, such as a default or a check stored in the catalog.
 absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text);

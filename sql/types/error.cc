@@ -40,12 +40,14 @@ std::string Encode(const ErrorReport& report) {
         &report.constraint, &report.routine, &report.schema, &report.data_type, &report.context}) {
     fields.append(*field, 0, field->find(kFieldEnd)).push_back(kFieldEnd);
   }
+  // Nodes of level 1 know no query. They never get one, because routines do not run at the shards.
+  if (!report.query.empty()) fields.append(Abridged(report.query)).push_back(kFieldEnd);
   return fields;
 }
 
 ErrorReport Decode(absl::string_view message, const std::string& fields) {
   const std::vector<std::string> parts = absl::StrSplit(fields, kFieldEnd);
-  CHECK(parts.size() == 12) << fields.size() << " bytes";
+  CHECK(parts.size() == 12 || parts.size() == 13) << fields.size() << " bytes";
   ErrorReport report{.sqlstate = parts[0],
                      .message = std::string(message),
                      .detail = parts[2],
@@ -56,9 +58,17 @@ ErrorReport Decode(absl::string_view message, const std::string& fields) {
                      .routine = parts[7],
                      .schema = parts[8],
                      .data_type = parts[9],
-                     .context = parts[10]};
+                     .context = parts[10],
+                     .query = parts[11]};
   CHECK(absl::SimpleAtoi(parts[1], &report.position)) << parts[1];
   return report;
+}
+
+// Keeps the code, the message and all other payloads.
+absl::Status WithFields(absl::Status error, const ErrorReport& report) {
+  const std::string fields = Encode(report);
+  error.SetPayload(kPayload, absl::Cord(absl::string_view(fields)));
+  return error;
 }
 
 // Maps an SQLSTATE to a status code. Retry loops and error counters look only at the code.
@@ -161,10 +171,12 @@ std::string InPlainWords(absl::string_view text) {
 
 absl::Status SqlError(ErrorReport report) {
   report.message = Abridged(report.message);
-  absl::Status status(CodeOf(report.sqlstate), report.message);
-  const std::string fields = Encode(report);
-  status.SetPayload(kPayload, absl::Cord(absl::string_view(fields)));
-  return status;
+  return WithFields({CodeOf(report.sqlstate), report.message}, report);
+}
+
+absl::Status RaisedError(ErrorReport report) {
+  report.message = Abridged(report.message);
+  return WithFields(absl::InvalidArgumentError(report.message), report);
 }
 
 absl::Status SqlError(absl::string_view sqlstate, absl::string_view message, int position) {
@@ -221,7 +233,22 @@ absl::Status At(int position, absl::Status error) {
   ErrorReport report = ReportOf(error);
   if (report.position >= 0) return error;
   report.position = position;
-  return SqlError(std::move(report));
+  return WithFields(std::move(error), report);
+}
+
+absl::Status WithContext(absl::Status error, absl::string_view line) {
+  if (error.ok() || line.empty() || !error.GetPayload(kPayload)) return error;
+  ErrorReport report = ReportOf(error);
+  absl::StrAppend(&report.context, report.context.empty() ? "" : "\n", Abridged(line));
+  return WithFields(std::move(error), report);
+}
+
+absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line) {
+  if (error.ok()) return error;
+  ErrorReport report = ReportOf(error);
+  if (report.position < 0 || !report.query.empty()) return WithContext(std::move(error), line);
+  report.query = std::string(query);
+  return WithFields(std::move(error), report);
 }
 
 }  // namespace sql

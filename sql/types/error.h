@@ -138,6 +138,8 @@ struct ErrorReport {
   std::string schema = {};     // The schema of `table` or `data_type`.
   std::string data_type = {};  // The domain whose constraint is violated.
   std::string context = {};    // Where the error occurred, such as the line of a COPY.
+  // The statement in a routine that `position` refers to. If empty, it is the client's statement.
+  std::string query = {};
   // For a notice that has passed client_min_messages: its severity. If empty, see IsWarning().
   std::string severity = {};
 };
@@ -157,6 +159,14 @@ bool IsWarning(absl::string_view sqlstate);
 bool HasState(const absl::Status& error, absl::string_view sqlstate);
 // Adds `position` to an SQL error that has no position yet.
 absl::Status At(int position, absl::Status error);
+// Adds a line to the context of an SQL error. Errors of lower layers stay as they are.
+absl::Status WithContext(absl::Status error, absl::string_view line);
+// Says that an error comes from `query`, which a routine has run. If the error has a position in
+// that text, it keeps the text. Otherwise it gets `line` as context, unless that is empty.
+absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line);
+// Returns an error that a routine raises. Whatever its SQLSTATE, it is not taken for an abort, a
+// cancellation or a fault.
+absl::Status RaisedError(ErrorReport report);
 
 }  // namespace sql
 

@@ -162,12 +162,14 @@ void ServerMessages::Report(Severity severity, const ErrorReport& report, absl::
   ErrorField('M', report.message);
   ErrorField('D', report.detail);
   ErrorField('H', report.hint);
+  if (!report.query.empty()) text = report.query;
   if (report.position >= 0 && static_cast<size_t>(report.position) <= text.size() &&
       !text.empty()) {
     // Convert the byte offset to the 1-based character position that clients expect.
     const absl::string_view before = text.substr(0, static_cast<size_t>(report.position));
-    ErrorField('P', absl::StrCat(CharactersOf(before) + 1));
+    ErrorField(report.query.empty() ? 'P' : 'p', absl::StrCat(CharactersOf(before) + 1));
   }
+  ErrorField('q', report.query);
   ErrorField('W', report.context);
   ErrorField('s', report.schema.empty() && !report.table.empty() ? "public" : report.schema);
   ErrorField('t', report.table);

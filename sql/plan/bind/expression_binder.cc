@@ -145,6 +145,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Literal& 
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnName& node,
                                                          int position) {
+  if (node.variable.parameter != 0) {
+    ASSIGN_OR_RETURN(ExpressionPtr variable, BindVariable(node, position));
+    if (variable != nullptr) return variable;
+  }
   RETURN_IF_ERROR(CheckRangeName({node.name.data(), node.name.size() - 1}, position));
   const absl::StatusOr<const Scope::Column*> column = scope_.Find(node.name, position);
   if (!column.ok()) {

@@ -137,6 +137,9 @@ class ExpressionBinder {
   absl::StatusOr<const syntax::Expression*> BindSubscripts(const syntax::Subscript& last,
                                                            std::vector<BoundSubscript>* subscripts);
   Bound PartOf(const ExpressionPtr& whole, const syntax::Expression& part);
+  // Defined in variable_binder.cc. These return null unless the name means a routine's variable.
+  Bound BindVariable(const syntax::ColumnName& node, int position);
+  Bound BindVariable(const syntax::Star& node, int position);
   // Defined in call_binder.cc.
   Bound BindNode(const syntax::FunctionCall& node, int position);
   Bound BindNode(const syntax::CurrentValue& node, int position);
@@ -188,6 +191,10 @@ class ExpressionBinder {
 
 // Fails with 42883 if the value's type has no "equality" or "ordering" operator, like json.
 absl::Status CheckComparable(const Expression& value, const char* operation);
+
+// The errors for a field of a routine's record variable.
+absl::Status RecordNotAssigned(const std::string& name);
+absl::Status RecordHasNoField(const std::string& name, const std::string& field);
 
 }  // namespace sql
 

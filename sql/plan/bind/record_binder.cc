@@ -17,7 +17,12 @@ namespace sql {
 
 absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
                                         std::vector<NamedValue>* values) {
-  if (const auto* star = std::get_if<syntax::Star>(&item.node)) {
+  const auto* const star = std::get_if<syntax::Star>(&item.node);
+  ExpressionPtr record;
+  if (star != nullptr) {
+    ASSIGN_OR_RETURN(record, BindVariable(*star, item.position));
+  }
+  if (star != nullptr && record == nullptr) {
     ASSIGN_OR_RETURN(const std::vector<Scope::Column> all, ExpandStar(*star, item.position));
     if (Resolution* const resolution = binding_.resolution())
       resolution->NoteStar(item, binding_, all);
@@ -26,12 +31,14 @@ absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
     return absl::OkStatus();
   }
   const auto* const field = std::get_if<syntax::Field>(&item.node);
-  if (field == nullptr || !field->name.empty()) {
+  if (star == nullptr && (field == nullptr || !field->name.empty())) {
     ASSIGN_OR_RETURN(ExpressionPtr value, Bind(item));
     values->push_back({ColumnNameOf(item), std::move(value)});
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const ExpressionPtr record, Bind(*field->row));
+  if (star == nullptr) {
+    ASSIGN_OR_RETURN(record, Bind(*field->row));
+  }
   const Type& type = record->type;
   if (type.id != TypeId::kRecord || type.array || !type.definition) {
     return SqlError(sqlstate::kWrongObjectType,
@@ -66,6 +73,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::RowOf& no
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Star& node, int position) {
   if (node.table.empty()) return NotSupported("row expansion via \"*\" here", position);
+  ASSIGN_OR_RETURN(ExpressionPtr variable, BindVariable(node, position));
+  if (variable != nullptr) return variable;
   RETURN_IF_ERROR(ExpandStar(node, position).status());
   return BindWholeRow(*scope_.FindRange(node.table), position);
 }
