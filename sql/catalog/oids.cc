@@ -27,6 +27,9 @@ CatalogObject FindPart(const Table& table, uint32_t oid) {
   for (const ForeignKey& key : table.foreign_keys) {
     if (key.oid == oid) return {.table = &table, .foreign_key = &key};
   }
+  for (const Trigger& trigger : table.triggers) {
+    if (trigger.oid == oid) return {.table = &table, .trigger = &trigger};
+  }
   return {};
 }
 

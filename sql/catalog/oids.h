@@ -35,13 +35,14 @@ uint32_t OidOfArrayType(const Table& object);
 // constraints. A table that needs more takes unused ids.
 inline constexpr uint32_t kOidsPerObject = 64;
 
-// The object that an OID refers to: a relation or type, or one of its indexes or constraints.
+// The object that an OID refers to: a relation or type, or one of its parts.
 // `table` is null for an unknown OID.
 struct CatalogObject {
   const Table* table = nullptr;
   const Index* index = nullptr;
   const Check* check = nullptr;
   const ForeignKey* foreign_key = nullptr;
+  const Trigger* trigger = nullptr;
 };
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
 
@@ -58,6 +59,7 @@ enum class ObjectClass : uint16_t {
   kOperatorClass = 2616,
   kOperator = 2617,
   kRule = 2618,
+  kTrigger = 2620,
   kExtension = 3079,
 };
 

@@ -60,6 +60,12 @@ const Trigger* Table::FindTrigger(std::string_view trigger) const {
   return found == triggers.end() ? nullptr : &*found;
 }
 
+bool Table::HasInsteadTrigger(Trigger::Event event) const {
+  return std::ranges::any_of(triggers, [event](const Trigger& trigger) {
+    return trigger.timing == Trigger::Timing::kInsteadOf && trigger.Has(event);
+  });
+}
+
 std::vector<size_t> Table::PositionsOf(const std::vector<ColumnId>& ids) const {
   std::vector<size_t> positions;
   for (const ColumnId column : ids) {

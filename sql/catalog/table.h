@@ -227,6 +227,7 @@ struct Table : Object, TableStorage {
   const Index* FindIndex(std::string_view index) const;
   std::optional<size_t> FindColumn(ColumnId column) const;
   const Trigger* FindTrigger(std::string_view trigger) const;
+  bool HasInsteadTrigger(Trigger::Event event) const;
   // Returns the positions of columns. CHECKs that they exist.
   std::vector<size_t> PositionsOf(const std::vector<ColumnId>& ids) const;
   // Returns the first full unique index on exactly these columns, in any order, or null.

@@ -23,7 +23,8 @@ Task<absl::Status> ApplyConstraintModes(Frame* frame, ResultSink*) {
   const CheckContext context{
       .rows = transaction, .catalog = &frame->catalog(), .format = &frame->format()};
   PendingChecks* const checks = writable ? transaction->pending_checks() : &none;
-  co_return co_await checks->Set(context, &frame->node<syntax::SetConstraints>());
+  CO_RETURN_IF_ERROR(checks->Set(frame->catalog(), frame->node<syntax::SetConstraints>()));
+  co_return co_await checks->Run(context, /*all=*/false);
 }
 
 }  // namespace

@@ -14,7 +14,8 @@ add_floor(
           spill/sort_rows.cc
           write/constraint_queue.cc write/constraints.cc
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
-          write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/table_writer.cc
+          write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
+          write/table_triggers.cc write/table_writer.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
            absl::flat_hash_set)

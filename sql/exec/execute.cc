@@ -54,9 +54,13 @@ class StatementCursor final : public Cursor {
     context->catalog = statement.catalog.get();
     context->variables.assign(statement.variables, Datum());
     context->working_tables.assign(statement.working_tables, nullptr);
+    if (const TransitionTables* const tables = context->transition_tables) {
+      for (const auto& [number, is_new] : statement.transition_tables)
+        context->working_tables[number] = is_new ? &tables->new_rows : &tables->old_rows;
+    }
     if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
     if (context->writes == nullptr) context->writes = context->rows;
-    context->has_several_writers = statement.needs_read_point;
+    context->has_several_writers = !statement.changes.empty();
     context->constraints = &constraints_;
     context->kept = &kept_;
     context->subqueries = &subqueries_;

@@ -33,7 +33,8 @@ namespace sql {
 class ConstraintQueue;
 class KeptRows;
 class RowStore;
-struct JoinFilter;  // Defined in scan_hints.h.
+struct TransitionTables;  // Defined in trigger_call.h.
+struct JoinFilter;        // Defined in scan_hints.h.
 struct TopRows;
 
 class Cursor {
@@ -70,6 +71,7 @@ struct ExecutionContext {
   const Catalog* catalog = nullptr;  // Open() sets it to the plan's catalog.
   // The rows from the previous iteration of each recursive query. Sized by Open().
   std::vector<const RowStore*> working_tables = {};
+  const TransitionTables* transition_tables = nullptr;  // Set if the plan reads one.
   MemoryBudget* memory = nullptr;
   // Rows that were inserted, updated or deleted so far.
   uint64_t rows_changed = 0;

@@ -55,6 +55,8 @@ class RowAccess {
   virtual absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& /*key*/) const {
     return false;
   }
+  // Reads see all writes again, until an inner statement is about to write.
+  virtual void DropReadPoint() {}
 
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;

@@ -25,6 +25,8 @@ namespace sql {
 
 class ArrayCache;  // Defined in array_search.h.
 class Catalog;
+struct Trigger;
+struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
 struct ViewRequest;  // Defined in sql/plan/system_view.h.
 class Subqueries;    // Defined in evaluator.h.
 
@@ -55,6 +57,12 @@ class SessionFacts {
   virtual runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
       const ViewRequest* request) const;
 
+  // Whether the trigger is enabled. Outside a client's session, none is.
+  virtual bool Fires(const Trigger& /*trigger*/) const { return false; }
+  // Runs the function of such a trigger. It may be called beside the loop.
+  virtual runtime::Task<absl::StatusOr<Datum>> Fire(const TriggerCall* call) const;
+  // The number of triggers inside which the statement runs.
+  virtual int trigger_depth() const { return 0; }
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }
 

@@ -473,6 +473,10 @@ runtime::Task<absl::StatusOr<Datum>> SessionFacts::Call(const Function* function
   co_return NotSupported(function->name + "() in this place");
 }
 
+runtime::Task<absl::StatusOr<Datum>> SessionFacts::Fire(const TriggerCall*) const {
+  co_return NotSupported("a trigger in this place");
+}
+
 runtime::Task<absl::StatusOr<std::vector<Row>>> SessionFacts::ReadView(const ViewRequest*) const {
   co_return NotSupported("a system view in this place");
 }

@@ -27,6 +27,11 @@ absl::StatusOr<bool> LoopRows::IsWrittenAfterReadPoint(const txn::Key& key) cons
   return txn::IsWrittenAfter(*rows_->writes(), key, *read_point_);
 }
 
+void LoopRows::DropReadPoint() {
+  const runtime::OnLoop on_loop;
+  if (read_point_ != nullptr) read_point_->reset();
+}
+
 Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
   return Read(rows_->Get(std::move(keys), lock));

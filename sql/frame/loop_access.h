@@ -29,7 +29,7 @@ runtime::Task<T> StayOnLoop(runtime::Task<T> task) {
 class LoopRows final : public RowAccess {
  public:
   // Reads see the transaction's writes before `*read_point`, or all if either pointer is null.
-  LoopRows(SqlTransaction* transaction, const txn::ReadPoint* read_point)
+  LoopRows(SqlTransaction* transaction, txn::ReadPoint* read_point)
       : rows_(transaction), read_point_(read_point) {}
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
@@ -47,6 +47,7 @@ class LoopRows final : public RowAccess {
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;
+  void DropReadPoint() override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
@@ -55,7 +56,7 @@ class LoopRows final : public RowAccess {
   runtime::Task<T> Read(runtime::Task<T> read);
 
   SqlTransaction* const rows_;
-  const txn::ReadPoint* const read_point_;
+  txn::ReadPoint* const read_point_;
 };
 
 }  // namespace sql

@@ -358,12 +358,14 @@ struct InsertPlan {
     // One value per table column for DO UPDATE; empty for DO NOTHING. The expressions refer to the
     // existing row followed by the proposed row.
     std::vector<ExpressionPtr> update = {};
+    std::vector<size_t> columns = {};  // Those that DO UPDATE assigns.
     ExpressionPtr condition = {};
     // The views that the INSERT goes through, innermost first. Each must show the existing row.
     std::vector<ViewCondition> views = {};
   };
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
+  bool row_by_row = false;  // A function that the statement calls must see its earlier rows.
 };
 // Each input row starts with all columns of the old row, which is locked. No table row appears
 // twice.
@@ -377,6 +379,7 @@ struct UpdatePlan {
 
   // Evaluated on the input row, with the new row in place of the old row.
   std::vector<ExpressionPtr> returning = {};
+  bool row_by_row = false;  // As in InsertPlan.
 };
 struct DeletePlan {
   const Table* table = nullptr;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sql/catalog/catalog.h"
@@ -25,6 +26,8 @@ struct PlannedStatement {
   size_t variables = 0;                    // The number of subquery variables.
   size_t steps = 0;                        // The number of plan nodes.
   size_t working_tables = 0;               // The number of recursive queries.
+  // The working tables that stand for a trigger's transition tables, each with whether it is NEW.
+  std::vector<std::pair<size_t, bool>> transition_tables;
   // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
   bool writes = false;
   Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.

@@ -36,6 +36,11 @@ struct BoundReference {
   std::vector<ExpressionPtr> child_key = {};
 };
 
+struct BoundTrigger {
+  const Trigger* definition = nullptr;
+  ExpressionPtr condition = {};  // It reads the old row followed by the new one. Null without WHEN.
+};
+
 struct TableRules {
   const Table* table = nullptr;
   std::vector<ExpressionPtr> checks = {};      // Parallel to Table::checks.
@@ -43,6 +48,10 @@ struct TableRules {
   std::vector<IndexRules> indexes = {};        // Parallel to Table::indexes.
   std::vector<BoundReference> parents = {};    // The table's own foreign keys.
   std::vector<BoundReference> children = {};   // The foreign keys that reference the table.
+  std::vector<BoundTrigger> triggers = {};     // Parallel to Table::triggers.
+  Type row_type = {};                          // Set if there are triggers.
+  // The events for which the table has an AFTER row trigger, or an action that can reach a trigger.
+  unsigned ordered_events = 0;
 
   const IndexRules& Of(const Index& index) const {
     return indexes[static_cast<size_t>(&index - table->indexes.data())];

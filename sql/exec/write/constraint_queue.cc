@@ -51,7 +51,7 @@ absl::StatusOr<PlanPtr> PlanActionOnLoop(const Catalog& catalog, const BoundRefe
 
 }  // namespace
 
-absl::Status ConstraintQueue::Add(const Subject& subject, Row key) {
+absl::Status ConstraintQueue::AddToSet(const Subject& subject, Row key) {
   const bool is_action = subject.kind <= Kind::kUpdateAction;
   std::vector<Work>& list = is_action ? actions_ : checks_;
   const size_t source = is_action ? source_ : 0;
@@ -77,7 +77,35 @@ absl::Status ConstraintQueue::Add(const Subject& subject, Row key) {
       ->keys->Add(std::move(key));
 }
 
+absl::Status ConstraintQueue::AddToList(const Subject& subject, Row values) {
+  size_t end = subjects_.size();
+  while (end > 0 && subjects_[end - 1] != subject) --end;
+  if (end == 0) {
+    subjects_.push_back(subject);
+    end = subjects_.size();
+  }
+  values.emplace_back(static_cast<int64_t>(end - 1));
+  if (list_ == nullptr) list_ = std::make_unique<RowStore>(context_.memory);
+  return list_->Add(std::move(values));
+}
+
+absl::Status ConstraintQueue::AddTrigger(ChangeSet* changes, const Trigger* trigger, Row values) {
+  return AddToList({.kind = Kind::kTrigger, .changes = changes, .trigger = trigger},
+                   std::move(values));
+}
+
+ChangeSet& ConstraintQueue::ChangesOf(const TableRules& rules, Trigger::Event event) {
+  for (size_t i = change_sets_.size(); i-- > 0;) {
+    ChangeSet& set = *change_sets_[i];
+    if (set.rules->table->id != rules.table->id || set.event != event) continue;
+    if (set.closed) break;
+    return set;
+  }
+  return *change_sets_.emplace_back(std::make_unique<ChangeSet>(ChangeSet{&rules, event}));
+}
+
 absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, const Row* after) {
+  keeps_order_ |= (rules.ordered_events & EventOf(before, after)) != 0;
   const Table& table = *rules.table;
   const bool ignores_keys = context_.session->ignores_foreign_keys();
   for (const BoundReference& reference : rules.children) {
@@ -86,7 +114,7 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
       RETURN_IF_ERROR(NoteParent(reference, *before, after));
   }
   if (after == nullptr) return absl::OkStatus();
-  if (acted_) RETURN_IF_ERROR(NoteMove(*before, *after));
+  if (running_ < round_.size() && before != nullptr) RETURN_IF_ERROR(NoteMove(*before, *after));
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
@@ -122,11 +150,14 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
       after != nullptr ? reference.definition->on_update : reference.definition->on_delete;
   if (action == Action::kRestrict) return Add({Kind::kRestrict, &reference}, std::move(key));
   if (action == Action::kNoAction) return Add({Kind::kNoAction, &reference}, std::move(key));
+  if (after != nullptr) {
+    for (const size_t column : reference.parent_columns) key.push_back((*after)[column]);
+  }
+  const Kind kind = after != nullptr ? Kind::kUpdateAction : Kind::kDeleteAction;
+  RETURN_IF_ERROR(Add({kind, &reference}, std::move(key)));
+  if (action != Action::kSetDefault) return absl::OkStatus();
   // The default may be the very key that is going away.
-  if (action == Action::kSetDefault) RETURN_IF_ERROR(Add({Kind::kNoAction, &reference}, key));
-  if (after == nullptr) return Add({Kind::kDeleteAction, &reference}, std::move(key));
-  for (const size_t column : reference.parent_columns) key.push_back((*after)[column]);
-  return Add({Kind::kUpdateAction, &reference}, std::move(key));
+  return Add({Kind::kNoAction, &reference}, ValuesAt(before, reference.parent_columns));
 }
 
 absl::Status ConstraintQueue::NoteMove(const Row& before, const Row& after) {
@@ -149,6 +180,7 @@ absl::Status ConstraintQueue::NoteMove(const Row& before, const Row& after) {
 }
 
 bool ConstraintQueue::Skips(const Row& child) const {
+  if (running_ >= round_.size()) return false;
   const Work& work = round_[running_];
   return !work.moved.empty() &&
          work.moved.contains(EncodedPrimaryKey(*work.subject.reference->child, child));
@@ -164,7 +196,32 @@ Task<absl::Status> ConstraintQueue::Finish() {
     }
     memory_.GiveAll();
   }
+  if (list_ != nullptr) CO_RETURN_IF_ERROR(co_await RunList());
   for (Work& work : checks_) CO_RETURN_IF_ERROR(co_await Check(&work));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ConstraintQueue::RunList() {
+  keeps_order_ = true;
+  for (size_t next = 0; next < list_->size(); ++next) {
+    CO_ASSIGN_OR_RETURN(Row values, list_->Take(next));
+    const Subject subject = subjects_[static_cast<size_t>(values.back().integer())];
+    values.pop_back();
+    if (subject.kind > Kind::kUpdateAction && subject.kind != Kind::kTrigger) {
+      CO_RETURN_IF_ERROR(AddToSet(subject, std::move(values)));
+      continue;
+    }
+    for (Work& work : checks_) CO_RETURN_IF_ERROR(co_await Check(&work));
+    checks_.clear();
+    if (subject.kind == Kind::kTrigger) {
+      CO_RETURN_IF_ERROR(co_await FireQueuedTrigger(subject.changes, subject.trigger,
+                                                    std::move(values), &context_));
+      continue;
+    }
+    const Work action{subject, std::make_unique<RowStore>(context_.memory)};
+    CO_RETURN_IF_ERROR(action.keys->Add(std::move(values)));
+    CO_RETURN_IF_ERROR(co_await Act(&action));
+  }
   co_return absl::OkStatus();
 }
 
@@ -186,7 +243,9 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
   CO_ASSIGN_OR_RETURN(const PlanPtr plan,
                       PlanActionOnLoop(*context_.catalog, *work->subject.reference,
                                        work->subject.kind == Kind::kUpdateAction));
-  ExecutionContext run{.rows = context_.rows,
+  // An action is like a new statement: it sees all writes so far, but not those of its triggers.
+  statement_rows_->DropReadPoint();
+  ExecutionContext run{.rows = statement_rows_,
                        .session = context_.session,
                        .catalog = context_.catalog,
                        .memory = context_.memory,
@@ -206,7 +265,7 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
                              .session = context_.session,
                              .memory = context_.memory};
   // A new child still has the key that was noted, unless a later write has changed it.
-  const bool rewritten = acted_ || context_.has_several_writers;
+  const bool rewritten = acted_ || keeps_order_ || context_.has_several_writers;
   const bool searches = subject.kind == Kind::kNewChild ? rewritten : subject.kind != Kind::kUnique;
   RowStore orphans(context_.memory);
   for (size_t next = 0; next < work->keys->size();) {

@@ -1,4 +1,5 @@
-// ConstraintQueue: the referential actions and the checks that follow a statement's own writes.
+// ConstraintQueue: the referential actions, checks and AFTER triggers that follow a statement's own
+// writes.
 //
 // Writers note each changed key. At the end of the statement the actions run in rounds, and each
 // round may add keys for the next. An action changes the children of all its keys as one set, so
@@ -10,13 +11,18 @@
 //   skip the row. They would take it for a child of the parent that had its new key before.
 // - A child that the statement wrote before it changed a parent is checked before any action.
 //
+// A trigger could tell the difference. So from the first row that has an AFTER trigger, or whose
+// actions can reach a trigger, the queue keeps PostgreSQL's order: one list, to whose end each
+// action adds. Only checks that follow each other still run together.
+//
 // Owner:  the statement's top cursor.
-// Bounds: the keys spill to the statement's temporary file. The rows to skip stay in memory.
+// Bounds: keys and rows spill to the statement's temporary file. The rows to skip stay in memory.
 #ifndef SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 #define SQL_EXEC_WRITE_CONSTRAINT_QUEUE_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,6 +32,7 @@
 #include "runtime/task.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/write/foreign_key_check.h"
+#include "sql/exec/write/table_triggers.h"
 
 namespace sql {
 
@@ -36,10 +43,14 @@ inline constexpr size_t kForeseenLocksMax = 256;
 class ConstraintQueue {
  public:
   explicit ConstraintQueue(ExecutionContext* context)
-      : context_(*context), memory_(context->memory) {}
+      : context_(*context), statement_rows_(context->rows), memory_(context->memory) {}
 
   // `before` is null for an insert, and `after` for a delete.
   absl::Status Note(const TableRules& rules, const Row* before, const Row* after);
+  // Returns the set to which the statement's next change of this kind belongs.
+  ChangeSet& ChangesOf(const TableRules& rules, Trigger::Event event);
+  absl::Status AddTrigger(ChangeSet* changes, const Trigger* trigger, Row values);
+  bool keeps_order() const { return keeps_order_; }
   // Returns the existence locks for the parents of the last few rows that were noted, once.
   std::vector<txn::Lock> TakeParentLocks();
   // Whether the running action must leave this row of its table alone.
@@ -55,12 +66,15 @@ class ConstraintQueue {
     kNoAction,
     kNewChild,
     kUnique,
+    kTrigger,
   };
   struct Subject {
     Kind kind = Kind::kNewChild;
     const BoundReference* reference = nullptr;
     const Table* table = nullptr;  // With `index`, for kUnique.
     const Index* index = nullptr;
+    ChangeSet* changes = nullptr;  // With `trigger`, for kTrigger.
+    const Trigger* trigger = nullptr;
 
     friend bool operator==(const Subject&, const Subject&) = default;
   };
@@ -74,7 +88,12 @@ class ConstraintQueue {
     std::vector<std::string> moved_to = {};
   };
 
-  absl::Status Add(const Subject& subject, Row key);
+  absl::Status Add(const Subject& subject, Row key) {
+    return keeps_order_ ? AddToList(subject, std::move(key)) : AddToSet(subject, std::move(key));
+  }
+  absl::Status AddToSet(const Subject& subject, Row key);
+  absl::Status AddToList(const Subject& subject, Row values);
+  runtime::Task<absl::Status> RunList();
   absl::Status NoteParent(const BoundReference& reference, const Row& before, const Row* after);
   absl::Status NoteMove(const Row& before, const Row& after);
   runtime::Task<absl::Status> Act(const Work* work);
@@ -84,6 +103,7 @@ class ConstraintQueue {
   absl::Status Violated(const Subject& subject, Batch keys);
 
   ExecutionContext& context_;
+  RowAccess* const statement_rows_;  // It has the read point.
   std::vector<Work> early_checks_;
   std::vector<Work> round_;
   size_t running_ = 0;         // A position in `round_`.
@@ -93,6 +113,10 @@ class ConstraintQueue {
   size_t source_ = 0;
   std::vector<std::pair<const BoundReference*, Row>> parents_;  // For TakeParentLocks().
   bool acted_ = false;
+  bool keeps_order_ = false;
+  RowStorePtr list_;  // Each row ends with a position in `subjects_`.
+  std::vector<Subject> subjects_;
+  std::vector<std::unique_ptr<ChangeSet>> change_sets_;
   MemoryShare memory_;  // Holds the keys of the moved children.
 };
 

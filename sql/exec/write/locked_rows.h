@@ -17,19 +17,22 @@ namespace sql {
 
 class LockedRows {
  public:
-  // `rows` must outlive this object.
-  explicit LockedRows(RowAccess* rows) : rows_(*rows) {}
+  // `rows` sees all writes. `statement` gets a read point before a trigger or a function writes.
+  // Both must outlive this object.
+  LockedRows(RowAccess* rows, const RowAccess* statement) : rows_(*rows), statement_(*statement) {}
 
-  // Reads and locks the keys that are not cached yet.
+  // Reads and locks the keys that are not cached yet, or have been written since that point.
   runtime::Task<absl::Status> Read(std::vector<txn::Key> keys);
   // Returns the row's value, or nullopt if it does not exist. The key must have been read.
   const std::optional<std::string>& At(const txn::Key& key) const;
   // Records whether the row exists after a write by the caller.
   void NoteWrite(const txn::Key& key, bool exists);
   void Forget() { known_.clear(); }
+  void Forget(const txn::Key& key) { known_.erase(key); }
 
  private:
   RowAccess& rows_;
+  const RowAccess& statement_;
   absl::flat_hash_map<txn::Key, std::optional<std::string>> known_;
 };
 

@@ -31,27 +31,16 @@ bool IsColumn(const ExpressionPtr& expression, size_t slot) {
 
 }  // namespace
 
-OnConflict::OnConflict(const InsertPlan* plan, const RowConstraints* constraints,
-                       ExecutionContext* context)
+OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context)
     : table_(*plan->table),
       rules_(*plan->rules),
       conflict_(*plan->conflict),
-      constraints_(*constraints),
+      changer_(*changer),
       context_(*context),
-      assigned_(AssignedColumns()),
-      writer_(plan->rules, &assigned_, context),
+      writer_(changer->writer()),
       memory_(context) {}
 
-std::vector<size_t> OnConflict::AssignedColumns() const {
-  std::vector<size_t> assigned;
-  for (size_t i = 0; i < conflict_.update.size(); ++i) {
-    if (!IsColumn(conflict_.update[i], i)) assigned.push_back(i);
-  }
-  return assigned;
-}
-
-// Whether DO UPDATE may change a column of the arbiter index. Assigning the same column of
-// `excluded` changes nothing.
+// Assigning a column's own value, or the same column of `excluded`, changes nothing.
 bool OnConflict::MovesArbiter() const {
   if (!updates()) return false;
   const std::vector<size_t> keys = KeyColumnsOf(*conflict_.index);
@@ -60,7 +49,8 @@ bool OnConflict::MovesArbiter() const {
     if (inputs.Has(generated.column) || std::ranges::count(keys, generated.column) > 0)
       AddAttributes(*generated.value, &inputs);
   }
-  return std::ranges::any_of(assigned_, [&](size_t column) {
+  return std::ranges::any_of(conflict_.columns, [&](size_t column) {
+    if (IsColumn(conflict_.update[column], column)) return false;
     return inputs.Has(column) ||
            (std::ranges::count(keys, column) > 0 &&
             !IsColumn(conflict_.update[column], column + table_.columns.size()));
@@ -68,20 +58,6 @@ bool OnConflict::MovesArbiter() const {
 }
 
 Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
-  if (!MovesArbiter()) co_return co_await WriteTogether(rows);
-  // Write row by row, because each update can change whether the next row conflicts.
-  std::vector<Row> written;
-  for (Row& row : *rows) {
-    std::vector<Row> one;
-    one.push_back(std::move(row));
-    CO_RETURN_IF_ERROR(co_await WriteTogether(&one));
-    std::move(one.begin(), one.end(), std::back_inserter(written));
-  }
-  *rows = std::move(written);
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
   const Isolation isolation = context_.rows->isolation();
   // DO NOTHING locks no row that the snapshot has.
   if (isolation != Isolation::kSerializable && !updates()) {
@@ -110,7 +86,7 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
     const size_t i = updates++;
     CO_RETURN_IF_ERROR(CheckUnwritten(decision.refused_by[i]));
     CO_ASSIGN_OR_RETURN(std::optional<Row> updated,
-                        co_await Updated(existing[i], std::move(decision.refused[i])));
+                        co_await Updated(&existing[i], std::move(decision.refused[i])));
     if (!updated) continue;
     // A later row of this batch finds the row under its old key, and later batches under the new.
     CO_RETURN_IF_ERROR(NoteWritten(decision.refused_by[i]));
@@ -120,7 +96,7 @@ Task<absl::Status> OnConflict::WriteTogether(std::vector<Row>* rows) {
   }
   std::vector<TableWriter::Change> changes;
   for (size_t i = 0; i < rows->size(); ++i) changes.push_back({replaced[i], &(*rows)[i]});
-  co_return co_await writer_.Write(std::move(changes));
+  co_return co_await changer_.Write(std::move(changes));
 }
 
 absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
@@ -151,8 +127,8 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
   return decision;
 }
 
-Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row refused) {
-  Row both = existing;
+Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing, Row refused) {
+  Row both = *existing;
   std::move(refused.begin(), refused.end(), std::back_inserter(both));
   for (const auto& [view, condition] : conflict_.views) {
     Evaluator shown(*condition, On(&context_, &both), Evaluator::Use::kFilter);
@@ -169,14 +145,20 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(Row existing, Row r
     CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
     if (!holds) co_return std::nullopt;
   }
-  for (const size_t i : assigned_) {
+  Row updated = *existing;
+  for (const size_t i : conflict_.columns) {
     Evaluator value(*conflict_.update[i], On(&context_, &both));
     if (!value.Run()) co_await value.Finish();
-    CO_ASSIGN_OR_RETURN(existing[i], value.TakeValue());
+    CO_ASSIGN_OR_RETURN(updated[i], value.TakeValue());
   }
-  CO_RETURN_IF_ERROR(constraints_.Apply(&existing));
-  if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(&existing));
-  co_return existing;
+  if (changer_.waits(Trigger::kUpdate)) {
+    CO_ASSIGN_OR_RETURN(const bool kept, co_await changer_.Prepare(existing, &updated));
+    if (!kept) co_return std::nullopt;
+  } else {
+    CO_RETURN_IF_ERROR(changer_.PrepareAtOnce(&updated));
+  }
+  CO_RETURN_IF_ERROR(changer_.CheckUnchanged(*existing, Trigger::kUpdate));
+  co_return updated;
 }
 
 absl::Status OnConflict::NoteWritten(const txn::Key& key) {
@@ -186,7 +168,7 @@ absl::Status OnConflict::NoteWritten(const txn::Key& key) {
 
 absl::Status OnConflict::CheckUnwritten(const txn::Key& key) const {
   if (written_.contains(key)) return WrittenTwice();
-  if (!context_.has_several_writers) return absl::OkStatus();
+  if (!context_.rows->has_read_point()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(key));
   return written ? WrittenTwice() : absl::OkStatus();
 }

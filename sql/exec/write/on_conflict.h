@@ -12,8 +12,7 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/memory_hold.h"
-#include "sql/exec/write/constraints.h"
-#include "sql/exec/write/table_writer.h"
+#include "sql/exec/write/row_changer.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -21,9 +20,14 @@ namespace sql {
 class OnConflict {
  public:
   // `plan` must have a conflict clause. All arguments must outlive this object.
-  OnConflict(const InsertPlan* plan, const RowConstraints* constraints, ExecutionContext* context);
+  OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context);
 
-  // Writes `rows`, which must satisfy the constraints, and replaces them with the rows actually
+  bool updates() const { return !conflict_.update.empty(); }
+  // Whether DO UPDATE may change a column of the arbiter index. Each update can then change whether
+  // the next row conflicts, so Write() must get one row at a time.
+  bool MovesArbiter() const;
+
+  // Writes `rows`, which the changer has prepared, and replaces them with the rows actually
   // inserted or updated. Fails with 21000 if the command would affect a row twice.
   runtime::Task<absl::Status> Write(std::vector<Row>* rows);
 
@@ -37,25 +41,20 @@ class OnConflict {
     std::vector<bool> is_insert;       // One flag per row that is not skipped, in input order.
   };
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
-  // WHERE clause rejects the update.
-  runtime::Task<absl::StatusOr<std::optional<Row>>> Updated(Row existing, Row refused);
+  // WHERE clause or a trigger rejects the update.
+  runtime::Task<absl::StatusOr<std::optional<Row>>> Updated(const Row* existing, Row refused);
 
-  bool updates() const { return !conflict_.update.empty(); }
-  std::vector<size_t> AssignedColumns() const;
-  bool MovesArbiter() const;
-  runtime::Task<absl::Status> WriteTogether(std::vector<Row>* rows);
   absl::StatusOr<Decision> Decide(std::vector<Row> rows);
   absl::Status NoteWritten(const txn::Key& key);
-  // Fails with 21000 if this command, or another part of its statement, has written the row.
+  // Fails with 21000 if this command, or anything else in its statement, has written the row.
   absl::Status CheckUnwritten(const txn::Key& key) const;
 
   const Table& table_;
   const TableRules& rules_;
   const InsertPlan::Conflict& conflict_;
-  const RowConstraints& constraints_;
+  RowChanger& changer_;
   ExecutionContext& context_;
-  const std::vector<size_t> assigned_;
-  TableWriter writer_;
+  TableWriter& writer_;
   // The keys of the rows that this command has written. Used only for DO UPDATE.
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
@@ -20,6 +21,12 @@ namespace sql {
 using runtime::Task;
 
 namespace {
+
+constexpr size_t kDeferredBytesMax = size_t{256} << 20;
+
+size_t BytesOfTrigger(const PendingChecks::DeferredTrigger& trigger) {
+  return sizeof(trigger) + trigger.old_row.bytes() + trigger.new_row.bytes();
+}
 
 size_t BytesOfKeys(const Batch& keys) {
   size_t bytes = 0;
@@ -38,6 +45,8 @@ std::optional<Deferral> DeferralOf(const Table& table, const std::string& name) 
   const Index* const index = table.FindIndex(name);
   if (index != nullptr && index->constraint) return index->deferral;
   if (std::ranges::count(table.checks, name, &Check::name) > 0) return Deferral::kNotDeferrable;
+  const Trigger* const trigger = table.FindTrigger(name);
+  if (trigger != nullptr && trigger->constraint) return trigger->deferral;
   return std::nullopt;
 }
 
@@ -91,9 +100,8 @@ bool PendingChecks::IsDeferred(const Constraint& constraint, Deferral declared) 
 }
 
 absl::Status PendingChecks::Add(Violations violations) {
-  constexpr size_t kBytesMax = size_t{256} << 20;
   state_.bytes += BytesOfKeys(violations.keys);
-  if (state_.bytes > kBytesMax) {
+  if (state_.bytes > kDeferredBytesMax) {
     return SqlError({.sqlstate = sqlstate::kLimitExceeded,
                      .message = "the keys that violate deferred constraints exceed 256 MB",
                      .hint = "Write the referenced rows first."});
@@ -102,29 +110,67 @@ absl::Status PendingChecks::Add(Violations violations) {
   return absl::OkStatus();
 }
 
+absl::Status PendingChecks::Add(DeferredTrigger trigger) {
+  state_.trigger_bytes += BytesOfTrigger(trigger);
+  if (state_.trigger_bytes > kDeferredBytesMax) {
+    return SqlError({.sqlstate = sqlstate::kLimitExceeded,
+                     .message = "the rows that wait for deferred triggers exceed 256 MB",
+                     .hint = "Fire them earlier with SET CONSTRAINTS ... IMMEDIATE."});
+  }
+  if (state_.triggers == nullptr)
+    state_.triggers = std::make_shared<std::vector<DeferredTrigger>>();
+  state_.triggers->resize(state_.trigger_count++);
+  state_.triggers->push_back(std::move(trigger));
+  return absl::OkStatus();
+}
+
+std::vector<PendingChecks::DeferredTrigger> PendingChecks::TakeTriggers(const Catalog& catalog,
+                                                                        bool all) {
+  const auto waiting =
+      std::exchange(state_.triggers, std::make_shared<std::vector<DeferredTrigger>>());
+  const size_t count = std::exchange(state_.trigger_count, 0);
+  state_.trigger_bytes = 0;
+  std::vector<DeferredTrigger> due;
+  for (size_t i = 0; i < count; ++i) {
+    const DeferredTrigger& each = (*waiting)[i];
+    const Trigger* const trigger = FindObject(catalog, each.trigger).trigger;
+    if (trigger == nullptr) continue;  // The transaction has dropped it.
+    if (all || !IsDeferred({each.table, trigger->name}, trigger->deferral)) {
+      due.push_back(each);
+      continue;
+    }
+    state_.triggers->push_back(each);
+    ++state_.trigger_count;
+    state_.trigger_bytes += BytesOfTrigger(each);
+  }
+  return due;
+}
+
 bool PendingChecks::Concerns(TableId table) const {
+  for (size_t i = 0; i < state_.trigger_count; ++i) {
+    if ((*state_.triggers)[i].table == table) return true;
+  }
   return std::ranges::any_of(state_.violations, [&](const auto& violations) {
     return violations->constraint.first == table || violations->parent == table;
   });
 }
 
-Task<absl::Status> PendingChecks::Set(CheckContext context,
-                                      const syntax::SetConstraints* statement) {
-  if (statement->names.empty()) {
-    state_.all_deferred = statement->deferred;
+absl::Status PendingChecks::Set(const Catalog& catalog, const syntax::SetConstraints& statement) {
+  if (statement.names.empty()) {
+    state_.all_deferred = statement.deferred;
     state_.deferred.clear();
   }
-  for (const syntax::Name& name : statement->names) {
-    CO_ASSIGN_OR_RETURN(const std::vector<const Table*> owners, FindOwners(*context.catalog, name));
+  for (const syntax::Name& name : statement.names) {
+    ASSIGN_OR_RETURN(const std::vector<const Table*> owners, FindOwners(catalog, name));
     for (const Table* const table : owners) {
-      if (statement->deferred && DeferralOf(*table, name.back()) == Deferral::kNotDeferrable) {
-        co_return SqlError(sqlstate::kWrongObjectType,
-                           absl::StrCat("constraint \"", name.back(), "\" is not deferrable"));
+      if (statement.deferred && DeferralOf(*table, name.back()) == Deferral::kNotDeferrable) {
+        return SqlError(sqlstate::kWrongObjectType,
+                        absl::StrCat("constraint \"", name.back(), "\" is not deferrable"));
       }
-      state_.deferred[{table->id, name.back()}] = statement->deferred;
+      state_.deferred[{table->id, name.back()}] = statement.deferred;
     }
   }
-  co_return co_await Run(context, /*all=*/false);
+  return absl::OkStatus();
 }
 
 Task<absl::Status> PendingChecks::Run(CheckContext context, bool all) {

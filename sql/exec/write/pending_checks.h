@@ -1,14 +1,16 @@
 // PendingChecks: the deferred constraints of one transaction, and the effect of SET CONSTRAINTS.
 //
 // Each statement checks deferred constraints like any other, and the locks of a passed check keep
-// it true. Only the keys that fail are kept here, to be checked again before the commit.
+// it true. Only the keys that fail are kept here, to be checked again before the commit. Deferred
+// constraint triggers wait here too, with their rows (sql/frame/trigger_calls.h fires them).
 //
 // Owner:  the transaction.
-// Bounds: Add() fails with 54000 above 256 MB of keys.
+// Bounds: Add() fails with 54000 above 256 MB of keys and rows.
 #ifndef SQL_EXEC_WRITE_PENDING_CHECKS_H_
 #define SQL_EXEC_WRITE_PENDING_CHECKS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,31 +36,44 @@ class PendingChecks {
     ChangedSide side = ChangedSide::kChild;
     Batch keys = {};
   };
+  struct DeferredTrigger {
+    TableId table;
+    uint32_t trigger = 0;  // Its OID.
+    Trigger::Event event = Trigger::kInsert;
+    Datum old_row = {};
+    Datum new_row = {};
+  };
   // The whole state, for savepoints.
   struct Mark {
     std::optional<bool> all_deferred;
     std::map<Constraint, bool> deferred;  // Overrides `all_deferred`.
     std::vector<std::shared_ptr<const Violations>> violations;
     size_t bytes = 0;
+    // Later marks share the list, so only its first `trigger_count` entries belong to this one.
+    std::shared_ptr<std::vector<DeferredTrigger>> triggers;
+    size_t trigger_count = 0;
+    size_t trigger_bytes = 0;
   };
 
   bool IsDeferred(const Constraint& constraint, Deferral declared) const;
   absl::Status Add(Violations violations);
+  absl::Status Add(DeferredTrigger trigger);
   bool empty() const { return state_.violations.empty(); }
-  // Whether a pending check reads the table, which must then not be altered.
+  bool has_triggers() const { return state_.trigger_count > 0; }
+  // Removes and returns the triggers that are no longer deferred, or `all`, oldest first.
+  std::vector<DeferredTrigger> TakeTriggers(const Catalog& catalog, bool all);
+  // Whether a pending check or trigger needs the table, which must then not be altered.
   bool Concerns(TableId table) const;
 
-  // Runs SET CONSTRAINTS, including the checks that become immediate.
-  runtime::Task<absl::Status> Set(CheckContext context, const syntax::SetConstraints* statement);
-  // Call before the commit. Fails with 23503 or 23505.
-  runtime::Task<absl::Status> RunAll(CheckContext context) { return Run(context, /*all=*/true); }
+  // Changes the modes for SET CONSTRAINTS.
+  absl::Status Set(const Catalog& catalog, const syntax::SetConstraints& statement);
+  // Runs the checks that are no longer deferred, or `all`. Fails with 23503 or 23505.
+  runtime::Task<absl::Status> Run(CheckContext context, bool all);
 
   Mark Save() const { return state_; }
   void RollBackTo(const Mark& mark) { state_ = mark; }
 
  private:
-  runtime::Task<absl::Status> Run(CheckContext context, bool all);
-
   Mark state_;
 };
 

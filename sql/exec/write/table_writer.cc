@@ -25,7 +25,10 @@ constexpr size_t kKeysBeforeRanges = 20'000;
 
 TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
-    : table_(*rules->table), rules_(*rules), context_(*context), locked_(context->writes) {
+    : table_(*rules->table),
+      rules_(*rules),
+      context_(*context),
+      locked_(context->writes, context->rows) {
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
   needs_old_rows_ = !rules->parents.empty();
@@ -108,14 +111,13 @@ void TableWriter::AddInvertedEntries(const Part& part, const Change& change, con
   }
 }
 
-Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bool notes) {
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
     for (const Change& change : changes) {
       for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
-      if (pass != Pass::kRemovals)
-        RETURN_IF_ERROR(context_.constraints->Note(rules_, change.before, change.after));
+      if (notes) RETURN_IF_ERROR(context_.constraints->Note(rules_, change.before, change.after));
     }
     return absl::OkStatus();
   }));
@@ -146,8 +148,10 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
         co_await context_.rows->LockUnchanged(std::move(unchanged), RowLock::kExclusive));
   }
   // The writes below make the cached reads stale.
-  locked_.Forget();
+  if (!reads_ahead_) locked_.Forget();
   for (Entry& entry : entries) {
+    if (reads_ahead_ && entry.added) locked_.Forget(entry.added->key);
+    if (reads_ahead_ && entry.removed) locked_.Forget(*entry.removed);
     if (entry.removed) CO_RETURN_IF_ERROR(context_.writes->Delete(*std::move(entry.removed)));
   }
   for (Entry& entry : entries) {
@@ -156,6 +160,22 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass) {
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {
+  reads_ahead_ = true;
+  locked_.Forget();
+  std::vector<txn::Key> keys;
+  for (const Row& row : *rows) {
+    for (const Part& part : parts_) {
+      // A trigger may yet mend a row that has no valid key.
+      const auto is_null = [&row](const IndexColumn& key) { return row[key.column].is_null(); };
+      if (part.primary && std::ranges::any_of(part.index->columns, is_null)) break;
+      absl::StatusOr<std::optional<txn::Key>> key = Guarded([&] { return UniqueKeyIn(part, row); });
+      if (key.ok() && key->has_value()) keys.push_back(**std::move(key));
+    }
+  }
+  return locked_.Read(std::move(keys));
 }
 
 // With the removed entries locked, the constraint checks of other transactions wait for this one's

@@ -42,8 +42,11 @@ class TableWriter {
   // violation (23505) writes nothing. The rows must outlive the call.
   //
   // A set of several batches is written in two passes: first all removals, then all additions.
+  // Unless `notes` is set, the caller passes the changes to the ConstraintQueue.
   enum class Pass : uint8_t { kBoth, kRemovals, kAdditions };
-  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass = Pass::kBoth);
+  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass, bool notes);
+  // Reads the unique keys of `rows` in one call, for rows that will be written one by one.
+  runtime::Task<absl::Status> ReadAhead(const std::vector<Row>* rows);
   // Whether an update may change a unique key. Otherwise each batch can be written on its own.
   bool moves_unique_keys() const { return moves_unique_keys_; }
 
@@ -108,6 +111,7 @@ class TableWriter {
   std::vector<Part> parts_;
   bool needs_old_rows_ = false;
   bool moves_unique_keys_ = false;
+  bool reads_ahead_ = false;
   LockedRows locked_;
 };
 

@@ -393,7 +393,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelComm
 Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
   if (!pending_checks_.empty()) {
     const CheckContext context{.rows = this, .catalog = catalog_.current().get(), .format = format};
-    CO_RETURN_IF_ERROR(co_await pending_checks_.RunAll(context));
+    CO_RETURN_IF_ERROR(co_await pending_checks_.Run(context, /*all=*/true));
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
   if (lock_timeout_.has_value()) {

@@ -25,6 +25,11 @@ const syntax::TableName& SourceOf(const syntax::Select& select) {
   return std::get<syntax::TableName>(select.from[0]->node);
 }
 
+const char* VerbOfChange(Trigger::Event event) {
+  if (event == Trigger::kInsert) return "insert into";
+  return event == Trigger::kUpdate ? "update" : "delete from";
+}
+
 const char* ClauseAgainstWrites(const syntax::Select& select) {
   if (select.distinct) return "DISTINCT";
   if (!select.group_by.empty()) return "GROUP BY";
@@ -88,7 +93,7 @@ absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Sele
 }
 
 absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::TableName& name,
-                                                const char* verb, int position) {
+                                                Trigger::Event event, int position) {
   ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name, position));
   if (named->kind == Table::Kind::kSystemView) {
     return SqlError(sqlstate::kInsufficientPrivilege,
@@ -98,11 +103,16 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("cannot change sequence \"", named->name, "\""));
   }
-  ChangeTarget target(binding, named, verb);
+  ChangeTarget target(binding, named, event);
   ASSIGN_OR_RETURN(const Table* const table, target.ResolveViews());
   ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
   for (const ExpressionPtr& check : target.rules_->checks)
     binding->resolver().AddTraits(TraitsOf(*check));
+  for (const BoundTrigger& trigger : target.rules_->triggers) {
+    // The statement's other calls decide whether it goes row by row.
+    if (trigger.condition != nullptr)
+      binding->resolver().AddTraits(TraitsOf(*trigger.condition) & ~unsigned{kWritesRows});
+  }
   if (table != named) RETURN_IF_ERROR(target.MapColumns());
   AddRelatedTables(binding->catalog(), *table, &binding->relations());
   return target;
@@ -111,13 +121,17 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
 absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
   using Option = ViewDefinition::CheckOption;
   const Table* relation = named_;
-  for (bool cascaded = false; relation->kind == Table::Kind::kView;) {
+  for (bool cascaded = false;
+       relation->kind == Table::Kind::kView && !relation->HasInsteadTrigger(event_);) {
     ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->OpenView(*relation));
     ASSIGN_OR_RETURN(const std::string why_not, WhyNotUpdatable(binding_, *query));
     if (!why_not.empty()) {
       return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
-                       .message = absl::StrCat("cannot ", verb_, " view \"", relation->name, "\""),
-                       .detail = why_not});
+                       .message = absl::StrCat("cannot ", VerbOfChange(event_), " view \"",
+                                               relation->name, "\""),
+                       .detail = why_not,
+                       .hint = absl::StrCat("To enable it, provide an INSTEAD OF ",
+                                            KeywordOf(event_), " trigger.")});
     }
     const Option option = relation->view->check_option;
     cascaded |= option == Option::kCascaded;
@@ -152,8 +166,8 @@ absl::StatusOr<size_t> ChangeTarget::FindColumn(const std::string& name, int pos
   if (const std::optional<size_t> stored = views_.back().columns[column]) return *stored;
   return SqlError(
       {.sqlstate = sqlstate::kFeatureNotSupported,
-       .message =
-           absl::StrCat("cannot ", verb_, " column \"", name, "\" of view \"", named_->name, "\""),
+       .message = absl::StrCat("cannot ", VerbOfChange(event_), " column \"", name, "\" of view \"",
+                               named_->name, "\""),
        .detail = "View columns that are not columns of their base relation are not updatable."});
 }
 

@@ -1,7 +1,8 @@
-// ChangeTarget: the relation that a statement writes, which is a table or a simple view.
+// ChangeTarget: the relation that a statement writes, which is a table or a view.
 //
 // A write to a view goes to the table below it. The view's columns stand for their expressions on a
-// row of that table, so the statement's clauses can use them on old and new rows alike.
+// row of that table, so the statement's clauses can use them on old and new rows alike. A view
+// with an INSTEAD OF trigger takes the write itself, and so has the place of that table.
 #ifndef SQL_PLAN_BIND_CHANGE_TARGET_H_
 #define SQL_PLAN_BIND_CHANGE_TARGET_H_
 
@@ -22,10 +23,9 @@ absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Sele
 
 class ChangeTarget {
  public:
-  // `verb` is for errors: "insert into", "update" or "delete from". All arguments must outlive the
-  // result.
+  // All arguments must outlive the result.
   static absl::StatusOr<ChangeTarget> Find(Binding* binding, const syntax::TableName& name,
-                                           const char* verb, int position);
+                                           Trigger::Event event, int position);
 
   const Table& named() const { return *named_; }
   const Table& table() const { return *rules_->table; }
@@ -61,14 +61,14 @@ class ChangeTarget {
     std::vector<std::optional<size_t>> columns = {};
   };
 
-  ChangeTarget(Binding* binding, const Table* named, const char* verb)
-      : binding_(binding), named_(named), verb_(verb) {}
+  ChangeTarget(Binding* binding, const Table* named, Trigger::Event event)
+      : binding_(binding), named_(named), event_(event) {}
   absl::StatusOr<const Table*> ResolveViews();
   absl::Status MapColumns();
 
   Binding* binding_;
   const Table* named_;
-  const char* verb_;
+  Trigger::Event event_;
   const TableRules* rules_ = nullptr;
   std::vector<View> views_;  // Innermost first.
 };

@@ -71,9 +71,9 @@ absl::Status ChangePlanner::BindWith(const std::vector<syntax::CommonTable>& wit
   return CheckCommonTables(&binding_, with);
 }
 
-absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, const char* verb,
+absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, Trigger::Event event,
                                        int position) {
-  ASSIGN_OR_RETURN(target_, ChangeTarget::Find(&binding_, name, verb, position));
+  ASSIGN_OR_RETURN(target_, ChangeTarget::Find(&binding_, name, event, position));
   binding_.NoteTarget(table().id);
   if (table().is_materialized_view() && role_ != Role::kPopulation) {
     return SqlError(sqlstate::kWrongObjectType,
@@ -166,6 +166,17 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
 
 // --- UPDATE and DELETE ---
 
+absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock) {
+  if (table().kind != Table::Kind::kView)
+    return logical::Make(logical::Scan{.table = binding_.ColumnsOf(table(), first_), .lock = lock});
+  ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, table(), -1));
+  RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
+  logical::Extend rows{.input = std::move(query.relation), .columns = {}};
+  for (size_t i = 0; i < table().columns.size(); ++i)
+    rows.columns.push_back({first_ + i, query.columns[i].value});
+  return logical::Make(std::move(rows));
+}
+
 absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
                                              const std::vector<syntax::FromItemPtr>& others,
                                              const syntax::ExpressionPtr& where, RowLock lock,
@@ -174,9 +185,8 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   Found found;
   ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &found));
   const bool scan_locks = binding_.isolation() == Isolation::kSerializable;
-  logical::RelationPtr rows =
-      logical::Make(logical::Scan{.table = binding_.ColumnsOf(table(), first_),
-                                  .lock = scan_locks ? RowLock::kExclusive : RowLock::kPlain});
+  ASSIGN_OR_RETURN(logical::RelationPtr rows,
+                   TargetRows(scan_locks ? RowLock::kExclusive : RowLock::kPlain));
   rows = ApplySubqueries(std::move(rows), std::move(found.subqueries));
   ASSIGN_OR_RETURN(rows, target_->Restrict(views, std::move(rows)));
   if (!others.empty()) {
@@ -188,7 +198,7 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   if (where != nullptr) {
     ASSIGN_OR_RETURN(rows, BindWhere(&binding_, scope, *where, kWhere, std::move(rows)));
   }
-  if (!scan_locks) {
+  if (!scan_locks && table().kind != Table::Kind::kView) {
     rows = logical::Make(logical::LockRows{.input = std::move(rows),
                                            .tables = {binding_.ColumnsOf(table(), first_)},
                                            .lock = lock,
@@ -198,7 +208,7 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
 }
 
 Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& wanted) {
-  if (!others_.tables().empty()) {
+  if (!others_.tables().empty() && table().kind != Table::Kind::kView) {
     // A row is changed once, however many others it is joined with.
     logical::Distinct distinct{.input = std::move(rows), .keys = {}};
     for (const IndexColumn& column : table().primary().columns)
@@ -210,7 +220,7 @@ Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& want
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
   RETURN_IF_ERROR(BindWith(update.with));
-  RETURN_IF_ERROR(FindTarget(update.table, "update", update.position));
+  RETURN_IF_ERROR(FindTarget(update.table, Trigger::kUpdate, update.position));
   ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, RowLock::kExclusive,
                                        update.position));
   Found found;
@@ -222,6 +232,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
     plan.columns.push_back(i);
     plan.values.push_back(values[i]);
   }
+  plan.row_by_row = CallsSeeRows();
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(update.table, update.returning, /*new_rows=*/true));
   AttributeSet wanted = returning.Inputs();
@@ -239,7 +250,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
   RETURN_IF_ERROR(BindWith(deletion.with));
-  RETURN_IF_ERROR(FindTarget(deletion.table, "delete from", deletion.position));
+  RETURN_IF_ERROR(FindTarget(deletion.table, Trigger::kDelete, deletion.position));
   ASSIGN_OR_RETURN(From rows, BindRows(deletion.table, deletion.using_tables, deletion.where,
                                        RowLock::kDelete, deletion.position));
   ASSIGN_OR_RETURN(Returning returning,

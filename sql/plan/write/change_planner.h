@@ -56,8 +56,11 @@ class ChangePlanner {
     return {.table = &table(), .rules = &target_->rules(), .counted = role_ != Role::kWithQuery};
   }
 
+  // Whether a function that was bound so far runs statements that see all writes.
+  bool CallsSeeRows() const { return (binding_.resolver().traits() & kWritesRows) != 0; }
+
   absl::Status BindWith(const std::vector<syntax::CommonTable>& with);
-  absl::Status FindTarget(const syntax::TableName& name, const char* verb, int position);
+  absl::Status FindTarget(const syntax::TableName& name, Trigger::Event event, int position);
   // Binds a SET list for the row whose attributes start at `first`.
   absl::StatusOr<Values> BindAssignments(const std::vector<syntax::Assignment>& assignments,
                                          Attribute first, ExpressionBinder* binder);
@@ -74,6 +77,8 @@ class ChangePlanner {
   absl::StatusOr<From> BindRows(const syntax::TableName& name,
                                 const std::vector<syntax::FromItemPtr>& others,
                                 const syntax::ExpressionPtr& where, RowLock lock, int position);
+  // Returns all rows of the target, whose attributes start at `first_`.
+  absl::StatusOr<logical::RelationPtr> TargetRows(RowLock lock);
   Step ReadRows(logical::RelationPtr rows, const AttributeSet& wanted);
 
   // --- INSERT and COPY (insert_planner.cc) ---

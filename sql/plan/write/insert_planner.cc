@@ -248,6 +248,7 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
 
   Layout layout = RowLayout(table(), existing);
   for (size_t i = 0; i < plan.update.size(); ++i) {
+    if (plan.update[i] != nullptr) plan.columns.push_back(i);
     if (plan.update[i] == nullptr) plan.update[i] = binding_.Ref(existing + i);
     layout.push_back(excluded + i);
   }
@@ -263,13 +264,16 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
   RETURN_IF_ERROR(BindWith(insert.with));
-  RETURN_IF_ERROR(FindTarget(insert.table, "insert into", insert.position));
+  RETURN_IF_ERROR(FindTarget(insert.table, Trigger::kInsert, insert.position));
   ASSIGN_OR_RETURN(const Step source, PlanSource(insert));
   auto plan = NewPlan<InsertPlan>();
   plan.input = source.plan;
   if (insert.on_conflict != nullptr) {
     ASSIGN_OR_RETURN(plan.conflict, PlanConflict(insert));
+    if (table().kind == Table::Kind::kView) plan.conflict.reset();  // It has no unique index.
   }
+  plan.row_by_row = CallsSeeRows();
+  if (plan.row_by_row) binding_.NeedReadPoint();
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(insert.table, insert.returning, /*new_rows=*/true));
   return Finish(std::move(plan), source.plan->rows, RowLayout(table(), first_),
@@ -277,10 +281,11 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
 }
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
-  RETURN_IF_ERROR(FindTarget(copy.table, "copy to", copy.position));
-  if (target_->named().kind == Table::Kind::kView) {
-    return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("cannot copy to view \"", target_->named().name, "\""));
+  RETURN_IF_ERROR(FindTarget(copy.table, Trigger::kInsert, copy.position));
+  if (target_->named().kind == Table::Kind::kView && &target_->named() != &table()) {
+    return SqlError({.sqlstate = sqlstate::kWrongObjectType,
+                     .message = absl::StrCat("cannot copy to view \"", target_->named().name, "\""),
+                     .hint = "To enable copying to a view, provide an INSTEAD OF INSERT trigger."});
   }
   ASSIGN_OR_RETURN(std::vector<size_t> columns, FindColumns(copy.columns, copy.position));
   for (size_t i = 0; copy.columns.empty() && i < table().columns.size(); ++i) {
@@ -311,6 +316,8 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
   }
   auto plan = NewPlan<InsertPlan>();
   plan.input = rows.plan;
+  plan.row_by_row = CallsSeeRows();
+  if (plan.row_by_row) binding_.NeedReadPoint();
   return Finish(std::move(plan), 1, {}, {});
 }
 

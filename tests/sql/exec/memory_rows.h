@@ -37,6 +37,9 @@ class MemoryRows final : public RowAccess {
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override {
     return newest_ != nullptr && newest_->written_.contains(key);
   }
+  void DropReadPoint() override {
+    if (newest_ != nullptr) *this = newest_->AtReadPoint();
+  }
 
   // Returns a copy that does not see later writes. Only the last such copy may be used.
   MemoryRows AtReadPoint() {
@@ -63,7 +66,7 @@ class MemoryRows final : public RowAccess {
 
   std::map<txn::Key, std::string> rows_;
   std::set<txn::Key> written_;  // Since the last read point.
-  const MemoryRows* newest_ = nullptr;
+  MemoryRows* newest_ = nullptr;
   Counts counts_;
   size_t program_bytes_ = 0;
   size_t pages_at_once_ = 0;

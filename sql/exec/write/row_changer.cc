@@ -1,0 +1,95 @@
+#include "sql/exec/write/row_changer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/write/constraint_queue.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+RowChanger::RowChanger(const TableRules* rules, const std::vector<size_t>* assigned,
+                       ExecutionContext* context)
+    : rules_(*rules),
+      context_(*context),
+      triggers_(rules->triggers.empty()
+                    ? nullptr
+                    : std::make_unique<TableTriggers>(rules, assigned, context)),
+      constraints_(rules, context),
+      // A trigger may change any column.
+      writer_(rules, Precede(Trigger::kUpdate) ? nullptr : assigned, context) {}
+
+bool RowChanger::goes_row_by_row(Trigger::Event event) const {
+  if (Precede(event) || (triggers_ != nullptr && triggers_->conditions_wait())) return true;
+  // Actions that run one by one need keys that have changed one by one. Otherwise the children of a
+  // key that has moved on could be taken for those of the key's next owner.
+  const auto acts = [](const BoundReference& reference) {
+    return reference.definition->on_update > ForeignKey::Action::kRestrict;
+  };
+  return event == Trigger::kUpdate && writer_.moves_unique_keys() &&
+         (context_.constraints->keeps_order() || (rules_.ordered_events & event) != 0) &&
+         std::ranges::any_of(rules_.children, acts);
+}
+
+Task<absl::StatusOr<bool>> RowChanger::FireBefore(const Row* before, Row* after) {
+  if (!Precede(EventOf(before, after))) co_return true;
+  // PostgreSQL locks the row for the trigger, and calls that an update.
+  if (before != nullptr) CO_RETURN_IF_ERROR(CheckUnchanged(*before, Trigger::kUpdate));
+  co_return co_await triggers_->FireBefore(before, after);
+}
+
+Task<absl::StatusOr<bool>> RowChanger::Prepare(const Row* before, Row* after) {
+  CO_ASSIGN_OR_RETURN(const bool kept, co_await FireBefore(before, after));
+  if (!kept || after == nullptr) co_return kept;
+  CO_RETURN_IF_ERROR(constraints_.Apply(after));
+  if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(after));
+  co_return true;
+}
+
+absl::Status RowChanger::SkipWritten(Batch* rows) const {
+  if (context_.is_referential_action)
+    std::erase_if(*rows, [&](const Row& row) { return context_.constraints->Skips(row); });
+  if (!context_.has_several_writers || is_view()) return absl::OkStatus();
+  for (Row& row : std::exchange(*rows, {})) {
+    ASSIGN_OR_RETURN(const bool written,
+                     context_.rows->IsWrittenAfterReadPoint(writer_.KeyOf(row)));
+    if (!written) rows->push_back(std::move(row));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event) const {
+  if (!context_.rows->has_read_point() || is_view()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool written,
+                   context_.rows->IsWrittenAfterReadPoint(writer_.KeyOf(before)));
+  if (!written) return absl::OkStatus();
+  return SqlError(
+      {.sqlstate = sqlstate::kTriggeredDataChange,
+       .message =
+           absl::StrCat("tuple to be ", event == Trigger::kDelete ? "deleted" : "updated",
+                        " was already modified by an operation triggered by the current command"),
+       .hint = "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes "
+               "to other rows."});
+}
+
+Task<absl::Status> RowChanger::Write(std::vector<Change> changes, Pass pass) {
+  if (triggers_ != nullptr && pass != Pass::kRemovals)
+    return WriteAndQueue(std::move(changes), pass);
+  return writer_.Write(std::move(changes), pass, /*notes=*/pass != Pass::kRemovals);
+}
+
+// If the rows are queued first, the writer's read also locks the rows that they reference.
+Task<absl::Status> RowChanger::WriteAndQueue(std::vector<Change> changes, Pass pass) {
+  const bool writes_first = triggers_->conditions_wait();
+  if (writes_first) CO_RETURN_IF_ERROR(co_await writer_.Write(changes, pass, /*notes=*/false));
+  for (const Change& change : changes)
+    CO_RETURN_IF_ERROR(co_await triggers_->QueueAfter(change.before, change.after));
+  if (writes_first) co_return absl::OkStatus();
+  co_return co_await writer_.Write(std::move(changes), pass, /*notes=*/false);
+}
+
+}  // namespace sql

@@ -1,0 +1,72 @@
+// RowChanger: takes rows of one table through the steps of a change, in PostgreSQL's order.
+//
+//   1. Prepare(): BEFORE row triggers, generated columns, NOT NULL and CHECK.
+//   2. Write():   the row and its index entries. Foreign keys and AFTER row triggers are queued.
+//
+// A view takes only the first step, in which its INSTEAD OF triggers fire. In all calls, `before`
+// is null for an insert and `after` for a delete. A row may have more values than the table.
+#ifndef SQL_EXEC_WRITE_ROW_CHANGER_H_
+#define SQL_EXEC_WRITE_ROW_CHANGER_H_
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/write/constraints.h"
+#include "sql/exec/write/table_triggers.h"
+#include "sql/exec/write/table_writer.h"
+
+namespace sql {
+
+class RowChanger {
+ public:
+  using Change = TableWriter::Change;
+  using Pass = TableWriter::Pass;
+
+  // `assigned` lists the columns of SET, and is null without updates. All arguments must outlive
+  // this object.
+  RowChanger(const TableRules* rules, const std::vector<size_t>* assigned,
+             ExecutionContext* context);
+
+  // Null if the table has none. The caller fires the statement triggers.
+  TableTriggers* triggers() const { return triggers_.get(); }
+  TableWriter& writer() { return writer_; }
+  // Whether each row must be written before the next one is prepared.
+  bool goes_row_by_row(Trigger::Event event) const;
+  // Whether an update must pass the old row as `before`. Otherwise it may pass the new row.
+  bool needs_old_rows() const { return writer_.needs_old_rows() || triggers_ != nullptr; }
+
+  // Returns false if a trigger skips the row. It may change `after`.
+  runtime::Task<absl::StatusOr<bool>> Prepare(const Row* before, Row* after);
+  // Unless this holds, PrepareAtOnce() does the same without a coroutine.
+  bool waits(Trigger::Event event) const { return constraints_.waits() || Precede(event); }
+  absl::Status PrepareAtOnce(Row* after) const { return constraints_.Apply(after); }
+  // The first part of Prepare().
+  runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
+
+  // Drops the rows that another part of the statement has changed, so each changes only once.
+  absl::Status SkipWritten(Batch* rows) const;
+  // Fails with 27000 if a trigger or a function has changed the row since the statement read it.
+  // Going on would lose that change, and leave its index entries behind. Call it before Write().
+  absl::Status CheckUnchanged(const Row& before, Trigger::Event event) const;
+  // See TableWriter::Write().
+  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass = Pass::kBoth);
+
+ private:
+  bool Precede(Trigger::Event event) const { return triggers_ && triggers_->Precede(event); }
+  bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
+  runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
+
+  const TableRules& rules_;
+  ExecutionContext& context_;
+  const std::unique_ptr<TableTriggers> triggers_;
+  const RowConstraints constraints_;
+  TableWriter writer_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_WRITE_ROW_CHANGER_H_
