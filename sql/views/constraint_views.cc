@@ -48,7 +48,7 @@ void AmendWithReference(const SessionFacts& session, const Table& table, const F
 
 void FillConstraint(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
-    const auto [table, index, check, foreign_key] = listed.object;
+    const auto [table, index, check, foreign_key, trigger] = listed.object;
     rows->Add(
         {{"oid", Number(listed.oid)},
          {"conname", Text(listed.name)},
@@ -152,7 +152,7 @@ Datum PositionInReferencedKey(const SessionFacts& session, const ForeignKey& key
 
 void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
-    const auto [table, index, check, key] = listed.object;
+    const auto [table, index, check, key, trigger] = listed.object;
     if (check != nullptr) continue;
     for (size_t i = 0; i < listed.columns.size(); ++i) {
       AddWithTable(session, listed, *table, rows);

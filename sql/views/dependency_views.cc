@@ -110,7 +110,7 @@ class DependencyRows {
   }
 
   void AddConstraint(const ListedConstraint& listed) {
-    const auto [table, index, check, key] = listed.object;
+    const auto [table, index, check, key, trigger] = listed.object;
     const ObjectAddress self{ObjectClass::kConstraint, listed.oid};
     if (listed.columns.empty()) Add(self, AddressOf(*table), kAutomatic);
     for (const size_t column : listed.columns)

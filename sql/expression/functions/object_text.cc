@@ -187,7 +187,7 @@ std::string ShownIndex(const Display& display, const Table& table, const Index& 
 }
 
 std::string ShownConstraint(const Display& display, const CatalogObject& constraint) {
-  const auto [table, index, check, foreign_key] = constraint;
+  const auto [table, index, check, foreign_key, trigger] = constraint;
   if (foreign_key != nullptr) return ForeignKeyText(*display.catalog, *table, *foreign_key);
   if (check != nullptr) {
     return absl::StrCat("CHECK (", ShownText(display, table, check->condition), ")",
