@@ -200,7 +200,6 @@ struct Function {
   absl::string_view schema = "pg_catalog";
   absl::string_view extension = {};  // If set, it is in the schema of that extension instead.
   uint32_t oid = 0;                  // 0 if pg_proc does not list it.
-  uint32_t oid = 0;                  // 0 if pg_proc does not list it.
   const Routine* routine = nullptr;  // Set for a user's routine (routine_function.h).
 
   bool Has(FunctionTrait trait) const { return (traits & trait) != 0; }
