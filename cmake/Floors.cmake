@@ -19,7 +19,7 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
       workload cli)
 endif()
-set(ISOCHRON_HOT_FOLDERS import copy cursors)
+set(ISOCHRON_HOT_FOLDERS import copy cursors interpreter)
 
 # gather_sources(<out> <target> <source> ...)
 #

@@ -13,9 +13,23 @@ add_floor(
     cursors/prepare_commands.cc
     cursors/prepared_statements.cc
     discard.cc
-    do_block.cc
     explain.cc
+    interpreter/conversion.cc
+    interpreter/interpreter.cc
+    interpreter/loops.cc
+    interpreter/machine.cc
+    interpreter/raise.cc
+    interpreter/results.cc
+    interpreter/sql_runner.cc
+    interpreter/variables.cc
     listen_notify.cc
+    plpgsql/compilation.cc
+    plpgsql/compiler.cc
+    plpgsql/conditions.cc
+    plpgsql/declarations.cc
+    plpgsql/simple_statements.cc
+    plpgsql/sql_statements.cc
+    plpgsql/token_reader.cc
     routines/languages.cc
     schema/maintenance.cc
     schema/on_commit.cc

@@ -9,7 +9,6 @@
 #include "sql/commands/cursors/cursor_commands.h"
 #include "sql/commands/cursors/prepare_commands.h"
 #include "sql/commands/discard.h"
-#include "sql/commands/do_block.h"
 #include "sql/commands/explain.h"
 #include "sql/commands/listen_notify.h"
 #include "sql/commands/routines/languages.h"
@@ -36,23 +35,25 @@ struct Command {
 
   // Each of these is the command's name in the error message, or empty if the rule does not apply.
   absl::string_view writes = {};            // It fails in a read-only transaction.
-  absl::string_view needs_block = {};       // It fails outside a transaction block.
+  absl::string_view needs_block = {};       // It fails outside blocks and routines.
   absl::string_view refused_in_block = {};  // It fails after BEGIN.
-  // It acts on portals. A running query may be reading one, and its replay would act again.
+  // It changes the session, and a repetition of the query would change it again.
   absl::string_view refused_in_query = {};
 };
 
 // Has one overload for each kind of statement, so a kind without a command does not compile.
 class CommandTable {
  public:
-  CommandTable(PreparedStatements* statements, Portals* portals)
-      : statements_(statements), portals_(portals) {}
+  CommandTable(PreparedStatements* statements, Portals* portals, plpgsql::Interpreter* interpreter)
+      : statements_(statements), portals_(portals), interpreter_(interpreter) {}
 
   Command operator()(const syntax::TransactionControl&) const { return {&RunTransactionControl}; }
   Command operator()(const syntax::Set&) const { return {&RunSet}; }
   Command operator()(const syntax::Show&) const { return {&RunShow, &DescribeShow}; }
   Command operator()(const syntax::Explain&) const { return {&RunExplain, &DescribeExplain}; }
-  Command operator()(const syntax::Do&) const { return {&RunDo}; }
+  Command operator()(const syntax::Do&) const {
+    return {std::bind_front(&plpgsql::Interpreter::RunDo, interpreter_)};
+  }
   Command operator()(const syntax::ChannelCommand&) const { return {&RunChannelCommand}; }
   Command operator()(const syntax::SetConstraints&) const { return {&RunSetConstraints}; }
   Command operator()(const syntax::Copy& copy) const {
@@ -90,15 +91,14 @@ class CommandTable {
     return {.run = std::bind_front(&RunDeclare, portals_),
             .describe = &DescribeDeclare,
             .needs_block = declare.hold ? "" : "DECLARE CURSOR",
-            .refused_in_query = "DECLARE CURSOR"};
+            .refused_in_query = declare.hold ? "DECLARE CURSOR WITH HOLD" : ""};
   }
   Command operator()(const syntax::Fetch&) const {
     return {.run = std::bind_front(&RunFetch, portals_),
-            .describe = std::bind_front(&DescribeFetch, portals_),
-            .refused_in_query = "FETCH or MOVE"};
+            .describe = std::bind_front(&DescribeFetch, portals_)};
   }
   Command operator()(const syntax::CloseCursor&) const {
-    return {.run = std::bind_front(&RunClose, portals_), .refused_in_query = "CLOSE"};
+    return {.run = std::bind_front(&RunClose, portals_)};
   }
 
   // The frame runs queries itself.
@@ -110,6 +110,7 @@ class CommandTable {
  private:
   PreparedStatements* const statements_;
   Portals* const portals_;
+  plpgsql::Interpreter* const interpreter_;
 };
 
 absl::Status CheckNeeds(const Command& command, const Frame& frame) {
@@ -121,22 +122,25 @@ absl::Status CheckNeeds(const Command& command, const Frame& frame) {
         sqlstate::kActiveTransaction,
         absl::StrCat(command.refused_in_block, " cannot run inside a transaction block"));
   }
-  if (!command.needs_block.empty()) RETURN_IF_ERROR(frame.RequireBlock(command.needs_block));
+  if (!command.needs_block.empty() && frame.transaction() == nullptr) {
+    RETURN_IF_ERROR(frame.RequireBlock(command.needs_block));
+  }
   return command.writes.empty() ? absl::OkStatus() : frame.CheckWritable(command.writes);
 }
 
 }  // namespace
 
 Task<absl::Status> SessionCommands::Run(Frame* frame, ResultSink* sink) {
-  const Command command =
-      std::visit(CommandTable(&statements_, &portals_), frame->statement().statement->node);
+  const Command command = std::visit(CommandTable(&statements_, &portals_, &interpreter_),
+                                     frame->statement().statement->node);
   CO_RETURN_IF_ERROR(CheckNeeds(command, *frame));
   co_return co_await command.run(frame, sink);
 }
 
 Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* frame) {
   const syntax::Statement& statement = *frame->statement().statement;
-  const Command command = std::visit(CommandTable(&statements_, &portals_), statement.node);
+  const Command command =
+      std::visit(CommandTable(&statements_, &portals_, &interpreter_), statement.node);
   StatementDescription description;
   if (command.describe) {
     CO_ASSIGN_OR_RETURN(description, co_await command.describe(frame));
@@ -150,6 +154,9 @@ Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* fram
 }
 
 Task<absl::StatusOr<Datum>> SessionCommands::RunBody(Frame* frame, RoutineCall* call) {
+  if (call->function->routine->language == Routine::Language::kPlpgsql) {
+    return interpreter_.RunBody(frame, call);
+  }
   return LanguageOf(*call->function->routine).run(frame, call);
 }
 

@@ -1,5 +1,5 @@
 // SessionCommands: finds the unit for a statement that is not a query, and runs it. It owns the
-// session's prepared statements and portals.
+// session's prepared statements, portals and compiled routines.
 //
 // Owner:       a Session.
 // Concurrency: the session's loop.
@@ -13,6 +13,7 @@
 #include "runtime/task.h"
 #include "sql/commands/cursors/portals.h"
 #include "sql/commands/cursors/prepared_statements.h"
+#include "sql/commands/interpreter/interpreter.h"
 #include "sql/frame/command_runner.h"
 
 namespace sql {
@@ -38,6 +39,7 @@ class SessionCommands final : public CommandRunner {
  private:
   PreparedStatements statements_;
   Portals portals_;
+  plpgsql::Interpreter interpreter_{&portals_};
 };
 
 }  // namespace sql

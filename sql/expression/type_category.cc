@@ -45,6 +45,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kJson:
     case TypeId::kJsonb:
     case TypeId::kJsonpath:
+    case TypeId::kRefcursor:
     case TypeId::kMacaddr:
     case TypeId::kTsvector:
     case TypeId::kTsquery:

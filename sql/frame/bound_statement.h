@@ -22,6 +22,8 @@ struct BoundStatement {
   // The description sent to the client at prepare time. Null for an unprepared statement.
   StatementDescriptionPtr described = {};
   bool nested = false;  // `described` has the columns of an enclosing statement.
+  // Unless it is 0, a query that changes nothing may stop after this many rows.
+  size_t rows_max = 0;
 
   static BoundStatement Of(ParsedStatementPtr parsed);
   BoundStatement Within(const syntax::Statement& inner) const;

@@ -1,5 +1,6 @@
 #include "sql/frame/run_statement.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -42,7 +43,9 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   SqlTransaction& transaction = *frame->transaction();
   if (!frame->block().open() && run->plan().changes_rows) transaction.Speculate();
   uint64_t given = 0;
-  for (bool first = true;; first = false) {
+  const size_t rows_max = run->plan().changes_rows ? 0 : frame->statement().rows_max;
+  if (rows_max > 0) run->Expect(rows_max);
+  for (bool first = true; rows_max == 0 || given < rows_max; first = false) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
     if (first) {
       CO_RETURN_IF_ERROR(transaction.CheckSnapshot());
@@ -51,6 +54,7 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
       }
     }
     if (batch.empty()) break;
+    if (rows_max > 0) batch.resize(std::min<size_t>(batch.size(), rows_max - given));
     given += batch.size();
     CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(batch)));
   }

@@ -69,6 +69,7 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
     }
     status = co_await (status.ok() ? CommitTransactionOf(&frame, nullptr)
                                    : transaction.Reconsider(status));
+    session.record.table_locks.clear();  // A routine may have run LOCK TABLE.
     if (status.ok()) {
       settings.Commit();
       traced.StopTracing();

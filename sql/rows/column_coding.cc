@@ -300,6 +300,7 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     case TypeId::kJson:
     case TypeId::kJsonb:
     case TypeId::kJsonpath:
+    case TypeId::kRefcursor:
     case TypeId::kInet:
     case TypeId::kCidr:
     case TypeId::kMacaddr:

@@ -93,7 +93,7 @@ absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(const std::st
 Task<absl::Status> Session::Bind(std::string portal, std::string statement, Row parameters) {
   Portals& portals = parts_->commands.portals();
   CO_ASSIGN_OR_RETURN(PreparedPtr prepared, parts_->commands.statements().Find(statement));
-  CO_RETURN_IF_ERROR(portals.CheckNameFree(portal));
+  CO_RETURN_IF_ERROR(portals.CheckNameFree(*parts_->requests.frame(), portal));
   ++prepared->uses;
   portals.Add(std::move(portal),
               Portal(*parts_->requests.frame(), std::move(prepared), std::move(parameters)));

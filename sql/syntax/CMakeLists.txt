@@ -22,7 +22,6 @@ add_floor(
     tokens.cc
     convert_objects.cc
     convert_view.cc
-    do_block.cc
     keywords.cc
   FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -310,7 +310,7 @@ struct ChannelCommand {
 };
 
 struct Do {
-  std::string body;  // In PL/pgSQL (do_block.h).
+  std::string body;  // In PL/pgSQL.
 };
 
 struct LockTable {

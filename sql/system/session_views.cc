@@ -73,13 +73,14 @@ Task<absl::Status> FillPreparedStatements(Frame* frame, ViewRows* rows) {
 }
 
 Task<absl::Status> FillCursors(Frame* frame, ViewRows* rows) {
-  for (const auto& [name, portal] : CommandsOfSession(*frame).portals().all()) {
-    rows->Add({{"name", Text(name)},
-               {"statement", Text(portal.statement()->text)},
-               {"is_holdable", Datum(portal.hold())},
-               {"is_scrollable", Datum(portal.scroll())},
-               {"creation_time", Datum(portal.created_at())}});
-  }
+  CommandsOfSession(*frame).portals().ForEach(
+      *frame, [rows](const std::string& name, const Portal& portal) {
+        rows->Add({{"name", Text(name)},
+                   {"statement", Text(portal.statement()->text)},
+                   {"is_holdable", Datum(portal.hold())},
+                   {"is_scrollable", Datum(portal.scroll())},
+                   {"creation_time", Datum(portal.created_at())}});
+      });
   co_return absl::OkStatus();
 }
 

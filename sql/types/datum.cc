@@ -122,6 +122,7 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kJson:
     case TypeId::kJsonb:
     case TypeId::kJsonpath:
+    case TypeId::kRefcursor:
     case TypeId::kEnum:
     case TypeId::kInet:
     case TypeId::kCidr:
@@ -289,6 +290,7 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
     case TypeId::kBytea:
     case TypeId::kJson:
     case TypeId::kJsonpath:
+    case TypeId::kRefcursor:
     case TypeId::kInet:
     case TypeId::kCidr:
     case TypeId::kMacaddr:
@@ -348,6 +350,7 @@ size_t HashOfContent(const Type& type, const Datum& value) {
     case TypeId::kBytea:
     case TypeId::kJson:
     case TypeId::kJsonpath:
+    case TypeId::kRefcursor:
     case TypeId::kInet:
     case TypeId::kCidr:
     case TypeId::kMacaddr:

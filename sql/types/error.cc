@@ -243,11 +243,13 @@ absl::Status WithContext(absl::Status error, absl::string_view line) {
   return WithFields(std::move(error), report);
 }
 
-absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line) {
+absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line,
+                     int shift) {
   if (error.ok()) return error;
   ErrorReport report = ReportOf(error);
   if (report.position < 0 || !report.query.empty()) return WithContext(std::move(error), line);
   report.query = std::string(query);
+  report.position = std::max(0, report.position + shift);
   return WithFields(std::move(error), report);
 }
 

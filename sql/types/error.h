@@ -163,7 +163,9 @@ absl::Status At(int position, absl::Status error);
 absl::Status WithContext(absl::Status error, absl::string_view line);
 // Says that an error comes from `query`, which a routine has run. If the error has a position in
 // that text, it keeps the text. Otherwise it gets `line` as context, unless that is empty.
-absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line);
+// `shift` is added to the position.
+absl::Status InQuery(absl::Status error, absl::string_view query, absl::string_view line,
+                     int shift = 0);
 // Returns an error that a routine raises. Whatever its SQLSTATE, it is not taken for an abort, a
 // cancellation or a fault.
 absl::Status RaisedError(ErrorReport report);

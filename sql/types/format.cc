@@ -210,6 +210,7 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kName:
     case TypeId::kChar:
     case TypeId::kCitext:
+    case TypeId::kRefcursor:
       return StringFromText(type, text);
     case TypeId::kHstore:
       return ParseHstore(text);

@@ -73,6 +73,7 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kRegdictionary, "regdictionary", "regdictionary", 3769, 3770, 4},
     {TypeId::kCitext, "citext", "citext", 14'900, 14'901, -1, "citext"},
     {TypeId::kHstore, "hstore", "hstore", 14'902, 14'903, -1, "hstore"},
+    {TypeId::kRefcursor, "refcursor", "refcursor", 1790, 2201, -1},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;

@@ -71,9 +71,10 @@ enum class TypeId : uint8_t {
   kRegdictionary,
   kCitext,  // The types of extensions (ExtensionOf()).
   kHstore,
+  kRefcursor,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kHstore;
+inline constexpr TypeId kLastTypeId = TypeId::kRefcursor;
 constexpr bool IsOfLevel2(TypeId id) { return id >= TypeId::kRegrole; }
 
 struct TypeDefinition;  // Defined in type_definition.h.

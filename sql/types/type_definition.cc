@@ -120,6 +120,7 @@ bool HasDomainChecks(const Type& type) {
 
 bool IsComparable(const Type& type) {
   return type.id != TypeId::kJson && type.id != TypeId::kJsonpath &&
+         type.id != TypeId::kRefcursor &&
          absl::c_all_of(FieldsOf(type),
                         [](const RecordField& field) { return IsComparable(field.type); });
 }

@@ -90,6 +90,7 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kTstzRange, {"R", false, 3834}},
     {TypeId::kCitext, {"S", false, 46}},
     {TypeId::kHstore, {"U", false, 0}},
+    {TypeId::kRefcursor, {"U", false, 46}},
 };
 
 // The operator classes that an index can name. Each type also has a default class.

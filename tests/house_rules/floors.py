@@ -17,7 +17,7 @@ ROOMS = {
     "sql/plan": ["bind", "optimize", "write"],
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],
-    "sql/commands": ["copy", "cursors"],
+    "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
     "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered"],
 }
 

@@ -80,24 +80,34 @@ Portal::Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> stat
   bound_.parameters = std::move(parameters);
 }
 
-Task<absl::StatusOr<Portal>> Portal::Declare(Frame* frame) {
-  const auto& declare = frame->node<syntax::DeclareCursor>();
-  const BoundStatement& outer = frame->statement();
-  CO_ASSIGN_OR_RETURN(PreparedPtr query, co_await MakePrepared(frame, outer.Within(*declare.query),
-                                                               declare.query->text));
-  Portal cursor(*frame, std::move(query), outer.parameters);
-  cursor.hold_ = declare.hold;
-  cursor.scroll_ = declare.scroll;
-  cursor.committed_ = !frame->block().open();
+Task<absl::StatusOr<Portal>> Portal::Open(Frame* frame, BoundStatement query, Options options) {
+  Row parameters = std::move(query.parameters);
+  std::string text = query.statement->text;
+  CO_ASSIGN_OR_RETURN(PreparedPtr prepared,
+                      co_await MakePrepared(frame, std::move(query), std::move(text)));
+  Portal cursor(*frame, std::move(prepared), std::move(parameters));
+  cursor.is_cursor_ = true;
+  if (!cursor.has_rows())
+    co_return SqlError("42P11", "cannot open a statement without rows as cursor");
+  cursor.committed_ = frame->transaction() == nullptr && (options.pinned || !frame->block().open());
+  cursor.hold_ = options.hold || cursor.committed_;
+  cursor.scroll_ = options.scroll;
+  cursor.pinned_ = options.pinned;
   cursor.state_ = State::kOpen;
+  if (!cursor.bound_.IsQuery()) {
+    Filler filler(&cursor, *frame);
+    CO_RETURN_IF_ERROR(co_await RunStatement(frame, &cursor.bound_, &filler));
+    co_return cursor;
+  }
   using Extent = PortalReader::Extent;
-  CO_RETURN_IF_ERROR(
-      co_await cursor.Start(frame, cursor.committed_ ? Extent::kAll : Extent::kNothing));
+  const bool is_lazy =
+      !cursor.committed_ && std::holds_alternative<syntax::Select>(cursor.bound_.statement->node);
+  CO_RETURN_IF_ERROR(co_await cursor.Start(frame, is_lazy ? Extent::kNothing : Extent::kAll));
   co_return cursor;
 }
 
 absl::Status Portal::CheckRunnable(absl::string_view name) const {
-  if (state_ != State::kClosed) return absl::OkStatus();
+  if (state_ != State::kClosed && !running_) return absl::OkStatus();
   return SqlError(sqlstate::kNotInPrerequisiteState,
                   absl::StrCat("portal \"", name, "\" cannot be run"));
 }
@@ -141,14 +151,19 @@ PortalReader& Portal::reader() {
 
 Task<absl::Status> Portal::Start(Frame* frame, PortalReader::Extent extent) {
   has_more_ = true;
-  Filler filler(this, *frame);
-  co_return co_await Transact(frame, reader().Open(&bound_, extent), /*writes=*/false, &filler);
+  return RunStep(frame, reader().Open(&bound_, extent));
 }
 
 Task<absl::Status> Portal::ReadBatch(Frame* frame, uint64_t rows_wanted) {
+  return RunStep(frame, reader().Read(&bound_, rows_wanted));
+}
+
+Task<absl::Status> Portal::RunStep(Frame* frame, BlockStep step) {
   Filler filler(this, *frame);
-  co_return co_await Transact(frame, reader().Read(&bound_, rows_wanted), /*writes=*/false,
-                              &filler);
+  running_ = true;
+  absl::Status status = co_await Transact(frame, std::move(step), /*writes=*/false, &filler);
+  running_ = false;
+  co_return status;
 }
 
 // --- Moving ---

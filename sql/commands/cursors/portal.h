@@ -28,8 +28,14 @@ class Portal {
  public:
   // Makes a portal of the protocol.
   Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement, Row parameters);
-  // Makes a cursor and opens it. Outside a block, it reads all rows at once.
-  static runtime::Task<absl::StatusOr<Portal>> Declare(Frame* frame);
+  struct Options {
+    bool hold = false;
+    bool scroll = false;
+    bool pinned = false;  // A loop reads it. It survives a COMMIT, and only the loop can close it.
+  };
+  // Makes a cursor and opens it. If no transaction is going to last, it reads all rows at once.
+  static runtime::Task<absl::StatusOr<Portal>> Open(Frame* frame, BoundStatement query,
+                                                    Options options);
 
   const std::shared_ptr<const PreparedStatement>& statement() const { return statement_; }
   // Unlike that of the statement, it never changes.
@@ -39,8 +45,10 @@ class Portal {
   bool scroll() const { return scroll_; }
   // Fails with 55000 if the portal cannot run again.
   absl::Status CheckRunnable(absl::string_view name) const;
-  // Whether it is a query with rows, which can be fetched in parts.
-  bool has_rows() const { return bound_.IsQuery() && description()->columns.has_value(); }
+  // Whether it has rows that can be fetched in parts.
+  bool has_rows() const {
+    return (is_cursor_ || bound_.IsQuery()) && description()->columns.has_value();
+  }
 
   // Implements Session::Execute(). The statement may end the transaction and destroy the portal.
   runtime::Task<absl::Status> Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
@@ -65,6 +73,7 @@ class Portal {
   runtime::Task<absl::Status> Start(Frame* frame, PortalReader::Extent extent);
   // Appends a batch to `read_`, or clears `has_more_`. `rows_wanted` is 0 for all rows.
   runtime::Task<absl::Status> ReadBatch(Frame* frame, uint64_t rows_wanted);
+  runtime::Task<absl::Status> RunStep(Frame* frame, BlockStep step);
   // Returns the position that FETCH is to reach, which may be outside the rows.
   int64_t TargetOf(const syntax::Fetch& fetch) const;
   // These move a forward-only and a scrollable portal. A null `output` discards the rows.
@@ -78,7 +87,11 @@ class Portal {
   std::shared_ptr<const PreparedStatement> statement_;
   BoundStatement bound_;
   int64_t created_at_;
-  uint64_t savepoint_;      // TransactionBlock::last_savepoint() at creation.
+  uint64_t
+      savepoint_;  // TransactionBlock::last_savepoint() at creation, or AttemptCursors::Save().
+  bool is_cursor_ = false;
+  bool pinned_ = false;
+  bool running_ = false;    // Its query is running, and may have called a routine.
   bool hold_ = false;       // The cursor was declared WITH HOLD.
   bool scroll_ = false;     // The cursor was declared SCROLL. `read_` keeps all of its rows.
   bool committed_ = false;  // The cursor has outlived its transaction.

@@ -1,6 +1,10 @@
 // Portals: a session's portals and cursors by name, and what its transaction does to them. The
 // unnamed portal has the empty name.
 //
+// A cursor that is opened inside a step, as by a function, belongs to the attempt of the
+// transaction (AttemptCursors). It is lost with the attempt, and a replay opens it again. Each
+// FETCH or CLOSE of it is a step too, so the replay also brings it to the same row.
+//
 // Concurrency: the session's loop.
 #ifndef SQL_COMMANDS_CURSORS_PORTALS_H_
 #define SQL_COMMANDS_CURSORS_PORTALS_H_
@@ -10,7 +14,9 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -22,21 +28,36 @@ namespace sql {
 
 class Portals {
  public:
-  using ByName = std::map<std::string, Portal, std::less<>>;
-  const ByName& all() const { return portals_; }
-
-  // Fails with 34000 if the portal does not exist.
+  // Finds a portal that belongs to the session. Fails with 34000 if it does not exist.
   absl::StatusOr<Portal*> Find(absl::string_view name);
+  // This and all other methods with a frame see the cursors of its transaction too.
+  absl::StatusOr<Portal*> Find(const Frame& frame, absl::string_view name);
+  void ForEach(const Frame& frame,
+               absl::FunctionRef<void(const std::string&, const Portal&)> visit) const;
   // Fails with 42P03 if the portal exists. The unnamed one is simply replaced.
-  absl::Status CheckNameFree(absl::string_view name) const;
+  absl::Status CheckNameFree(const Frame& frame, absl::string_view name) const;
+  // Returns a free name of the form "<unnamed portal 1>".
+  std::string NewName(const Frame& frame) const;
   // Whether an open portal has yet to read from the table.
-  bool IsReading(TableId table) const;
+  bool IsReading(const Frame& frame, TableId table) const;
 
   void Add(std::string name, Portal portal) {
     portals_.insert_or_assign(std::move(name), std::move(portal));
   }
   void Close(const std::string& name) { portals_.erase(name); }
   void CloseAll() { portals_.clear(); }
+
+  // --- Cursors ---
+
+  // The name must be free.
+  runtime::Task<absl::Status> Open(Frame* frame, std::string name, BoundStatement query,
+                                   Portal::Options options);
+  // Implements FETCH and MOVE, with the command tag. `statement` is the client's, or null.
+  runtime::Task<absl::Status> Fetch(Frame* frame, syntax::Fetch fetch,
+                                    const BoundStatement* statement, ResultSink* sink);
+  // Implements CLOSE, and with an empty name CLOSE ALL.
+  runtime::Task<absl::Status> CloseCursor(Frame* frame, std::string name);
+  void ClosePinned(const Frame& frame, const std::string& name);
 
   // --- The events of the transaction (see CommandRunner) ---
 
@@ -47,6 +68,18 @@ class Portals {
   void CloseSince(uint64_t savepoint);
 
  private:
+  using ByName = std::map<std::string, Portal, std::less<>>;
+  struct OfAttempt;
+
+  // Returns null if the frame's transaction or block has never had a cursor of its own.
+  static OfAttempt* CursorsOfAttempt(const Frame& frame);
+  // Whether an action on the cursor must run as a step, because an attempt may own it.
+  bool NeedsStep(const Frame& frame, const std::string& name) const;
+  // Announces that a statement moves or closes a portal.
+  absl::Status NoteUse(const Frame& frame, const std::string& name) const;
+  // Returns the readers that must not see the next write, and do not hide writes yet.
+  static std::vector<PortalReader*> ExposedReaders(ByName* portals);
+
   ByName portals_;
 };
 

@@ -1,5 +1,6 @@
 #include "sql/commands/routines/languages.h"
 
+#include "sql/commands/interpreter/interpreter.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -15,7 +16,7 @@ absl::Status RefuseToCheck(Frame*, const Function&) {
 
 constexpr RoutineLanguage kSqlLanguage{&RefuseToRun, &RefuseToCheck};
 
-constexpr RoutineLanguage kPlpgsqlLanguage{&RefuseToRun, &RefuseToCheck};
+constexpr RoutineLanguage kPlpgsqlLanguage{nullptr, &plpgsql::Interpreter::Check};
 
 }  // namespace
 

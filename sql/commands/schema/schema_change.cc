@@ -49,7 +49,7 @@ absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Por
   for (const auto& [id, object] : step.changes) {
     const Table* const table = step.before->FindTable(id);
     if (table == nullptr) continue;
-    const bool is_read = portals.IsReading(id) || frame.IsUsedByCaller(id);
+    const bool is_read = portals.IsReading(frame, id) || frame.IsUsedByCaller(id);
     if (!is_read && !frame.transaction()->pending_checks()->Concerns(id)) continue;
     return SqlError(sqlstate::kObjectInUse,
                     absl::StrCat("cannot ", frame.node<syntax::SchemaChange>().tag, " \"",

@@ -117,7 +117,8 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
   SqlTransaction* transaction = frame->transaction();
   // ACCESS SHARE only keeps a table readable, and a snapshot does that without a lock.
   const bool needs_locks = !transaction->is_snapshot() || lock.mode != TableLockMode::kAccessShare;
-  if (needs_locks) transaction = &frame->block().lock_holder();
+  if (needs_locks && frame->block().open()) transaction = &frame->block().lock_holder();
+  if (needs_locks && transaction->is_snapshot()) co_return ReadOnlyViolation("LOCK TABLE");
   transaction->SetLockTimeout(lock.nowait ? kNowaitTimeout
                                           : frame->settings().effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(const auto catalog, co_await transaction->Catalog());
@@ -148,7 +149,7 @@ Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink) {
   // A new attempt of a snapshot would not renew the transaction that holds its locks. So the work
   // runs in the block's transaction directly, and not as a step that could be repeated.
   SqlTransaction* const transaction = frame->block().transaction();
-  const bool once = transaction->is_snapshot() &&
+  const bool once = transaction != nullptr && transaction->is_snapshot() &&
                     frame->node<syntax::LockTable>().mode != TableLockMode::kAccessShare;
   if (once) {
     Frame locking(frame, &frame->statement(), transaction);

@@ -39,7 +39,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "pg_snapshot",
     "point",
     "polygon",
-    "refcursor",
     "regcollation",
     "regoper",
     "regoperator",

@@ -1,5 +1,4 @@
-// FirstValue: keeps the first value of a result, and discards the rest. It serves the statements of
-// DO blocks and the function calls of the protocol.
+// FirstValue: keeps the first value of a result, and discards the rest.
 #ifndef SQL_FRAME_RESULTS_FIRST_VALUE_H_
 #define SQL_FRAME_RESULTS_FIRST_VALUE_H_
 
@@ -12,7 +11,7 @@
 
 namespace sql {
 
-// The base of sinks that lead to no client. Only a DO block can run COPY into one.
+// The base of sinks that lead to no client. Only a routine can run COPY into one.
 class SinkWithoutCopy : public ResultSink {
  public:
   runtime::Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return NoCopy(); }
@@ -24,7 +23,7 @@ class SinkWithoutCopy : public ResultSink {
   runtime::Task<absl::Status> EndCopyOut() override { co_return NoCopy(); }
 
  private:
-  static absl::Status NoCopy() { return NotSupported("COPY in a DO block"); }
+  static absl::Status NoCopy() { return NotSupported("COPY in a routine"); }
 };
 
 class FirstValue final : public SinkWithoutCopy {

@@ -355,11 +355,6 @@ txn::ReadPoint SqlTransaction::TakeReadPoint() {
   return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
 }
 
-// A transaction that the next read begins has no writes to hide.
-void SqlTransaction::ReadAt(const txn::ReadPoint& point) {
-  if (transaction_ != nullptr) transaction_->ReadAt(point);
-}
-
 Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
   for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
     txn::ScanQuery query{.range = *rest};
@@ -466,13 +461,15 @@ SqlTransaction::Savepoint SqlTransaction::Save() {
   Savepoint savepoint{.definitions = catalog_.Save(),
                       .checks = pending_checks_.Save(),
                       .channel_commands = channel_commands_.Save(),
-                      .large_objects = large_objects_.Save()};
+                      .large_objects = large_objects_.Save(),
+                      .cursors = cursors_ != nullptr ? cursors_->Save() : 0};
   if (transaction_ != nullptr) savepoint.writes = transaction_->Save();
   if (migration_ != nullptr) savepoint.migration = migration_->Save();
   return savepoint;
 }
 
 void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
+  if (cursors_ != nullptr) cursors_->RollBackTo(savepoint.cursors);
   catalog_.RollBackTo(savepoint.definitions);
   pending_checks_.RollBackTo(savepoint.checks);
   channel_commands_.RollBackTo(savepoint.channel_commands);

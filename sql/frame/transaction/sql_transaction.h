@@ -65,6 +65,15 @@ struct SqlTransactionOptions {
 // Returns the error 25006 (read-only transaction) for a command such as "INSERT".
 absl::Status ReadOnlyViolation(absl::string_view command);
 
+// The cursors that routines have opened in one attempt. sql/commands implements it.
+class AttemptCursors {
+ public:
+  virtual ~AttemptCursors() = default;
+  virtual uint64_t Save() const = 0;
+  // Closes the cursors that were opened after Save() returned `mark`.
+  virtual void RollBackTo(uint64_t mark) = 0;
+};
+
 class SqlTransaction final : public RowAccess {
  public:
   // All pointers, including those in `options`, must outlive this object.
@@ -149,7 +158,10 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::Status> FixSnapshot();
   // After ReadAt() of a point, reads see only the writes before it. A null point ends that.
   txn::ReadPoint TakeReadPoint();
-  void ReadAt(const txn::ReadPoint& point);
+  void ReadAt(const txn::ReadPoint& point) {
+    // A transaction that the next read begins has no writes to hide.
+    if (transaction_ != nullptr) transaction_->ReadAt(point);
+  }
   // Returns null for a snapshot, and before the transaction has begun.
   const txn::WriteBuffer* writes() const {
     return transaction_ ? &transaction_->writes() : nullptr;
@@ -157,8 +169,10 @@ class SqlTransaction final : public RowAccess {
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
-  // --- Large objects and notifications ---
+  // --- Cursors, large objects and notifications ---
 
+  // Null until a routine opens a cursor.
+  std::unique_ptr<AttemptCursors>& cursors() { return cursors_; }
   runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(LargeObjectCalls::Method method,
                                                          LargeObjectCalls::Call call);
   ChannelCommands& channel_commands() { return channel_commands_; }
@@ -179,6 +193,7 @@ class SqlTransaction final : public RowAccess {
     PendingChecks::Mark checks = {};
     size_t channel_commands = 0;
     uint64_t large_objects = 0;
+    uint64_t cursors = 0;
   };
   Savepoint Save();
   void RollBackTo(const Savepoint& savepoint);
@@ -270,6 +285,7 @@ class SqlTransaction final : public RowAccess {
   ChannelCommands channel_commands_;
   LargeObjectCalls large_objects_{this};
   std::unique_ptr<RowAccess> rows_;  // Wraps `transaction_` or `snapshot_`.
+  std::unique_ptr<AttemptCursors> cursors_;
 };
 
 }  // namespace sql

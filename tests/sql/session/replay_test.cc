@@ -361,6 +361,45 @@ TEST_F(ReplayTest, PreparedStatementsCopyAndDoAreRepeated) {
   EXPECT_EQ(Bob("SELECT id FROM t WHERE id > 3 ORDER BY id"), "4 5 6 8");
 }
 
+TEST_F(ReplayTest, ACursorThatARoutineOpenedReturnsToItsRow) {
+  Begin();
+  Ada("DO $$ DECLARE c CURSOR FOR SELECT id FROM t ORDER BY id; BEGIN OPEN c; MOVE c; END $$");
+  Ada("DELETE FROM t WHERE id = 3");
+  EXPECT_EQ(Ada("FETCH c"), "2");
+  Blow();
+  Ada("DELETE FROM fuse");
+  EXPECT_EQ(Replays(), "1");
+  EXPECT_EQ(Ada("FETCH ALL c"), "3");
+  Ada("CLOSE c; DO $$ DECLARE c CURSOR FOR SELECT 1; BEGIN OPEN c; END $$");
+  CommitAfterReplay();
+}
+
+TEST_F(ReplayTest, ABlockIsNotReplayedAfterARoutineHasMovedTheClientsCursor) {
+  Begin();
+  Ada("DECLARE c CURSOR FOR SELECT id FROM t ORDER BY id");
+  EXPECT_EQ(Ada("DO $$ DECLARE c refcursor := 'c'; BEGIN MOVE c; END $$"), "DO");
+  Blow();
+  EXPECT_THAT(Ada("COMMIT"), HasSubstr("a routine has used the cursor \"c\""));
+}
+
+TEST_F(ReplayTest, AnAbortPassesAllHandlersAndNoticesComeOnce) {
+  Bob("BEGIN; UPDATE t SET n = 21 WHERE id = 2");
+  EXPECT_TRUE(Waits("ada", R"(DO $$ BEGIN
+      DELETE FROM fuse;
+      RAISE NOTICE 'begun';
+      UPDATE t SET n = n + 1 WHERE id = 2;
+      DELETE FROM fuse;
+      RAISE NOTICE '% column', count(c1) + 1 FROM fuse;
+    EXCEPTION WHEN OTHERS OR serialization_failure THEN RAISE NOTICE 'caught'; END $$)"));
+  Blow();
+  Bob("COMMIT");
+  EXPECT_EQ(Await("ada"), "DO");
+  EXPECT_THAT(session().TakeNotices(),
+              testing::ElementsAre(testing::Field(&ErrorReport::message, "begun"),
+                                   testing::Field(&ErrorReport::message, "1 column")));
+  EXPECT_EQ(Bob("SELECT n FROM t WHERE id = 2"), "22");
+}
+
 TEST_F(ReplayTest, SchemaChangesAreRepeatedWithoutTheirNotices) {
   Begin();
   Ada("CREATE TABLE IF NOT EXISTS t (); CREATE TABLE made (id serial PRIMARY KEY);"

@@ -1,0 +1,105 @@
+#include "sql/commands/interpreter/conversion.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/types/span.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/binding.h"
+#include "sql/types/stack_depth.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::plpgsql {
+namespace {
+
+class ConversionBuilder {
+ public:
+  using Built = absl::StatusOr<ExpressionPtr>;
+
+  ConversionBuilder(const Catalog& catalog, const std::vector<Type>* types)
+      : binding_(catalog, {}), types_(*types) {}
+
+  ExpressionPtr Reference(std::optional<Slot> slot) const {
+    return slot ? MakeExpression(types_[*slot], VariableRef{*slot}) : nullptr;
+  }
+
+  // Returns `whole` with `value` in place of the part that `path` leads to.
+  Built Replace(const ExpressionPtr& whole, absl::Span<const Target::Part> path,
+                const ExpressionPtr& value) {
+    RETURN_IF_ERROR(CheckStackDepth());
+    if (path.empty()) return Cast(value, whole->type);
+    Resolver& resolver = binding_.resolver();
+    ExpressionPtr changed;
+    if (const std::string& field = path.front().field; !field.empty()) {
+      ASSIGN_OR_RETURN(ExpressionPtr part, Resolver::MakeField(whole, field, -1));
+      ASSIGN_OR_RETURN(part, Replace(part, path.subspan(1), value));
+      ASSIGN_OR_RETURN(changed, resolver.AssignField(whole, field, part, -1));
+    } else {
+      std::vector<BoundSubscript> subscripts;
+      for (; !path.empty() && path.front().field.empty(); path.remove_prefix(1)) {
+        const Target::Part& part = path.front();
+        subscripts.push_back({part.slice, Reference(part.lower), Reference(part.upper)});
+      }
+      ASSIGN_OR_RETURN(ExpressionPtr part, resolver.MakeSubscripts(whole, subscripts, -1));
+      ASSIGN_OR_RETURN(part, Replace(part, path, value));
+      ASSIGN_OR_RETURN(changed, resolver.AssignSubscripts(whole, subscripts, part, -1));
+    }
+    if (!IsDomain(whole->type)) return changed;
+    return resolver.Cast(Relabelled(changed, BaseTypeOf(whole->type)), whole->type,
+                         CastContext::kAssignment, -1);
+  }
+
+ private:
+  Built Cast(ExpressionPtr value, const Type& to) {
+    Resolver& resolver = binding_.resolver();
+    const Type from = value->type;
+    if (IsRowType(to) && !to.definition && IsRowType(from)) return value;
+    if (IsRowType(from) && IsRowType(to) && from.definition && BaseTypeOf(from) != BaseTypeOf(to)) {
+      ASSIGN_OR_RETURN(value, CastFields(value, BaseTypeOf(to)));
+    } else if (!Resolver::CanCast(from, to, CastContext::kAssignment)) {
+      ASSIGN_OR_RETURN(value, resolver.Cast(value, kTextType, CastContext::kExplicit, -1));
+      ASSIGN_OR_RETURN(value, resolver.Cast(value, PlainTypeOf(to), CastContext::kExplicit, -1));
+    }
+    return resolver.Cast(std::move(value), to, CastContext::kAssignment, -1);
+  }
+
+  Built CastFields(const ExpressionPtr& row, const Type& to) {
+    std::vector<ExpressionPtr> fields;
+    for (const RecordField& field : FieldsOf(to)) {
+      const size_t index = fields.size();
+      const ExpressionPtr value = index < FieldsOf(row->type).size()
+                                      ? MakeFieldAt(row, index)
+                                      : MakeConstant(kUnknownType, Datum());
+      ASSIGN_OR_RETURN(fields.emplace_back(), Cast(value, field.type));
+    }
+    const ExpressionPtr is_null = MakeExpression(kBooleanType, IsNullExpression{row});
+    return MakeExpression(to, CaseExpression{{{is_null, MakeConstant(to, Datum())}},
+                                             MakeRecord(to, std::move(fields))});
+  }
+
+  Binding binding_;
+  const std::vector<Type>& types_;
+};
+
+}  // namespace
+
+absl::StatusOr<ExpressionPtr> MakeConversion(const Catalog& catalog, const Target& target,
+                                             const std::string& name, const Type& from,
+                                             const std::vector<Type>& types) {
+  const Type& type = types[target.slot];
+  if (!target.path.empty() && IsRowType(type)) {
+    const std::string& field = target.path.front().field;
+    if (!type.definition) return RecordNotAssigned(name);
+    if (!field.empty() && std::ranges::count(FieldsOf(type), field, &RecordField::name) == 0) {
+      return RecordHasNoField(name, field);
+    }
+  }
+  ConversionBuilder builder(catalog, &types);
+  return builder.Replace(
+      builder.Reference(target.slot), target.path,
+      from == kUnknownType ? MakeConstant(from, Datum()) : MakeColumnRef(from, 0, ""));
+}
+
+}  // namespace sql::plpgsql

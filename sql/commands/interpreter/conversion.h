@@ -1,0 +1,24 @@
+// Builds the expression that computes a variable's value after an assignment.
+#ifndef SQL_COMMANDS_INTERPRETER_CONVERSION_H_
+#define SQL_COMMANDS_INTERPRETER_CONVERSION_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/commands/plpgsql/program.h"
+
+namespace sql::plpgsql {
+
+inline bool IsRowType(const Type& type) { return type.id == TypeId::kRecord && !type.array; }
+
+// The expression reads the assigned value as column 0, and each variable as the VariableRef of its
+// slot. `from` is the value's type, or kUnknownType for a null. `types` are those of the variables,
+// and `name` is that of the target.
+absl::StatusOr<ExpressionPtr> MakeConversion(const Catalog& catalog, const Target& target,
+                                             const std::string& name, const Type& from,
+                                             const std::vector<Type>& types);
+
+}  // namespace sql::plpgsql
+
+#endif  // SQL_COMMANDS_INTERPRETER_CONVERSION_H_

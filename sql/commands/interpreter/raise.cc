@@ -1,0 +1,83 @@
+#include "sql/commands/interpreter/raise.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/plpgsql/conditions.h"
+#include "sql/types/value_limit.h"
+
+namespace sql::plpgsql {
+
+absl::StatusOr<ErrorReport> RaisedReport(const Raise& raise, const Variables& variables) {
+  ErrorReport report = raise.report;
+  bool has_message = !raise.format.empty();
+  for (size_t i = 0; i < raise.format.size(); ++i) {
+    std::string argument;
+    if (i < raise.arguments.size()) {
+      const Slot slot = raise.arguments[i];
+      argument = variables.value(slot).is_null() ? "<NULL>" : variables.Text(slot);
+    }
+    RETURN_IF_ERROR(AppendLimited(&report.message, {raise.format[i], argument}));
+  }
+  std::string condition;
+  for (const auto& [field, slot] : raise.options) {
+    if (variables.value(slot).is_null()) {
+      if (raise.ignores_null_options) continue;
+      return SqlError(sqlstate::kNullNotAllowed, "RAISE statement option cannot be null");
+    }
+    report.*field = variables.Text(slot);
+    has_message |= field == &ErrorReport::message;
+    if (field != &ErrorReport::sqlstate) continue;
+    condition = report.sqlstate;
+    if (IsSqlstate(condition)) continue;
+    ASSIGN_OR_RETURN(const std::vector<std::string> states, SqlstatesNamed(condition));
+    report.sqlstate = states.front();
+  }
+  if (report.sqlstate.empty() || report.sqlstate == sqlstate::kSuccessfulCompletion) {
+    report.sqlstate = report.severity.empty()        ? kRaiseException
+                      : report.severity == "WARNING" ? sqlstate::kWarning
+                                                     : sqlstate::kSuccessfulCompletion;
+  }
+  if (!has_message && report.message.empty()) {
+    report.message = condition.empty() ? report.sqlstate : condition;
+  }
+  return report;
+}
+
+bool ReachesClient(const std::string& severity, const Frame& frame) {
+  if (severity == "INFO") return true;
+  const std::string lowest = frame.Setting("client_min_messages").value_or("");
+  for (const char* const level : {"error", "warning", "notice", "info", "log"}) {
+    if (absl::EqualsIgnoreCase(severity, level)) return true;
+    if (lowest == level) return false;
+  }
+  return true;
+}
+
+bool IsCatchable(const absl::Status& error, const Frame& frame) {
+  using Code = absl::StatusCode;
+  for (const Code code :
+       {Code::kAborted, Code::kUnknown, Code::kCancelled, Code::kDeadlineExceeded,
+        Code::kUnavailable, Code::kOutOfRange, Code::kDataLoss, Code::kInternal}) {
+    if (error.code() == code) return false;
+  }
+  // Transact() answers this error by starting again with a transaction that can write.
+  const bool needs_to_write = absl::IsFailedPrecondition(error) &&
+                              HasState(error, sqlstate::kReadOnlyTransaction) &&
+                              !frame.session().read_only();
+  return !needs_to_write && !runtime::Interrupted();
+}
+
+bool IsSettingOn(const Frame& frame, const char* name, bool unset) {
+  const std::string value = frame.Setting(name).value_or("");
+  if (absl::EqualsIgnoreCase(value, "on")) return true;
+  if (absl::EqualsIgnoreCase(value, "off")) return false;
+  bool on = unset;
+  return absl::SimpleAtob(value, &on) ? on : unset;
+}
+
+}  // namespace sql::plpgsql

@@ -1,0 +1,97 @@
+#include "sql/commands/interpreter/results.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/commands/interpreter/conversion.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::plpgsql {
+namespace {
+
+absl::Status CheckFields(const std::vector<RecordField>& returned,
+                         const std::vector<RecordField>& expected, const char* message) {
+  std::string detail;
+  for (size_t i = 0; detail.empty() && i < std::min(returned.size(), expected.size()); ++i) {
+    const Type& have = returned[i].type;
+    const Type& want = expected[i].type;
+    if (OidOf(have) == OidOf(want) && (want.modifier < 0 || have.modifier == want.modifier))
+      continue;
+    detail = absl::StrCat("Returned type ", TypeName(have), " does not match expected type ",
+                          TypeName(want), " in column ", i + 1, ".");
+  }
+  if (detail.empty() && returned.size() != expected.size()) {
+    detail = absl::StrCat("Number of returned columns (", returned.size(),
+                          ") does not match expected column count (", expected.size(), ").");
+  }
+  if (detail.empty()) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kDatatypeMismatch, .message = message, .detail = detail});
+}
+
+}  // namespace
+
+Results::Results(const Program* program, Variables* variables, const RoutineBody& routine,
+                 Type type)
+    : program_(*program),
+      variables_(*variables),
+      type_(std::move(type)),
+      returns_set_(routine.returns_set),
+      outputs_make_row_(program->outputs.size() > 1 ||
+                        routine.form == RoutineBody::Form::kProcedure) {}
+
+absl::Status Results::Make() {
+  const std::vector<Slot>& outputs = program_.outputs;
+  if (outputs_make_row_) {
+    Record row{type_, {}};
+    row.fields.reserve(outputs.size());
+    for (const Slot slot : outputs) row.fields.push_back(variables_.value(slot));
+    return variables_.Set(program_.result.slot, Datum(std::move(row)));
+  }
+  const Slot from = outputs.empty() ? program_.returned : outputs.front();
+  Datum value = variables_.value(from);
+  if (IsRowType(type_) && !value.is_null()) {
+    if (!IsRowType(variables_.type(from))) {
+      return SqlError(sqlstate::kDatatypeMismatch,
+                      "cannot return non-composite value from function returning composite type");
+    }
+    const Type base = BaseTypeOf(type_);
+    if (type_.definition && value.record().type != base) {
+      RETURN_IF_ERROR(
+          CheckFields(FieldsOf(value.record().type), FieldsOf(base),
+                      returns_set_ ? "wrong record type supplied in RETURN NEXT"
+                                   : "returned record type does not match expected record type"));
+      value = Datum(Record{base, value.record().fields});
+    }
+  }
+  return variables_.Assign(program_.result, std::move(value), variables_.type(from));
+}
+
+absl::Status Results::CheckColumns(const std::vector<OutputColumn>& columns) {
+  std::vector<RecordField> fields;
+  fields.reserve(columns.size());
+  for (const OutputColumn& column : columns) fields.push_back({column.name, column.type});
+  query_row_ = BaseTypeOf(type_);
+  if (type_ == kRecordType) query_row_ = AnonymousRecordType(fields);
+  return CheckFields(
+      fields, IsRowType(type_) ? FieldsOf(query_row_) : std::vector<RecordField>{{"", type_}},
+      "structure of query does not match function result type");
+}
+
+absl::Status Results::AddRow(Row row) {
+  return Add(IsRowType(type_) ? Datum(Record{query_row_, std::move(row)}) : std::move(row.front()));
+}
+
+absl::Status Results::Add(Datum value) {
+  RETURN_IF_ERROR(variables_.memory().Take(value.bytes()));
+  set_.elements.push_back(std::move(value));
+  return absl::OkStatus();
+}
+
+Datum Results::Take() {
+  return returns_set_ ? Datum(std::move(set_)) : variables_.value(program_.result.slot);
+}
+
+}  // namespace sql::plpgsql

@@ -1,0 +1,78 @@
+// Variables: the values and types of one run of a PL/pgSQL program.
+//
+// Assignment:  a value is converted as by an assignment cast, or else through text. A row goes into
+//              a composite type field by field. A conversion that waits, as the check of a domain
+//              may, takes effect only in FinishAssignments().
+// Bounds:      large values count against a memory budget, like those of a query.
+#ifndef SQL_COMMANDS_INTERPRETER_VARIABLES_H_
+#define SQL_COMMANDS_INTERPRETER_VARIABLES_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/commands/plpgsql/program.h"
+#include "sql/exec/spill/memory_budget.h"
+#include "sql/frame/frame.h"
+
+namespace sql::plpgsql {
+
+class Variables {
+ public:
+  // Both arguments must outlive this object.
+  Variables(const Program* program, Frame* frame);
+
+  const Datum& value(Slot slot) const { return values_[slot]; }
+  const Type& type(Slot slot) const { return types_[slot]; }
+  const std::string& name(Slot slot) const { return program_.variables[slot].name; }
+  // Returns the value in its text format. It must not be null.
+  std::string Text(Slot slot) const;
+  // An expression reads the variable with a slot as the VariableRef with that index.
+  Evaluation evaluation() const { return {.variables = &values_, .session = &frame_}; }
+  MemoryBudget& memory() { return memory_; }
+
+  // The catalog with which types and expressions are resolved.
+  const std::shared_ptr<const Catalog>& catalog() const { return catalog_; }
+  // Takes the frame's catalog, and adapts the values to the types that it has changed.
+  absl::Status UseCatalogOfFrame();
+
+  // Declares a variable whose type comes from the call.
+  absl::Status Give(Slot slot, const Type& type, Datum value);
+  absl::Status Declare(const plpgsql::Declare& declaration);
+  // `value` must have the variable's type.
+  absl::Status Set(Slot slot, Datum value);
+  absl::Status Assign(const Target& target, Datum value, const Type& type);
+  // A single record or composite variable gets the whole row. Otherwise each target gets a column.
+  // A missing value is null, and a surplus one is dropped.
+  absl::Status AssignRow(const Targets& targets, Row row, const std::vector<OutputColumn>& columns);
+
+  bool has_unfinished_assignments() const { return !unfinished_.empty(); }
+  runtime::Task<absl::Status> FinishAssignments();
+
+ private:
+  struct Unfinished {
+    Slot slot;
+    Specialized conversion;
+    Datum value;
+  };
+
+  absl::StatusOr<Type> Resolve(const Variable& variable) const;
+  absl::Status Convert(const Target& target, Datum value, const Type& type);
+
+  const Program& program_;
+  Frame& frame_;
+  std::shared_ptr<const Catalog> catalog_;
+  Row values_;
+  std::vector<Type> types_;
+  std::vector<bool> adapts_;  // The variable takes the type of each value.
+  MemoryBudget memory_;
+  Row operand_;  // The row that a conversion reads.
+  std::vector<Unfinished> unfinished_;
+};
+
+}  // namespace sql::plpgsql
+
+#endif  // SQL_COMMANDS_INTERPRETER_VARIABLES_H_
