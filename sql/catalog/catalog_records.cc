@@ -121,6 +121,10 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
     out_column->set_nulls_first(column.order.nulls_first);
     out_column->set_operator_class(column.operator_class);
     out_column->set_extension(column.extension);
+    out_column->set_class_options(column.class_options);
+    out_column->set_by_extent(column.by_extent);
+    out_column->set_exclusion_operator(column.exclusion_operator);
+    out_column->set_place(static_cast<uint32_t>(column.place));
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
   for (const RepeatedColumn& again : index.repeated) {
@@ -134,6 +138,8 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   }
   out->set_constraint(index.constraint);
   out->set_inverted(index.inverted);
+  out->set_method(static_cast<uint32_t>(index.method));
+  out->set_nulls_not_distinct(index.nulls_not_distinct);
   out->set_predicate_text(index.predicate.text);
   if (IsStoredResolved(index.predicate)) Encode(index.predicate, out->mutable_predicate());
   out->set_deferral(static_cast<uint32_t>(index.deferral));
@@ -358,14 +364,21 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .constraint = in.constraint(),
               .predicate = Decode(in.predicate_text(), in.predicate()),
               .oid = in.oid(),
-              .inverted = in.inverted()};
+              .inverted = in.inverted(),
+              .nulls_not_distinct = in.nulls_not_distinct()};
+  ASSIGN_OR_RETURN(index.method, DecodeEnum(in.method(), IndexMethod::kBrin));
+  if (index.inverted && index.method == IndexMethod::kBtree) index.method = IndexMethod::kGin;
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));
     index.columns.push_back({position,
                              {column.descending(), column.nulls_first()},
                              column.operator_class(),
-                             column.extension()});
+                             column.extension(),
+                             column.class_options(),
+                             column.by_extent(),
+                             column.exclusion_operator(),
+                             column.place()});
   }
   for (const uint32_t column : in.include()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column));

@@ -11,10 +11,12 @@ namespace sql {
 
 std::vector<IndexColumn> Index::WrittenColumns() const {
   std::vector<IndexColumn> written = columns;
+  std::ranges::stable_sort(written, {}, &IndexColumn::place);
   for (const RepeatedColumn& again : repeated) {
     if (again.included) continue;
     written.insert(written.begin() + static_cast<ptrdiff_t>(std::min(again.place, written.size())),
-                   {columns[again.source].column, again.order, again.operator_class});
+                   {columns[again.source].column, again.order, again.operator_class,
+                    columns[again.source].extension});
   }
   return written;
 }

@@ -48,11 +48,22 @@ struct Column {
   bool is_index_expression() const { return hidden && generated(); }
 };
 
+// What USING names. It does not decide the form of the entries: the operator classes do
+// (sql/rows/index_classes.h). The numbers are stored.
+enum class IndexMethod : uint8_t { kBtree, kGin, kHash, kGist, kSpgist, kBrin };
+
 struct IndexColumn {
   size_t column = 0;  // Its position in Table::columns.
   SortOrder order = {};
   std::string operator_class = {};  // As written. It does not affect the order.
   std::string extension = {};       // Brings its operator class, which may be a default one.
+  std::string class_options = {};   // Such as "siglen='32'". They are only shown.
+  // The entries are sorted by the extent of the value (sql/rows/extent.h), to find overlaps.
+  bool by_extent = false;
+  std::string exclusion_operator = {};
+  // An exclusion constraint puts first the columns that narrow its search. This is then the
+  // position at which the column was written.
+  size_t place = 0;
 };
 
 // A column that the definition of an index lists again. That changes no order, so entries hold the
@@ -73,7 +84,7 @@ struct Index {
   // The INCLUDE columns, which can be read without fetching the row. The primary index holds all
   // columns anyway.
   std::vector<size_t> include = {};
-  // True if PRIMARY KEY or UNIQUE created the index, false for CREATE INDEX.
+  // True if PRIMARY KEY, UNIQUE or EXCLUDE created the index, false for CREATE INDEX.
   bool constraint = false;
   // The condition of a partial index, which has entries only for rows that satisfy it.
   Definition predicate = {};
@@ -84,12 +95,18 @@ struct Index {
   // A GIN index has one entry for each term of a value (sql/rows/inverted_codec.h).
   bool inverted = false;
   std::vector<RepeatedColumn> repeated = {};
+  IndexMethod method = IndexMethod::kBtree;
+  bool nulls_not_distinct = false;
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
   std::vector<size_t> WrittenInclude() const;
   bool partial() const { return !predicate.empty(); }
   bool deferrable() const { return deferral != Deferral::kNotDeferrable; }
+  // Whether it belongs to an exclusion constraint.
+  bool excludes() const { return constraint && !columns.front().exclusion_operator.empty(); }
+  // Whether keys must be unique, at once or when a deferrable constraint is checked.
+  bool is_key() const { return unique || (constraint && !excludes()); }
 };
 
 struct Check {

@@ -12,7 +12,8 @@ add_floor(
     drop.cc
     edit_schema.cc
     editor.cc
-    indexes.cc
+    indexes.cc index_methods.cc
+         
     named_objects.cc
     names.cc
     namespaces.cc

@@ -12,6 +12,7 @@
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/index_methods.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
@@ -52,8 +53,8 @@ Pass PassOf(const AlterTable::Action& action) {
     return set->not_null ? Pass::kNotNull : Pass::kDrop;
   }
   if (const auto* const add = std::get_if<AlterTable::AddConstraint>(&action)) {
-    return add->constraint.kind <= syntax::Constraint::Kind::kUnique ? Pass::kAddKey
-                                                                     : Pass::kAddConstraint;
+    return add->constraint.kind <= syntax::Constraint::Kind::kExclusion ? Pass::kAddKey
+                                                                        : Pass::kAddConstraint;
   }
   return Pass::kOther;
 }
@@ -104,10 +105,7 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
   }
   for (Index& index : table->indexes) {
     if (is_affected(index.predicate)) RETURN_IF_ERROR(DefinePredicate(editor, *table, &index));
-    if (!index.inverted) continue;
-    for (const IndexColumn& key : index.columns) {
-      RETURN_IF_ERROR(CheckInvertedClass(key.operator_class, table->columns[key.column].type));
-    }
+    RETURN_IF_ERROR(ChooseClasses(editor, *table, &index));
   }
   for (const ForeignKey& key : table->foreign_keys) {
     RETURN_IF_ERROR(CheckForeignKeyTypes(editor, *table, key));

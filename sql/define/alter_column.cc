@@ -143,21 +143,13 @@ absl::StatusOr<TypeConversion> ConversionOf(const Editor& editor, const AlterTab
   return TypeConversion{std::move(value.definition), same};
 }
 
-// Checks the column's default, sequence and indexes against its new type.
+// Checks the column's default and sequence against its new type.
 absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
   const Column& column = table->columns[position];
   if (!column.default_value.empty() &&
       !BindTableExpression(editor->catalog(), column.default_value, nullptr, column.type).ok()) {
     return Error(sqlstate::kDatatypeMismatch, "default for column ", Quoted(column.name),
                  " cannot be cast automatically to type ", TypeName(column.type));
-  }
-  for (const Index& index : table->indexes) {
-    for (const IndexColumn& key : index.columns) {
-      if (key.column != position) continue;
-      RETURN_IF_ERROR(CheckKeyType(column.type));
-      if (index.inverted || key.operator_class.empty()) continue;
-      RETURN_IF_ERROR(CheckOperatorClass(key.operator_class, column.type));
-    }
   }
   if (column.identity == Column::Identity::kNone) return absl::OkStatus();
   RETURN_IF_ERROR(CheckIdentityType(column.type));

@@ -192,6 +192,7 @@ absl::Status AddConstraint(const Constraint& written, Table* table, Editor* edit
     return Error(sqlstate::kSyntaxError, "only check constraints are possible for domains");
   }
   if (written.kind == Constraint::Kind::kForeignKey) return AddForeignKey(*editor, written, table);
+  if (written.kind == Constraint::Kind::kExclusion) return AddExclusion(written, table, editor);
   return AddKey(written, table, editor);
 }
 

@@ -244,6 +244,7 @@ bool RepeatsKey(const Constraint& written, const Table& table) {
   const auto name_of = [&table](const IndexColumn& key) { return table.columns[key.column].name; };
   return std::ranges::any_of(table.indexes, [&](const Index& index) {
     return index.deferral == DeferralOf(written.timing) &&
+           index.nulls_not_distinct == written.nulls_not_distinct &&
            std::ranges::equal(index.columns, written.columns, {}, name_of);
   });
 }
@@ -262,6 +263,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyPrimaryKey());
   if (table->indexes.empty()) RETURN_IF_ERROR(UseRowIds(table, editor));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kUnique));
+  RETURN_IF_ERROR(add_all(Constraint::Kind::kExclusion));
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyIndexesAndChecks());
   RETURN_IF_ERROR(add_all(Constraint::Kind::kCheck));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kForeignKey));

@@ -18,6 +18,7 @@
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/rows/index_classes.h"
 
 namespace sql {
 namespace {
@@ -58,6 +59,13 @@ void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
   for (const Column& column : changed.columns) {
     if (IsOfLevel2(column.type.id))
       editor->result().feature_of_level_2 = "the type " + TypeName({column.type.id});
+  }
+  for (const Index& index : changed.indexes) {
+    std::string& feature = editor->result().feature_of_level_2;
+    if (index.method > IndexMethod::kGin)
+      feature = absl::StrCat("the index method ", AccessMethodOf(index.method).name);
+    if (index.nulls_not_distinct) feature = "NULLS NOT DISTINCT";
+    if (index.excludes()) feature = "EXCLUDE";
   }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
   tables.push_back(&changed);

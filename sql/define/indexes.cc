@@ -12,6 +12,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/index_methods.h"
 #include "sql/define/names.h"
 #include "sql/define/storage_hints.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -50,7 +51,10 @@ std::string MakeIndexName(const Editor& editor, const Table& table, const Index&
   };
   for (const IndexColumn& key : index.WrittenColumns()) add(key.column);
   for (const size_t column : index.WrittenInclude()) add(column);
-  return MakeName(editor, table, labels, index.constraint ? "key" : "idx");
+  return MakeName(editor, table, labels,
+                  index.excludes()   ? "excl"
+                  : index.constraint ? "key"
+                                     : "idx");
 }
 
 absl::Status SetPrimaryIndex(Index index, Table* table, Editor* editor) {
@@ -77,9 +81,8 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
     return Error(sqlstate::kLimitExceeded, "cannot use more than ", kIndexColumnsMax,
                  " columns in an index");
   }
-  for (const IndexColumn& key : index.columns) {
-    RETURN_IF_ERROR(CheckKeyType(table->columns[key.column].type));
-  }
+  RETURN_IF_ERROR(CheckMethodAllows(index));
+  RETURN_IF_ERROR(ChooseClasses(*editor, *table, &index));
   if (index.name.empty()) index.name = MakeIndexName(*editor, *table, index, primary);
   RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, index.name));
   if (index.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, index.name));
@@ -126,33 +129,39 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::strin
   return table->columns.size() - 1;
 }
 
-absl::Status NotForGin(absl::string_view feature) {
-  return Error(sqlstate::kFeatureNotSupported, "access method \"gin\" does not support ", feature);
-}
-
 absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
                             Index* index) {
   ASSIGN_OR_RETURN(const size_t column,
                    written.expression_text.empty()
                        ? RequireColumn(*table, written.column)
                        : AddIndexExpression(editor, written.expression_text, table));
-  const Type& type = table->columns[column].type;
-  if (written.collated) RETURN_IF_ERROR(CheckCollatable(type));
-  if (index->inverted) {
-    if (written.descending) return NotForGin("ASC/DESC options");
-    if (written.nulls_first.has_value()) return NotForGin("NULLS FIRST/LAST options");
-    RETURN_IF_ERROR(CheckInvertedClass(written.operator_class, type));
-  } else if (!written.operator_class.empty()) {
-    RETURN_IF_ERROR(CheckOperatorClass(written.operator_class, type));
-  }
-  const SortOrder order{written.descending, written.nulls_first.value_or(written.descending)};
-  if (const std::optional<size_t> source = FindInIndex(*index, column)) {
-    index->repeated.push_back({*source, /*included=*/false, index->WrittenColumns().size(), order,
-                               written.operator_class});
+  if (!written.collation.empty()) RETURN_IF_ERROR(CheckCollatable(table->columns[column].type));
+  ASSIGN_OR_RETURN(IndexColumn key, DefineIndexColumn(editor, *index, written, column));
+  const std::optional<size_t> source = FindInIndex(*index, column);
+  if (!source) {
+    index->columns.push_back(std::move(key));
+  } else if (key.exclusion_operator.empty()) {
+    index->repeated.push_back({*source, /*included=*/false, index->WrittenColumns().size(),
+                               key.order, key.operator_class});
   } else {
-    index->columns.push_back({column, order, written.operator_class});
+    return NotSupported("an exclusion constraint that lists a column twice");
   }
   return absl::OkStatus();
+}
+
+// Builds the index of CREATE INDEX or EXCLUDE. `index` has what the two do not share.
+template <typename Written>
+absl::Status AddWrittenIndex(Index index, const Written& written,
+                             const std::vector<syntax::ColumnOrder>& columns, Table* table,
+                             Editor* editor) {
+  index.name = written.name;
+  ASSIGN_OR_RETURN(index.method, RequireMethod(written.method));
+  RETURN_IF_ERROR(CheckIndexHints(written.storage, index.method));
+  for (const syntax::ColumnOrder& column : columns)
+    RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
+  RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
+  RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
+  return AddIndex(std::move(index), /*primary=*/false, table, editor);
 }
 
 absl::StatusOr<Index> KeyOnColumns(const syntax::Constraint& written, bool primary,
@@ -228,7 +237,7 @@ absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Col
   }
   column->generation = std::move(stored.definition);
   column->type = stored.bound->type;
-  return CheckKeyType(column->type);
+  return absl::OkStatus();
 }
 
 absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index) {
@@ -248,7 +257,7 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
   if (written.timing.deferrable && (primary || !written.using_index.empty())) {
     return NotSupported(primary ? "a deferrable primary key" : "DEFERRABLE with USING INDEX");
   }
-  RETURN_IF_ERROR(CheckIndexHints(written.storage));
+  RETURN_IF_ERROR(CheckIndexHints(written.storage, IndexMethod::kBtree));
   ASSIGN_OR_RETURN(Index index, written.using_index.empty()
                                     ? KeyOnColumns(written, primary, *table)
                                     : TakeIndexForKey(written.using_index, table));
@@ -256,7 +265,16 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
   index.constraint = true;
   index.deferral = DeferralOf(written.timing);
   index.unique = !index.deferrable();
+  index.nulls_not_distinct |= written.nulls_not_distinct;
   return AddIndex(std::move(index), primary, table, editor);
+}
+
+absl::Status AddExclusion(const syntax::Constraint& written, Table* table, Editor* editor) {
+  Index index;
+  index.constraint = true;
+  index.predicate = {.text = written.check_text};
+  index.deferral = DeferralOf(written.timing);
+  return AddWrittenIndex(std::move(index), written, written.exclusions, table, editor);
 }
 
 absl::Status UseRowIds(Table* table, Editor* editor) {
@@ -309,26 +327,16 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   }
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
-  if (written.inverted && written.unique) return NotForGin("unique indexes");
-  if (written.inverted && !written.include.empty()) return NotForGin("included columns");
-  RETURN_IF_ERROR(CheckIndexHints(written.storage, written.inverted));
   for (const syntax::StorageParameter& hint : written.storage) {
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
 
   Table* const table = editor->Edit(found.table->id);
-  Index index{.id = {},
-              .name = written.name,
-              .unique = written.unique,
-              .columns = {},
-              .inverted = written.inverted};
-  for (const syntax::ColumnOrder& column : written.columns) {
-    RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
-  }
-  RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
+  Index index;
+  index.unique = written.unique;
+  index.nulls_not_distinct = written.nulls_not_distinct;
   index.predicate = {.text = written.predicate_text};
-  RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
-  return AddIndex(std::move(index), /*primary=*/false, table, editor);
+  return AddWrittenIndex(std::move(index), written, written.columns, table, editor);
 }
 
 void RenewIndexes(Table* table) {

@@ -1,4 +1,4 @@
-// Indexes, including those of PRIMARY KEY and UNIQUE.
+// Indexes, including those of PRIMARY KEY, UNIQUE and EXCLUDE.
 #ifndef SQL_DEFINE_INDEXES_H_
 #define SQL_DEFINE_INDEXES_H_
 
@@ -23,6 +23,7 @@ absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* in
 
 // Adds PRIMARY KEY or UNIQUE. A new table must get its primary index first.
 absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* editor);
+absl::Status AddExclusion(const syntax::Constraint& written, Table* table, Editor* editor);
 // Makes a hidden row id the table's primary index, in place of any other.
 absl::Status UseRowIds(Table* table, Editor* editor);
 // Copies an index of `source`, whose visible columns `table` also has. Returns the copy's name.

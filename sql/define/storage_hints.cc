@@ -74,6 +74,21 @@ constexpr Hint kInvertedIndexHints[] = {
     {"gin_pending_list_limit", HintKind::kInteger, 64},
 };
 
+constexpr Hint kGistHints[] = {
+    {"fillfactor", HintKind::kInteger, 10, 100},
+    {"buffering", HintKind::kBooleanOrAuto},
+};
+constexpr Hint kBrinHints[] = {
+    {"pages_per_range", HintKind::kInteger, 1, 131'072},
+    {"autosummarize", HintKind::kBoolean},
+};
+constexpr Hint kGistClassHints[] = {{"siglen", HintKind::kInteger, 1, 2024}};
+constexpr Hint kBrinClassHints[] = {
+    {"values_per_range", HintKind::kInteger, 8, 256},
+    {"n_distinct_per_range", HintKind::kReal, -1},
+    {"false_positive_rate", HintKind::kReal, 0.0001, 0.25},
+};
+
 const Hint* FindHint(absl::Span<const Hint> hints, absl::string_view name) {
   for (const Hint& hint : hints) {
     if (hint.name == name) return &hint;
@@ -116,19 +131,19 @@ absl::Status CheckHint(const Hint* hint, const syntax::StorageParameter& paramet
                    .position = parameter.position});
 }
 
-// Whether the operator class accepts the type. Returns nullopt for an unknown class.
-std::optional<bool> ClassAccepts(absl::string_view name, const Type& type) {
-  if (!absl::ConsumeSuffix(&name, "_ops")) return std::nullopt;
-  if (name == "array") return type.array;
-  // The pattern classes compare bytes, as all our indexes do.
-  const bool pattern = absl::ConsumeSuffix(&name, "_pattern");
-  const std::optional<TypeId> id = FindType(name);
-  if (!id || ShortTypeName(*id) != name || (pattern && !IsText(*id))) return std::nullopt;
-  const auto family = [](TypeId member) {
-    if (IsRegistered(member)) return TypeId::kOid;
-    return member == TypeId::kVarchar ? TypeId::kText : member;
-  };
-  return !type.array && family(*id) == family(type.id);
+absl::Span<const Hint> HintsOf(IndexMethod method) {
+  switch (method) {
+    case IndexMethod::kBtree:
+      return kIndexHints;
+    case IndexMethod::kGin:
+      return kInvertedIndexHints;
+    case IndexMethod::kGist:
+      return kGistHints;
+    case IndexMethod::kBrin:
+      return kBrinHints;
+    default:
+      return absl::MakeConstSpan(kIndexHints, 1);
+  }
 }
 
 }  // namespace
@@ -144,45 +159,17 @@ absl::Status CheckColumnHint(const syntax::StorageParameter& parameter) {
 }
 
 absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,
-                             bool inverted) {
-  for (const syntax::StorageParameter& parameter : parameters) {
-    const Hint* const hint = inverted ? FindHint(kInvertedIndexHints, parameter.name)
-                                      : FindHint(kIndexHints, parameter.name);
-    RETURN_IF_ERROR(CheckHint(hint, parameter));
-  }
+                             IndexMethod method) {
+  for (const syntax::StorageParameter& parameter : parameters)
+    RETURN_IF_ERROR(CheckHint(FindHint(HintsOf(method), parameter.name), parameter));
   return absl::OkStatus();
 }
 
-absl::Status CheckOperatorClass(absl::string_view name, const Type& type) {
-  const std::optional<bool> accepts = ClassAccepts(name, type);
-  if (!accepts.has_value()) {
-    return SqlError(
-        sqlstate::kUndefinedObject,
-        absl::StrCat("operator class \"", name, R"(" does not exist for access method "btree")"));
-  }
-  if (*accepts) return absl::OkStatus();
-  return SqlError(sqlstate::kDatatypeMismatch,
-                  absl::StrCat("operator class \"", name, "\" does not accept data type ",
-                               TypeName(PlainTypeOf(type))));
-}
-
-absl::Status CheckInvertedClass(absl::string_view name, const Type& type) {
-  const Type base = BaseTypeOf(type);
-  if (name.empty()) {
-    if (base.array || base == kJsonbType) return absl::OkStatus();
-    return SqlError(sqlstate::kUndefinedObject,
-                    absl::StrCat("data type ", TypeName(type),
-                                 R"( has no default operator class for access method "gin")"));
-  }
-  if (name != "array_ops" && name != "jsonb_ops" && name != "jsonb_path_ops") {
-    return SqlError(
-        sqlstate::kUndefinedObject,
-        absl::StrCat("operator class \"", name, R"(" does not exist for access method "gin")"));
-  }
-  if (name == "array_ops" ? base.array : base == kJsonbType) return absl::OkStatus();
-  return SqlError(
-      sqlstate::kDatatypeMismatch,
-      absl::StrCat("operator class \"", name, "\" does not accept data type ", TypeName(type)));
+absl::Status CheckClassHint(IndexMethod method, const syntax::StorageParameter& parameter) {
+  const Hint* hint = nullptr;
+  if (method == IndexMethod::kGist) hint = FindHint(kGistClassHints, parameter.name);
+  if (method == IndexMethod::kBrin) hint = FindHint(kBrinClassHints, parameter.name);
+  return CheckHint(hint, parameter);
 }
 
 absl::Status CheckCollatable(const Type& type) {

@@ -12,7 +12,8 @@ add_floor(
           scan/scan_passes.cc scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
           spill/sort_rows.cc
-          write/constraint_queue.cc write/constraints.cc
+          write/constraint_queue.cc write/constraints.cc write/exclusion_check.cc
+         
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
           write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
           write/table_triggers.cc write/table_writer.cc

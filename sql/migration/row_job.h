@@ -61,7 +61,7 @@ class RowJob {
   // Validates rows that came from `source`, and returns their entries.
   virtual runtime::Task<absl::StatusOr<Entries>> Add(RowAccess* source,
                                                      std::vector<txn::ScannedRow> rows) = 0;
-  // Writes entries. Fails with 23505 if one has a duplicate.
+  // Writes entries. Fails with 23505 if one has a duplicate, and with 23P01 for an exclusion.
   virtual runtime::Task<absl::Status> Store(RowAccess* target, const Entries* entries) const = 0;
   // Returns that error for an entry with `unique_bytes`.
   virtual absl::Status Duplicate(const Entry& entry) const;

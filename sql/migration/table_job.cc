@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/expression/evaluator.h"
 #include "sql/expression/functions/object_text.h"
@@ -72,6 +73,7 @@ class TableJob final : public RowJob {
   Evaluation On(const Row* row) const { return {.row = row, .session = context_.session.get()}; }
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
+  Task<absl::Status> CheckExclusions(RowAccess* target, const Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
                                                          std::vector<txn::ScannedRow> rows) const;
   ErrorReport Violation(const char* sqlstate, std::string message) const;
@@ -224,10 +226,10 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
     }
     Entry& entry = entries->emplace_back(Entry{.stored = codec.Encode(*row)});
     if (!ledger_.empty()) storage::AppendBytes(entry.stored.key, &listed);
-    if (!index->unique && !index->deferrable()) continue;
+    if (!index->is_key()) continue;
     Row values;
     for (const IndexColumn& key : index->columns) values.push_back((*row)[key.column]);
-    if (std::ranges::any_of(values, &Datum::is_null)) continue;
+    if (!index->nulls_not_distinct && std::ranges::any_of(values, &Datum::is_null)) continue;
     entry.unique_bytes =
         index->unique ? entry.stored.key.size() : codec.WithPrefix(values).start.size();
   }
@@ -264,6 +266,28 @@ Task<absl::Status> TableJob::Store(RowAccess* target, const Entries* entries) co
       if (!equals.rows.empty()) co_return Duplicate(entry);
     }
     CO_RETURN_IF_ERROR(target->Put(entry.stored.key, entry.stored.value));
+  }
+  co_return co_await CheckExclusions(target, entries);
+}
+
+// `entries` are stored. Those of other steps are found as they would be by a writer.
+Task<absl::Status> TableJob::CheckExclusions(RowAccess* target, const Entries* entries) const {
+  for (const Output& output : outputs_) {
+    if (!output.index->excludes()) continue;
+    const txn::KeyRange all = output.codec.All();
+    for (size_t next = 0; next < entries->size();) {
+      Batch batch;
+      for (; next < entries->size() && batch.size() < kBatchRows; ++next) {
+        const StoredRow& entry = (*entries)[next].stored;
+        if (all.Contains(entry.key)) batch.push_back(AsEntryRow(entry));
+      }
+      const CheckContext check{.rows = target, .catalog = context_.after.get()};
+      CO_ASSIGN_OR_RETURN(const Batch conflicts,
+                          co_await ExcludedEntries(check, &table_, output.index, std::move(batch)));
+      if (conflicts.empty()) continue;
+      co_return ExclusionViolation(*context_.after, table_, *output.index, conflicts.front(),
+                                   context_.session->format(), /*building=*/true);
+    }
   }
   co_return absl::OkStatus();
 }
@@ -315,7 +339,9 @@ absl::Status TableJob::Duplicate(const Entry& entry) const {
                      codec.Decode(entry.stored.key, entry.stored.value, {key.column}));
     if (!value) return InternalError("an entry does not belong to its index");
     names.push_back(IndexColumnLabel(*context_.after, table_, key.column));
-    values.push_back(ToText(column.type, value->front(), context_.session->format()));
+    values.push_back(value->front().is_null()
+                         ? "null"
+                         : ToText(column.type, value->front(), context_.session->format()));
   }
   ErrorReport report =
       Violation(sqlstate::kUniqueViolation,

@@ -302,6 +302,10 @@ class Explainer {
       terms.push_back(absl::StrCat(name(span.prefix.size()), " ", comparison,
                                    bound->inclusive ? "= " : " ", Text(bound->value)));
     };
+    if (span.low && scan.index->columns[span.prefix.size()].by_extent) {
+      terms.push_back(absl::StrCat(name(span.prefix.size()), " overlaps ", Text(span.low->value)));
+      return absl::StrJoin(terms, " and ");
+    }
     add(span.low, ">");
     add(span.high, "<");
     return absl::StrJoin(terms, " and ");

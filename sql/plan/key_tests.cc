@@ -7,6 +7,7 @@
 
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/system_view.h"
+#include "sql/rows/extent.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -56,9 +57,34 @@ void AddPrefixTests(const KeyTest& test, const ExpressionPtr& pattern,
   tests->push_back(std::move(from));
 }
 
+// Whether the operator holds only for ranges or networks that overlap or touch, or are empty.
+bool NeedsOverlap(const Function& function) {
+  constexpr absl::string_view kOfRanges[] = {"=", "&&", "@>", "<@", "-|-"};
+  constexpr absl::string_view kOfNetworks[] = {"=", "&&", "<<", "<<=", ">>", ">>="};
+  const auto operand = std::ranges::find_if(function.arguments, HasExtent);
+  if (!function.is_operator || operand == function.arguments.end()) return false;
+  return IsRange(operand->id) ? std::ranges::count(kOfRanges, function.name) > 0
+                              : std::ranges::count(kOfNetworks, function.name) > 0;
+}
+
+void AddOverlapTest(const TableColumns& table, const Call& call, size_t number,
+                    std::vector<KeyTest>* tests) {
+  for (const size_t side : {0, 1}) {
+    const std::optional<size_t> column = ColumnOf(table, call.arguments[side]);
+    const ExpressionPtr& value = call.arguments[1 - side];
+    if (!column.has_value() || !IsKnown(table, value)) continue;
+    tests->push_back({.column = *column,
+                      .comparison = Comparison::kNone,
+                      .values = {value},
+                      .condition = number,
+                      .exact = false});
+  }
+}
+
 void AddCallTests(const TableColumns& table, const Call& call, size_t number,
                   std::vector<KeyTest>* tests) {
   if (call.arguments.size() != 2) return;
+  if (NeedsOverlap(*call.function)) AddOverlapTest(table, call, number, tests);
   const Comparison comparison = call.function->comparison;
   if (comparison == Comparison::kNone) {
     const std::optional<size_t> column = ColumnOf(table, call.arguments[0]);

@@ -20,6 +20,7 @@ namespace sql {
 // before the table is read.
 struct KeyTest {
   size_t column = 0;  // The column's position in the table.
+  // kNone means that the column overlaps the value, or that one of them is an empty range.
   Comparison comparison = Comparison::kEqual;
   std::vector<ExpressionPtr> values = {};
   bool array = false;  // The only value is an array: column = ANY (array).

@@ -53,6 +53,7 @@ struct ValuesPlan {
 // The index entries whose first columns equal `prefix` and whose next column is between the bounds.
 // Bounds are in value order, even for a descending column. The expressions refer to no row, except
 // to the left row in a lookup join. If any evaluates to null, the span is empty.
+// If the next column is sorted by extent, `low` is a value that its values must overlap.
 struct KeySpan {
   struct Bound {
     ExpressionPtr value;

@@ -22,6 +22,9 @@ struct IndexRules {
   ExpressionPtr predicate = {};  // Null unless the index is partial.
   std::vector<ComputedColumn> expressions = {};
   AttributeSet inputs = {};  // The columns that `predicate` and `expressions` read.
+  // For an exclusion constraint: whether two rows conflict. It reads the values of Index::columns
+  // of one row, followed by those of the other.
+  ExpressionPtr conflict = {};
 };
 
 // A foreign key. A "key" of it has one value for each of its columns, in the parent's types.

@@ -1,7 +1,8 @@
 add_floor(
   sql/rows
   SOURCES
-    column_coding.cc
+    column_coding.cc extent.cc index_classes.cc
+         
     key_datum.cc
     key_names.cc
     row_codec.cc

@@ -62,7 +62,7 @@ bool TakeValues(const Table& table, const Index& index, size_t first, absl::stri
                 KeyParts* parts) {
   storage::KeyReader reader(*key);
   for (size_t i = first; i < index.columns.size(); ++i) {
-    if (reader.at_end()) return false;
+    if (reader.at_end() || index.columns[i].by_extent) return false;
     const Type& type = table.columns[index.columns[i].column].type;
     const absl::StatusOr<Datum> value = TakeFromKey(type, index.columns[i].order, &reader);
     parts->exact = value.ok();

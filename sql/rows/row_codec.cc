@@ -33,9 +33,10 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
       held_(table.columns.size(), false) {
   const auto add = [this](const IndexColumn& column) {
     if (place_in_key_[column.column] != kNone) return;
-    place_in_key_[column.column] = key_.size();
+    // An extent does not give the value back, nor tell rows apart as a primary key must.
+    if (!column.by_extent) place_in_key_[column.column] = key_.size();
     held_[column.column] = true;
-    key_.push_back({column.column, column.order});
+    key_.push_back({column.column, column.order, column.by_extent});
   };
   std::for_each(index.columns.begin(), index.columns.end(), add);
   unique_columns_ = key_.size();
@@ -77,7 +78,12 @@ Key IndexCodec::MakeKey(size_t count, Values values) const {
       key = storage::KeyBuilder(key.Take() + mark->bytes);
     }
     if (i == count) break;
-    AppendToKey(table_.columns[key_[i].column].type, key_[i].order, values(i), &key);
+    const Type& type = table_.columns[key_[i].column].type;
+    if (key_[i].by_extent) {
+      AppendExtentToKey(type, values(i), &key);
+    } else {
+      AppendToKey(type, key_[i].order, values(i), &key);
+    }
   }
   return key.Take();
 }
@@ -85,7 +91,7 @@ Key IndexCodec::MakeKey(size_t count, Values values) const {
 size_t IndexCodec::ColumnsInKey(size_t given, Values values) const {
   if (given < unique_columns_) return key_.size();
   for (size_t i = 0; i < unique_columns_; ++i) {
-    if (values(i).is_null()) return key_.size();
+    if (values(i).is_null() && !index_.nulls_not_distinct) return key_.size();
   }
   return unique_columns_;
 }
@@ -126,6 +132,12 @@ KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
   if (low) range.start = low->inclusive ? entries(low->value).start : entries(low->value).end;
   if (high) range.end = high->inclusive ? entries(high->value).end : entries(high->value).start;
   return range;
+}
+
+std::vector<KeyRange> IndexCodec::Overlapping(const Row& prefix,
+                                              const std::optional<KeyExtent>& extent) const {
+  return OverlappingKeys(
+      MakeKey(prefix.size(), [&prefix](size_t i) -> const Datum& { return prefix[i]; }), extent);
 }
 
 // --- Rows ---
@@ -181,6 +193,10 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
     }
     if (i == key_.size() || (i == unique_columns_ && reader.at_end())) break;
     const KeyColumn& column = key_[i];
+    if (column.by_extent) {
+      RETURN_IF_ERROR(SkipExtentInKey(&reader));
+      continue;
+    }
     ASSIGN_OR_RETURN(Datum value,
                      TakeFromKey(table_.columns[column.column].type, column.order, &reader));
     if (slots[column.column] != kNone) (*row)[slots[column.column]] = std::move(value);

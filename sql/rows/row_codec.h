@@ -3,8 +3,8 @@
 //   row:    key [table, index, primary key]                  value: the other columns, by id
 //   entry:  key [table, index, index columns, primary key]   value: the included columns
 //
-// A unique index moves the primary key into the value, unless an index column is null. The rows of
-// an interleaved table follow their parent row:
+// A unique index moves the primary key into the value, unless a null makes the key distinct. The
+// rows of an interleaved table follow their parent row:
 //
 //   [parent, index, parent's primary key, table, index, rest of the primary key]
 //
@@ -27,6 +27,7 @@
 #include "absl/types/span.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/table.h"
+#include "sql/rows/extent.h"
 #include "sql/types/datum.h"
 #include "storage/key_range.h"
 
@@ -76,6 +77,9 @@ class IndexCodec {
   };
   storage::KeyRange Between(const Row& prefix, const std::optional<Bound>& low,
                             const std::optional<Bound>& high) const;
+  // Narrows WithPrefix() by the next column, which is sorted by extent. See OverlappingKeys().
+  std::vector<storage::KeyRange> Overlapping(const Row& prefix,
+                                             const std::optional<KeyExtent>& extent) const;
 
  private:
   friend class RowDecoder;
@@ -83,6 +87,7 @@ class IndexCodec {
   struct KeyColumn {
     size_t column = 0;
     SortOrder order;
+    bool by_extent = false;
   };
   // The point in a key where the prefix of an interleaved table is inserted.
   struct Mark {

@@ -21,23 +21,6 @@ absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written, int position,
-                                          Conversion* conversion) {
-  if (written.n_opclassopts > 0) return NotSupported("an operator class parameter", position);
-  ColumnOrder column{.column = written.name,
-                     .descending = written.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC,
-                     .nulls_first = NullsFirst(written.nulls_ordering),
-                     .collated = written.n_collation > 0};
-  if (column.collated) {
-    RETURN_IF_ERROR(CheckCollation(List(written.n_collation, written.collation), position));
-  }
-  Name name = ToStrings(List(written.n_opclass, written.opclass));
-  if (name.size() == 2 && name.front() == "pg_catalog") name.erase(name.begin());
-  column.operator_class = absl::StrJoin(name, ".");
-  ASSIGN_OR_RETURN(column.expression_text, ToExpressionText(written.expr, conversion));
-  return column;
-}
-
 absl::Status CheckIncluded(const PgQuery__IndexElem& written, int position) {
   if (written.expr != nullptr) return NotSupported("an expression in INCLUDE", position);
   const auto refuse = [](absl::string_view what) {
@@ -106,19 +89,14 @@ absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
                     .table = ToName(*written.relation, conversion),
                     .columns = {},
                     .unique = written.unique != 0,
+                    .nulls_not_distinct = written.nulls_not_distinct != 0,
+                    .method = written.access_method,
                     .if_not_exists = written.if_not_exists != 0,
                     .position = conversion->At(written.relation->location)};
-  const absl::string_view method = written.access_method;
-  index.inverted = method == "gin";
-  if (method != "btree" && !index.inverted) {
-    return NotSupported(absl::StrCat("the index method ", method), index.position);
-  }
   ASSIGN_OR_RETURN(index.predicate_text, ToExpressionText(written.where_clause, conversion));
-  if (written.nulls_not_distinct) return NotSupported("NULLS NOT DISTINCT", index.position);
   if (*written.table_space != '\0') return NotSupported("TABLESPACE", index.position);
   for (const PgQuery__Node* node : List(written.n_index_params, written.index_params)) {
-    ASSIGN_OR_RETURN(index.columns.emplace_back(),
-                     ToIndexColumn(*node->index_elem, index.position, conversion));
+    ASSIGN_OR_RETURN(index.columns.emplace_back(), ToIndexColumn(*node->index_elem, conversion));
   }
   for (const PgQuery__Node* node :
        List(written.n_index_including_params, written.index_including_params)) {

@@ -99,9 +99,19 @@ absl::Status ReadColumnOptions(const PgQuery__ColumnDef& written, ColumnDefiniti
                   absl::StrCat("invalid compression method \"", method, "\""));
 }
 
-absl::Status RefuseOptions(const PgQuery__Constraint& written, int position) {
-  if (written.nulls_not_distinct) return NotSupported("NULLS NOT DISTINCT", position);
-  if (*written.indexspace != '\0') return NotSupported("USING INDEX TABLESPACE", position);
+absl::Status ReadExclusion(const PgQuery__Constraint& written, Constraint* constraint,
+                           Conversion* conversion) {
+  constraint->kind = Constraint::Kind::kExclusion;
+  constraint->method = written.access_method;
+  ASSIGN_OR_RETURN(constraint->check_text, ToExpressionText(written.where_clause, conversion));
+  for (const PgQuery__Node* node : List(written.n_exclusions, written.exclusions)) {
+    // Each is a pair of an index column and the name of an operator.
+    PgQuery__Node* const* const pair = node->list->items;
+    ASSIGN_OR_RETURN(ColumnOrder column, ToIndexColumn(*pair[0]->index_elem, conversion));
+    column.exclusion_operator =
+        ToStrings(List(pair[1]->list->n_items, pair[1]->list->items)).back();
+    constraint->exclusions.push_back(std::move(column));
+  }
   return absl::OkStatus();
 }
 
@@ -159,6 +169,21 @@ absl::Status CheckCollation(PgNodes name, int position) {
   return NotSupported("a collation other than \"C\"", position);
 }
 
+absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
+                                          Conversion* conversion) {
+  ColumnOrder column{.column = written.name,
+                     .descending = written.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC,
+                     .nulls_first = NullsFirst(written.nulls_ordering),
+                     .collation = ToStrings(List(written.n_collation, written.collation)),
+                     .operator_class = ToStrings(List(written.n_opclass, written.opclass))};
+  if (!column.collation.empty())
+    RETURN_IF_ERROR(CheckCollation(List(written.n_collation, written.collation), -1));
+  ASSIGN_OR_RETURN(column.class_options,
+                   ToStorage(List(written.n_opclassopts, written.opclassopts), conversion));
+  ASSIGN_OR_RETURN(column.expression_text, ToExpressionText(written.expr, conversion));
+  return column;
+}
+
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion) {
   Constraint constraint{.name = written.conname,
@@ -166,9 +191,11 @@ absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                         .using_index = written.indexname,
                         .timing = {written.deferrable != 0, written.initdeferred != 0},
                         .not_valid = written.skip_validation != 0,
+                        .nulls_not_distinct = written.nulls_not_distinct != 0,
                         .position = conversion->At(written.location)};
   if (!column.empty()) constraint.columns = {column};
-  RETURN_IF_ERROR(RefuseOptions(written, constraint.position));
+  if (*written.indexspace != '\0')
+    return NotSupported("USING INDEX TABLESPACE", constraint.position);
   ASSIGN_OR_RETURN(constraint.storage,
                    ToStorage(List(written.n_options, written.options), conversion));
   switch (written.contype) {
@@ -191,7 +218,8 @@ absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
       RETURN_IF_ERROR(ReadForeignKey(written, column, &constraint, conversion));
       return constraint;
     case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
-      return NotSupported("EXCLUDE", constraint.position);
+      RETURN_IF_ERROR(ReadExclusion(written, &constraint, conversion));
+      return constraint;
     default:
       return NotSupported("this constraint", constraint.position);
   }

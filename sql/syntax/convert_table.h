@@ -51,6 +51,8 @@ absl::StatusOr<SequenceOptions> ToSequenceOptions(PgNodes options, Conversion* c
 absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& written,
                                                     std::vector<Constraint>* constraints,
                                                     Conversion* conversion);
+absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
+                                          Conversion* conversion);
 // `column` names the column of a column constraint, and is empty for a table constraint.
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);

@@ -76,13 +76,15 @@ struct ColumnOrder {
   std::string column;
   bool descending = false;
   std::optional<bool> nulls_first = {};
-  bool collated = false;  // A COLLATE clause is present.
-  std::string operator_class = {};
-  std::string expression_text = {};  // Takes the place of `column`.
+  Name collation = {};
+  Name operator_class = {};
+  std::vector<StorageParameter> class_options = {};
+  std::string expression_text = {};     // Takes the place of `column`.
+  std::string exclusion_operator = {};  // The operator after WITH in EXCLUDE.
 };
 
 struct Constraint {
-  enum class Kind : uint8_t { kPrimaryKey, kUnique, kCheck, kForeignKey };
+  enum class Kind : uint8_t { kPrimaryKey, kUnique, kExclusion, kCheck, kForeignKey };
   enum class Action : uint8_t { kNoAction, kRestrict, kCascade, kSetNull, kSetDefault };
   Kind kind = Kind::kCheck;
   std::string name = {};  // If empty, a name is generated.
@@ -101,6 +103,10 @@ struct Constraint {
   bool not_valid = false;
   bool no_inherit = false;
   std::vector<StorageParameter> storage = {};  // The parameters of the constraint's index.
+  bool nulls_not_distinct = false;
+  // Only EXCLUDE has these. Its WHERE is in `check_text`.
+  std::string method = {};
+  std::vector<ColumnOrder> exclusions = {};
   int position = -1;
 };
 
@@ -346,7 +352,8 @@ struct CreateIndex {
   std::vector<std::string> include = {};
   std::string predicate_text = {};
   bool unique = false;
-  bool inverted = false;  // USING gin.
+  bool nulls_not_distinct = false;
+  std::string method = "btree";
   bool if_not_exists = false;
   std::vector<StorageParameter> storage = {};
   int position = -1;

@@ -404,38 +404,6 @@ absl::StatusOr<Datum> ReadReal(BinaryReader* in) {
   return Datum(double{std::bit_cast<Float>(bits)});
 }
 
-// --- hstore: the number of pairs, then each key and value after its length, which is -1 for null.
-
-void AppendHstore(Jsonb hstore, std::string* out) {
-  Append(static_cast<int32_t>(hstore.size()), out);
-  for (size_t i = 0; i < hstore.size(); ++i) {
-    const Jsonb value = hstore.value(i);
-    Append(static_cast<int32_t>(hstore.key(i).size()), out);
-    absl::StrAppend(out, hstore.key(i));
-    Append(value.kind() == JsonKind::kNull ? -1 : static_cast<int32_t>(value.text().size()), out);
-    absl::StrAppend(out, value.text());
-  }
-}
-
-absl::StatusOr<Datum> ReadHstore(BinaryReader* in) {
-  const auto read_text = [in]() -> absl::StatusOr<Datum> {
-    ASSIGN_OR_RETURN(const int32_t length, in->Read<int32_t>());
-    if (length < 0) return Datum();
-    ASSIGN_OR_RETURN(const absl::string_view bytes, in->ReadBytes(static_cast<size_t>(length)));
-    return FromText(kTextType, bytes, {});
-  };
-  HstorePairs pairs;
-  ASSIGN_OR_RETURN(const uint32_t count, in->Read<uint32_t>());
-  while (pairs.size() < count) {
-    ASSIGN_OR_RETURN(const Datum key, read_text());
-    if (key.is_null())
-      return SqlError(sqlstate::kNullNotAllowed, "null value not allowed for hstore key");
-    ASSIGN_OR_RETURN(Datum value, read_text());
-    pairs.emplace_back(key.text(), std::move(value));
-  }
-  return MakeHstore(pairs);
-}
-
 absl::StatusOr<Datum> ReadString(const Type& type, BinaryReader* in) {
   if (type.id == TypeId::kJsonb || type.id == TypeId::kJsonpath) {
     ASSIGN_OR_RETURN(const int version, in->Read<uint8_t>());
@@ -513,7 +481,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kTsvector:
       return ReadTsvector(in);
     case TypeId::kHstore:
-      return ReadHstore(in);
+      return HstoreFromBinary(*in->ReadBytes(in->left()));
     case TypeId::kRecord:
       return ReadRecord(type, in);
     default:
@@ -581,7 +549,7 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kTsvector:
       return AppendTsvector(value, out);
     case TypeId::kHstore:
-      return AppendHstore(Jsonb(value.text()), out);
+      return AppendHstoreBinary(Jsonb(value.text()), out);
     case TypeId::kRecord:
       return AppendRecord(value.record(), out);
     case TypeId::kVoid:

@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
+#include "sql/types/format.h"
 #include "sql/types/utf8.h"
 
 namespace sql {
@@ -107,6 +108,45 @@ void AppendHstoreText(Jsonb hstore, std::string* out) {
     } else {
       AppendHstoreWord(hstore.value(i).text(), out);
     }
+  }
+}
+
+absl::StatusOr<Datum> HstoreFromBinary(absl::string_view bytes) {
+  const auto take = [&bytes](const Type& type, int64_t length) -> absl::StatusOr<Datum> {
+    if (length < 0) return Datum();
+    if (length > std::ssize(bytes))
+      return SqlError(sqlstate::kProtocolViolation, "insufficient data left in message");
+    const auto size = static_cast<size_t>(length);
+    return FromBinary(type, std::exchange(bytes, bytes.substr(size)).substr(0, size));
+  };
+  const auto take_text = [&take]() -> absl::StatusOr<Datum> {
+    ASSIGN_OR_RETURN(const Datum length, take(kIntegerType, 4));
+    return take(kTextType, length.integer());
+  };
+  HstorePairs pairs;
+  ASSIGN_OR_RETURN(const Datum count, take(kIntegerType, 4));
+  while (std::ssize(pairs) < count.integer()) {
+    ASSIGN_OR_RETURN(const Datum key, take_text());
+    if (key.is_null())
+      return SqlError(sqlstate::kNullNotAllowed, "null value not allowed for hstore key");
+    ASSIGN_OR_RETURN(Datum value, take_text());
+    pairs.emplace_back(key.text(), std::move(value));
+  }
+  if (count.integer() < 0 || !bytes.empty())
+    return SqlError(sqlstate::kInvalidBinary, "incorrect binary data format");
+  return MakeHstore(pairs);
+}
+
+void AppendHstoreBinary(Jsonb hstore, std::string* out) {
+  const auto append = [out](int64_t number, absl::string_view text) {
+    AppendBinary(kIntegerType, Datum(number), out);
+    absl::StrAppend(out, text);
+  };
+  append(static_cast<int64_t>(hstore.size()), "");
+  for (size_t i = 0; i < hstore.size(); ++i) {
+    const Jsonb value = hstore.value(i);
+    append(std::ssize(hstore.key(i)), hstore.key(i));
+    append(value.kind() == JsonKind::kNull ? -1 : std::ssize(value.text()), value.text());
   }
 }
 

@@ -27,6 +27,11 @@ Datum HstoreValue(Jsonb member);
 absl::StatusOr<Datum> ParseHstore(absl::string_view text);
 void AppendHstoreText(Jsonb hstore, std::string* out);
 
+// The binary format has the number of pairs, and then each key and value after its length. That is
+// -1 for null.
+absl::StatusOr<Datum> HstoreFromBinary(absl::string_view bytes);
+void AppendHstoreBinary(Jsonb hstore, std::string* out);
+
 }  // namespace sql
 
 #endif  // SQL_TYPES_HSTORE_H_

@@ -29,7 +29,7 @@ SystemViews EmptyViews();
 FunctionEntries UpdatableFunctions();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
-inline constexpr int64_t kHeap = 2, kBtree = 403, kGin = 2742;
+inline constexpr int64_t kHeap = 2;
 // The schema isochron is listed as a built-in extension, so that pg_dump leaves it out.
 inline constexpr uint32_t kIsochronExtension = 14'999;
 // Operators and casts have no fixed OIDs. They are numbered from here, in the order of their lists.
@@ -85,9 +85,8 @@ inline bool ShowsDefault(const Column& column) {
 }
 // Returns the value of pg_type.typname.
 std::string InternalNameOf(const Type& type);
-// Returns pg_opclass.oid for an index column. An empty `name` means the type's default class.
-int64_t OperatorClassOf(const Type& type, const std::string& name);
-int64_t InvertedClassOf(const Type& type, const std::string& name);
+// Returns the OID of an operator class. An empty `name` means the default one.
+int64_t OperatorClassOf(IndexMethod method, const std::string& name, const Type& type);
 // Returns the value of pg_type.typstorage.
 const char* StorageOf(const Type& type);
 // Returns the value of pg_type.typcollation.

@@ -106,13 +106,15 @@ const char* ConstraintTypeName(char type) {
 
 void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
-    if (!listed.object.table->is_relation()) continue;
+    if (!listed.object.table->is_relation() || listed.type == 'x') continue;
     AddWithTable(session, listed, *listed.object.table, rows);
-    rows->Amend({{"constraint_type", Datum(ConstraintTypeName(listed.type))},
-                 {"is_deferrable", YesOrNo(listed.deferral != Deferral::kNotDeferrable)},
-                 {"initially_deferred", YesOrNo(listed.deferral == Deferral::kInitiallyDeferred)},
-                 {"enforced", Datum("YES")},
-                 {"nulls_distinct", listed.type == 'u' ? Datum("YES") : Datum()}});
+    rows->Amend(
+        {{"constraint_type", Datum(ConstraintTypeName(listed.type))},
+         {"is_deferrable", YesOrNo(listed.deferral != Deferral::kNotDeferrable)},
+         {"initially_deferred", YesOrNo(listed.deferral == Deferral::kInitiallyDeferred)},
+         {"enforced", Datum("YES")},
+         {"nulls_distinct",
+          listed.type == 'u' ? YesOrNo(!listed.object.index->nulls_not_distinct) : Datum()}});
   }
 }
 
@@ -153,7 +155,7 @@ Datum PositionInReferencedKey(const SessionFacts& session, const ForeignKey& key
 void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const auto [table, index, check, key, trigger] = listed.object;
-    if (check != nullptr) continue;
+    if (check != nullptr || listed.type == 'x') continue;
     for (size_t i = 0; i < listed.columns.size(); ++i) {
       AddWithTable(session, listed, *table, rows);
       rows->Amend({{"column_name", Text(table->columns[listed.columns[i]].name)},
@@ -167,6 +169,7 @@ void FillKeyColumns(const SessionFacts& session, ViewRows* rows) {
 // For a foreign key, constraint_column_usage lists the referenced columns.
 void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
+    if (listed.type == 'x') continue;
     const ForeignKey* const key = listed.object.foreign_key;
     const Table& table = *(key != nullptr ? ReferencedKey(session, *key) : listed.object).table;
     for (const size_t column :
@@ -225,9 +228,12 @@ std::vector<ListedConstraint> ListConstraints(const ViewRows& rows) {
     list.push_back({.object = {.table = &table, .index = &index},
                     .oid = OidOf(table, index),
                     .name = index.name,
-                    .type = IsPrimary(table, index) ? 'p' : 'u',
+                    .type = IsPrimary(table, index) ? 'p'
+                            : index.excludes()      ? 'x'
+                                                    : 'u',
                     .deferral = index.deferral});
-    for (const IndexColumn& part : index.columns) list.back().columns.push_back(part.column);
+    for (const IndexColumn& part : index.WrittenColumns())
+      list.back().columns.push_back(part.column);
   });
   for (const auto* table : rows.ListedObjects()) {
     for (size_t i = 0; i < table->checks.size(); ++i) {

@@ -5,6 +5,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/rows/index_classes.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -67,6 +68,8 @@ class DependencyRows {
     }
     for (const Function* const function : LibraryOf(&catalog_).numbered())
       AddMember({ObjectClass::kFunction, function->oid}, function->extension);
+    for (const IndexClass& each : IndexClasses())
+      AddMember({ObjectClass::kOperatorClass, each.oid}, each.extension);
     for (uint32_t oid = kFirstOperator; const Function* const each : CoreFunctions().operators())
       AddMember({ObjectClass::kOperator, oid++}, each->extension);
   }
@@ -100,10 +103,15 @@ class DependencyRows {
 
   void AddIndex(const Table& table, const Index& index) {
     const ObjectAddress self{ObjectClass::kRelation, OidOf(table, index)};
-    if (index.constraint) return Add(self, {ObjectClass::kConstraint, self.oid}, kInternal);
+    if (index.constraint) Add(self, {ObjectClass::kConstraint, self.oid}, kInternal);
     for (const IndexColumn& part : index.columns) {
       const Column& column = table.columns[part.column];
-      Add(self, column.hidden ? AddressOf(table) : AddressOf(table.id, column.id), kAutomatic);
+      if (!part.extension.empty()) {
+        const int64_t oid = OperatorClassOf(index.method, part.operator_class, column.type);
+        Add(self, {ObjectClass::kOperatorClass, static_cast<uint32_t>(oid)}, kNormal);
+      }
+      if (!index.constraint)
+        Add(self, column.hidden ? AddressOf(table) : AddressOf(table.id, column.id), kAutomatic);
       if (column.hidden) AddUses(self, table, column.generation);
     }
     AddUses(self, table, index.predicate);
@@ -114,7 +122,8 @@ class DependencyRows {
     const ObjectAddress self{ObjectClass::kConstraint, listed.oid};
     if (listed.columns.empty()) Add(self, AddressOf(*table), kAutomatic);
     for (const size_t column : listed.columns)
-      Add(self, AddressOf(table->id, table->columns[column].id), kAutomatic);
+      if (!table->columns[column].hidden)
+        Add(self, AddressOf(table->id, table->columns[column].id), kAutomatic);
     if (check != nullptr) AddUses(self, *table, check->condition);
     if (key == nullptr) return;
     const Table& parent = *catalog_.FindTable(key->referenced_table);

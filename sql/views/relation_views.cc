@@ -9,6 +9,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/rows/index_classes.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -79,7 +80,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relname", Text(index.name)},
          {"relnamespace", SchemaOidOf(session, table)},
          {"relowner", OwnerOidOf(session, table)},
-         {"relam", Number(index.inverted ? kGin : kBtree)},
+         {"relam", Number(AccessMethodOf(index.method).oid)},
          {"relfilenode", Number(OidOf(table, index))},
          {"relpersistence", Datum(table.temporary() ? "t" : "p")},
          {"relkind", Datum("i")},
@@ -184,8 +185,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
       const Column& column = table.columns[part.column];
       keys.push_back(part.column);
       collations.push_back(CollationOf(column.type));
-      classes.push_back(index.inverted ? InvertedClassOf(column.type, part.operator_class)
-                                       : OperatorClassOf(column.type, part.operator_class));
+      classes.push_back(OperatorClassOf(index.method, part.operator_class, column.type));
       options.push_back((part.order.descending ? kDescending : 0) +
                         (part.order.nulls_first ? kNullsFirst : 0));
     }
@@ -194,7 +194,9 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
                {"indrelid", Number(OidOf(table))},
                {"indnatts", Number(static_cast<int64_t>(keys.size()))},
                {"indnkeyatts", Number(std::ssize(options))},
-               {"indisunique", Datum(index.unique || index.constraint)},
+               {"indisunique", Datum(index.is_key())},
+               {"indnullsnotdistinct", Datum(index.nulls_not_distinct)},
+               {"indisexclusion", Datum(index.excludes())},
                {"indisprimary", Datum(IsPrimary(table, index))},
                {"indimmediate", Datum(!index.deferrable())},
                {"indisvalid", Datum(true)},

@@ -15,6 +15,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
+#include "sql/rows/index_classes.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -92,18 +93,6 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kHstore, {"U", false, 0}},
     {TypeId::kRefcursor, {"U", false, 46}},
 };
-
-// The operator classes that an index can name. Each type also has a default class.
-struct NamedClass {
-  const char* name;
-  TypeId type;
-};
-constexpr NamedClass kNamedClasses[] = {{"text_pattern_ops", TypeId::kText},
-                                        {"varchar_pattern_ops", TypeId::kText},
-                                        {"varchar_ops", TypeId::kText},
-                                        {"bpchar_pattern_ops", TypeId::kBpchar}};
-constexpr int64_t kFirstDefaultClass = 10'000, kFirstNamedClass = 10'500;
-constexpr int64_t kGinArrayClass = 10'600, kGinJsonbClass = 10'601, kGinJsonbPathClass = 10'602;
 
 // Returns the type's alignment code for pg_type.typalign.
 const char* AlignmentOf(const Type& type) {
@@ -281,38 +270,27 @@ void FillRange(const SessionFacts&, ViewRows* rows) {
   for (const auto& [range, bound] : kRanges) {
     rows->Add({{"rngtypid", Number(OidOf(Type{range}))},
                {"rngsubtype", Number(OidOf(Type{bound}))},
-               {"rngsubopc", Number(OperatorClassOf({bound}, ""))}});
+               {"rngsubopc", Number(OperatorClassOf(IndexMethod::kBtree, "", {bound}))}});
   }
 }
 
-void FillOperatorClasses(const SessionFacts&, ViewRows* rows) {
-  const auto add = [rows](const std::string& name, const Type& type) {
-    const int64_t oid = OperatorClassOf(type, name);
-    rows->Add({{"oid", Number(oid)},
-               {"opcmethod", Number(kBtree)},
-               {"opcname", Text(name)},
-               {"opcnamespace", Number(OidOfSchema("pg_catalog"))},
+void FillOperatorClasses(const SessionFacts& session, ViewRows* rows) {
+  constexpr int64_t kAnyArray = 2277, kAnyRange = 3831;
+  for (const IndexClass& each : IndexClasses()) {
+    const Catalog& catalog = session.catalog();
+    const Object* const schema =
+        catalog.FindSchema(std::string(SchemaOfMember(catalog, each.extension)));
+    if (schema == nullptr) continue;
+    rows->Add({{"oid", Number(each.oid)},
+               {"opcmethod", Number(AccessMethodOf(each.method).oid)},
+               {"opcname", Text(each.name)},
+               {"opcnamespace", Number(OidOf(*schema))},
                {"opcowner", Number(kOwnerOid)},
-               {"opcintype", Number(OidOf(type))},
-               {"opcdefault", Datum(oid < kFirstNamedClass)}});
-  };
-  for (const TypeRow& row : kTypes) {
-    if (!ExtensionOf(row.id).empty()) continue;
-    if (IsPseudo(row.id) || row.id == TypeId::kVarchar || !IsComparable({row.id})) continue;
-    add(InternalNameOf({row.id}) + "_ops", {row.id});
+               {"opcintype", Number(each.type.array         ? kAnyArray
+                                    : IsRange(each.type.id) ? kAnyRange
+                                                            : OidOf(each.type))},
+               {"opcdefault", Datum(each.is_default)}});
   }
-  add("enum_ops", {TypeId::kEnum});
-  add("array_ops", kUnknownType);
-  for (const NamedClass& named : kNamedClasses) add(named.name, {named.type});
-  const auto add_inverted = [&](int64_t oid, const std::string& name, const Type& type) {
-    add(name, type);
-    rows->Amend({{"oid", Number(oid)},
-                 {"opcmethod", Number(kGin)},
-                 {"opcdefault", Datum(oid != kGinJsonbPathClass)}});
-  };
-  add_inverted(kGinArrayClass, "array_ops", kUnknownType);
-  add_inverted(kGinJsonbClass, "jsonb_ops", kJsonbType);
-  add_inverted(kGinJsonbPathClass, "jsonb_path_ops", kJsonbType);
 }
 
 // Returns the function's volatility code for pg_proc.provolatile.
@@ -431,8 +409,8 @@ void FillCollation(const SessionFacts&, ViewRows* rows) {
 
 void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
   rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
-  rows->Add({{"oid", Number(kBtree)}, {"amname", Datum("btree")}, {"amtype", Datum("i")}});
-  rows->Add({{"oid", Number(kGin)}, {"amname", Datum("gin")}, {"amtype", Datum("i")}});
+  for (const AccessMethod& method : AccessMethods())
+    rows->Add({{"oid", Number(method.oid)}, {"amname", Text(method.name)}, {"amtype", Datum("i")}});
 }
 
 void FillLanguages(const SessionFacts&, ViewRows* rows) {
@@ -504,19 +482,9 @@ std::string InternalNameOf(const Type& type) {
   return (OidOf(type) == type.definition->oid ? "" : "_") + type.definition->name;
 }
 
-int64_t OperatorClassOf(const Type& type, const std::string& name) {
-  for (int64_t oid = kFirstNamedClass; const NamedClass& named : kNamedClasses) {
-    if (name == named.name) return oid;
-    ++oid;
-  }
-  if (type.array) return kFirstDefaultClass;
-  return kFirstDefaultClass +
-         static_cast<int64_t>(type.id == TypeId::kVarchar ? TypeId::kText : type.id);
-}
-
-int64_t InvertedClassOf(const Type& type, const std::string& name) {
-  if (type.array) return kGinArrayClass;
-  return name == "jsonb_path_ops" ? kGinJsonbPathClass : kGinJsonbClass;
+int64_t OperatorClassOf(IndexMethod method, const std::string& name, const Type& type) {
+  const IndexClass* const found = FindIndexClass(method, name, type);
+  return found != nullptr ? found->oid : 0;
 }
 
 int64_t CollationOf(const Type& type) {

@@ -1,6 +1,7 @@
 #include "sql/exec/scan/key_spans.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -76,6 +77,10 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
       *to = {.value = std::move(value), .inclusive = (*bound)->inclusive};
     }
     if (null) continue;
+    if (index_.columns[span.prefix.size()].by_extent) {
+      AddOverlapping(prefixes, ExtentOf(span.low->value->type, low->value), ranges);
+      continue;
+    }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);
     for (const Row& prefix : prefixes) {
       txn::KeyRange range = codec_.Between(prefix, low, high);
@@ -83,6 +88,18 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
     }
   }
   return absl::OkStatus();
+}
+
+void KeySpans::AddOverlapping(const std::vector<Row>& prefixes,
+                              const std::optional<KeyExtent>& extent,
+                              std::vector<txn::KeyRange>* ranges) const {
+  for (const Row& prefix : prefixes) {
+    if (extent) {
+      std::ranges::move(codec_.Overlapping(prefix, extent), std::back_inserter(*ranges));
+    } else {
+      ranges->push_back(codec_.WithPrefix(prefix));  // Every range contains the empty one.
+    }
+  }
 }
 
 void Unite(std::vector<txn::KeyRange>* ranges) {

@@ -5,6 +5,7 @@
 #ifndef SQL_EXEC_SCAN_KEY_SPANS_H_
 #define SQL_EXEC_SCAN_KEY_SPANS_H_
 
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -34,6 +35,8 @@ class KeySpans {
   // Evaluates the span's prefix, once for each combination of array elements. Skips prefixes that
   // contain a null.
   absl::StatusOr<std::vector<Row>> PrefixesOf(const KeySpan& span, const Evaluation& in) const;
+  void AddOverlapping(const std::vector<Row>& prefixes, const std::optional<KeyExtent>& extent,
+                      std::vector<txn::KeyRange>* ranges) const;
 
   const Table& table_;
   const Index& index_;

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
+#include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
@@ -122,10 +123,11 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
     if (key) RETURN_IF_ERROR(Add({Kind::kNewChild, &reference}, *std::move(key)));
   }
   for (const Index& index : table.indexes) {
-    if (!index.deferrable()) continue;
+    if (!index.deferrable() || index.excludes()) continue;
     const std::vector<size_t> columns = KeyColumnsOf(index);
     Row key = ValuesAt(*after, columns);
-    if (Keeps(table, columns, before, after) || std::ranges::any_of(key, &Datum::is_null)) continue;
+    if (Keeps(table, columns, before, after)) continue;
+    if (!index.nulls_not_distinct && std::ranges::any_of(key, &Datum::is_null)) continue;
     RETURN_IF_ERROR(Add({.kind = Kind::kUnique, .table = &table, .index = &index}, std::move(key)));
   }
   return absl::OkStatus();
@@ -272,7 +274,7 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
     CO_ASSIGN_OR_RETURN(Batch keys, work->keys->TakeBatch(&next));
     if (subject.kind == Kind::kUnique) {
       CO_ASSIGN_OR_RETURN(
-          keys, co_await DuplicatedKeys(context, subject.table, subject.index, std::move(keys)));
+          keys, co_await KeysInConflict(context, subject.table, subject.index, std::move(keys)));
     } else if (subject.kind != Kind::kRestrict) {
       CO_ASSIGN_OR_RETURN(keys,
                           co_await KeysWithoutParent(context, subject.reference, std::move(keys)));
@@ -293,8 +295,8 @@ absl::Status ConstraintQueue::Violated(const Subject& subject, Batch keys) {
   if (subject.kind == Kind::kUnique) {
     const PendingChecks::Constraint constraint{subject.table->id, subject.index->name};
     if (pending == nullptr || !pending->IsDeferred(constraint, subject.index->deferral))
-      return UniqueViolation(context_.session->catalog(), *subject.table, *subject.index,
-                             keys.front(), format);
+      return ConflictViolation(context_.session->catalog(), *subject.table, *subject.index,
+                               keys.front(), format);
     return pending->Add({.constraint = constraint, .keys = std::move(keys)});
   }
   const BoundReference& reference = *subject.reference;

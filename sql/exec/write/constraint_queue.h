@@ -47,6 +47,10 @@ class ConstraintQueue {
 
   // `before` is null for an insert, and `after` for a delete.
   absl::Status Note(const TableRules& rules, const Row* before, const Row* after);
+  // Notes a new entry (exclusion_check.h) in the index of an exclusion constraint.
+  absl::Status NoteEntry(const Table& table, const Index& index, Row entry) {
+    return Add({.kind = Kind::kUnique, .table = &table, .index = &index}, std::move(entry));
+  }
   // Returns the set to which the statement's next change of this kind belongs.
   ChangeSet& ChangesOf(const TableRules& rules, Trigger::Event event);
   absl::Status AddTrigger(ChangeSet* changes, const Trigger* trigger, Row values);
@@ -65,7 +69,7 @@ class ConstraintQueue {
     kRestrict,
     kNoAction,
     kNewChild,
-    kUnique,
+    kUnique,  // A deferrable unique constraint, or any exclusion constraint.
     kTrigger,
   };
   struct Subject {

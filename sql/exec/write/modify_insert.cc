@@ -69,8 +69,8 @@ class InsertCursor final : public Cursor {
   bool updates() const { return on_conflict_ && on_conflict_->updates(); }
   bool GoesRowByRow() const {
     return plan_.row_by_row || changer_.goes_row_by_row(Trigger::kInsert) ||
-           (updates() &&
-            (changer_.goes_row_by_row(Trigger::kUpdate) || on_conflict_->MovesArbiter()));
+           (updates() && changer_.goes_row_by_row(Trigger::kUpdate)) ||
+           (on_conflict_ && on_conflict_->GoesRowByRow());
   }
 
   Task<absl::Status> BeginStatement() {

@@ -40,6 +40,11 @@ OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionCon
       writer_(changer->writer()),
       memory_(context) {}
 
+bool OnConflict::ExcludesRows() const {
+  return conflict_.index != nullptr ? conflict_.index->excludes()
+                                    : std::ranges::any_of(table_.indexes, &Index::excludes);
+}
+
 // Assigning a column's own value, or the same column of `excluded`, changes nothing.
 bool OnConflict::MovesArbiter() const {
   if (!updates()) return false;
@@ -59,6 +64,11 @@ bool OnConflict::MovesArbiter() const {
 
 Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
   const Isolation isolation = context_.rows->isolation();
+  if (!rows->empty() && ExcludesRows()) {
+    CO_ASSIGN_OR_RETURN(const bool excluded,
+                        co_await writer_.IsExcluded(&rows->front(), conflict_.index));
+    if (excluded) rows->clear();
+  }
   // DO NOTHING locks no row that the snapshot has.
   if (isolation != Isolation::kSerializable && !updates()) {
     CO_RETURN_IF_ERROR(co_await writer_.DropVisibleConflicts(rows, conflict_.index));

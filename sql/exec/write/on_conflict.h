@@ -23,9 +23,9 @@ class OnConflict {
   OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context);
 
   bool updates() const { return !conflict_.update.empty(); }
-  // Whether DO UPDATE may change a column of the arbiter index. Each update can then change whether
-  // the next row conflicts, so Write() must get one row at a time.
-  bool MovesArbiter() const;
+  // Whether each row must be written before the next one's conflict can be found. Write() must then
+  // get one row at a time.
+  bool GoesRowByRow() const { return ExcludesRows() || MovesArbiter(); }
 
   // Writes `rows`, which the changer has prepared, and replaces them with the rows actually
   // inserted or updated. Fails with 21000 if the command would affect a row twice.
@@ -44,6 +44,10 @@ class OnConflict {
   // WHERE clause or a trigger rejects the update.
   runtime::Task<absl::StatusOr<std::optional<Row>>> Updated(const Row* existing, Row refused);
 
+  // Whether an exclusion constraint is among the arbiters.
+  bool ExcludesRows() const;
+  // Whether DO UPDATE may change a column of the arbiter index.
+  bool MovesArbiter() const;
   absl::StatusOr<Decision> Decide(std::vector<Row> rows);
   absl::Status NoteWritten(const txn::Key& key);
   // Fails with 21000 if this command, or anything else in its statement, has written the row.

@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/exec/write/constraints.h"
+#include "sql/exec/write/exclusion_check.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -85,9 +86,10 @@ Task<absl::Status> CheckAgain(CheckContext context, PendingChecks::Constraint co
   const Index* const index = table->FindIndex(constraint.second);
   if (index == nullptr) co_return InternalError("a deferred constraint has no index");
   CO_ASSIGN_OR_RETURN(const Batch duplicated,
-                      co_await DuplicatedKeys(context, table, index, std::move(keys)));
+                      co_await KeysInConflict(context, table, index, std::move(keys)));
   if (duplicated.empty()) co_return absl::OkStatus();
-  co_return UniqueViolation(*context.catalog, *table, *index, duplicated.front(), *context.format);
+  co_return ConflictViolation(*context.catalog, *table, *index, duplicated.front(),
+                              *context.format);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
+#include "sql/exec/write/exclusion_check.h"
 #include "sql/rows/inverted_codec.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -53,9 +54,9 @@ bool TableWriter::IsTouched(const Part& part, const std::vector<size_t>& assigne
   });
 }
 
-// Whether uniqueness applies to `row`. Keys that contain a null never conflict.
+// Whether uniqueness applies to `row`. By default, keys that contain a null never conflict.
 bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
-  if (part.primary) return true;
+  if (part.primary || (part.index->unique && part.index->nulls_not_distinct)) return true;
   return part.index->unique &&
          std::none_of(part.index->columns.begin(), part.index->columns.end(),
                       [&](const IndexColumn& column) { return row[column.column].is_null(); });
@@ -156,6 +157,8 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   }
   for (Entry& entry : entries) {
     if (!entry.added) continue;
+    if (const Index& index = *entry.part->index; index.excludes())
+      CO_RETURN_IF_ERROR(context_.constraints->NoteEntry(table_, index, AsEntryRow(*entry.added)));
     CO_RETURN_IF_ERROR(
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
@@ -272,6 +275,28 @@ Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows,
   }
   *rows = std::move(kept);
   co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* index) const {
+  for (const Part& part : parts_) {
+    if (!part.index->excludes() || (index != nullptr && part.index != index)) continue;
+    Batch entry;
+    CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+      Row place;
+      ASSIGN_OR_RETURN(const Row* const indexed, part.rows.Completed(row, &place));
+      if (indexed != nullptr) entry.push_back(AsEntryRow(part.codec.Encode(*indexed)));
+      return absl::OkStatus();
+    }));
+    const CheckContext check{.rows = context_.writes, .catalog = context_.catalog};
+    CO_ASSIGN_OR_RETURN(const Batch conflict,
+                        co_await ExcludedEntries(check, &table_, part.index, std::move(entry),
+                                                 EntryState::kProposed));
+    if (conflict.empty()) continue;
+    std::vector<txn::Key> other = {conflict[0][2].text()};
+    CO_RETURN_IF_ERROR(co_await context_.rows->LockUnchanged(std::move(other), RowLock::kShared));
+    co_return true;
+  }
+  co_return false;
 }
 
 Task<absl::Status> TableWriter::ReadConflicts(const std::vector<Row>* rows) {

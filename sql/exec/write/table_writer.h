@@ -4,7 +4,7 @@
 // Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
 // A large load in key order instead locks the range of each batch, and checks that it is empty.
-// Foreign keys and deferrable constraints are left to the statement's ConstraintQueue.
+// Foreign keys, exclusion and deferrable constraints are left to the statement's ConstraintQueue.
 #ifndef SQL_EXEC_WRITE_TABLE_WRITER_H_
 #define SQL_EXEC_WRITE_TABLE_WRITER_H_
 
@@ -56,6 +56,8 @@ class TableWriter {
   // means all unique indexes.
   runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows,
                                                    const Index* index) const;
+  // Whether the exclusion constraint of `index` forbids the row, or any does if `index` is null.
+  runtime::Task<absl::StatusOr<bool>> IsExcluded(const Row* row, const Index* index) const;
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
   // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.

@@ -13,6 +13,7 @@
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/registered.h"
 #include "sql/print/print.h"
+#include "sql/rows/index_classes.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -54,6 +55,33 @@ std::string OrderClause(const SortOrder& order) {
   const char* const nulls = order.nulls_first ? " NULLS FIRST" : " NULLS LAST";
   return absl::StrCat(order.descending ? " DESC" : "",
                       order.nulls_first == order.descending ? "" : nulls);
+}
+
+const char* NullsClause(const Index& index) {
+  return index.nulls_not_distinct ? " NULLS NOT DISTINCT" : "";
+}
+
+// Returns " USING method (columns) INCLUDE (columns)".
+std::string UsingClause(const Display& display, const Table& table, const Index& index,
+                        bool with_operators) {
+  std::vector<std::string> parts;
+  for (const IndexColumn& part : index.WrittenColumns()) {
+    std::string& text = parts.emplace_back(ShownIndexColumn(display, table, part.column));
+    if (!part.operator_class.empty())
+      absl::StrAppend(&text, " ", SchemaPrefix(*display.catalog, part.extension),
+                      part.operator_class);
+    if (!part.class_options.empty()) absl::StrAppend(&text, " (", part.class_options, ")");
+    text += OrderClause(part.order);
+    if (!with_operators) continue;
+    const Type& type = table.columns[part.column].type;
+    const std::string& name = part.exclusion_operator;
+    const std::string schema =
+        SchemaPrefix(*display.catalog, ExtensionOfCall(*display.catalog, name, {type, type}));
+    absl::StrAppend(&text, " WITH ",
+                    schema.empty() ? name : absl::StrCat("OPERATOR(", schema, name, ")"));
+  }
+  return absl::StrCat(" USING ", AccessMethodOf(index.method).name, " (",
+                      absl::StrJoin(parts, ", "), ")", IncludeClause(table, index));
 }
 
 const char* DeferralClause(Deferral deferral) {
@@ -159,7 +187,7 @@ std::string ShownIndexColumn(const Display& display, const Table& table, size_t 
 
 std::string ShownIndexExpressions(const Display& display, const Table& table, const Index& index) {
   std::vector<std::string> texts;
-  for (const IndexColumn& part : index.columns) {
+  for (const IndexColumn& part : index.WrittenColumns()) {
     const Column& column = table.columns[part.column];
     if (column.is_index_expression())
       texts.push_back(ShownText(display, &table, column.generation));
@@ -168,21 +196,11 @@ std::string ShownIndexExpressions(const Display& display, const Table& table, co
 }
 
 std::string ShownIndex(const Display& display, const Table& table, const Index& index) {
-  std::vector<std::string> parts;
-  parts.reserve(index.columns.size());
-  for (const IndexColumn& part : index.WrittenColumns()) {
-    parts.push_back(absl::StrCat(
-        ShownIndexColumn(display, table, part.column),
-        part.operator_class.empty() ? "" : " " + SchemaPrefix(*display.catalog, part.extension),
-        part.operator_class, OrderClause(part.order)));
-  }
   return absl::StrCat(
-      "CREATE ", index.unique || index.constraint ? "UNIQUE " : "", "INDEX ",
-      QuoteIdentifier(index.name), " ON ",
+      "CREATE ", index.is_key() ? "UNIQUE " : "", "INDEX ", QuoteIdentifier(index.name), " ON ",
       display.pretty ? ShownName(*display.catalog, CatalogObject{.table = &table})
                      : NameWithSchema(table),
-      index.inverted ? " USING gin (" : " USING btree (", absl::StrJoin(parts, ", "), ")",
-      IncludeClause(table, index),
+      UsingClause(display, table, index, /*with_operators=*/false), NullsClause(index),
       index.partial() ? " WHERE " + ShownText(display, &table, index.predicate) : "");
 }
 
@@ -194,11 +212,17 @@ std::string ShownConstraint(const Display& display, const CatalogObject& constra
                         check->no_inherit ? " NO INHERIT" : "",
                         check->validated ? "" : " NOT VALID");
   }
+  if (index->excludes()) {
+    const std::string where = ShownText(display, table, index->predicate);
+    return absl::StrCat("EXCLUDE", UsingClause(display, *table, *index, /*with_operators=*/true),
+                        index->partial() ? absl::StrCat(" WHERE (", where, ")") : "",
+                        DeferralClause(index->deferral));
+  }
   std::vector<size_t> columns;
   columns.reserve(index->columns.size());
   for (const IndexColumn& part : index->columns) columns.push_back(part.column);
-  return absl::StrCat(index == &table->primary() ? "PRIMARY KEY " : "UNIQUE ",
-                      ColumnListText(*table, columns), IncludeClause(*table, *index),
+  return absl::StrCat(index == &table->primary() ? "PRIMARY KEY" : "UNIQUE", NullsClause(*index),
+                      " ", ColumnListText(*table, columns), IncludeClause(*table, *index),
                       DeferralClause(index->deferral));
 }
 

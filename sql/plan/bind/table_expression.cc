@@ -79,6 +79,23 @@ absl::StatusOr<ExpressionPtr> EqualValueOfType(Binding* binding, const Expressio
   return resolver.MakeCase({{std::move(equal), std::move(converted)}}, nullptr, -1);
 }
 
+absl::StatusOr<ExpressionPtr> BindConflict(const Catalog& catalog, const Table& table,
+                                           const Index& index) {
+  Binding binding(catalog, {});
+  std::vector<ExpressionPtr> terms;
+  for (const IndexColumn& key : index.columns) {
+    const Type& type = table.columns[key.column].type;
+    const size_t slot = terms.size();
+    ASSIGN_OR_RETURN(
+        terms.emplace_back(),
+        binding.resolver().MakeOperator(
+            key.exclusion_operator,
+            {MakeColumnRef(type, slot, {}), MakeColumnRef(type, index.columns.size() + slot, {})},
+            -1));
+  }
+  return MakeAnd(std::move(terms));
+}
+
 }  // namespace
 
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column) {
@@ -115,6 +132,9 @@ absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& t
     if (!table.columns[key.column].is_index_expression()) continue;
     ASSIGN_OR_RETURN(rules.expressions.emplace_back(), BindGenerated(catalog, table, key.column));
     AddAttributes(*rules.expressions.back().value, &rules.inputs);
+  }
+  if (index.excludes()) {
+    ASSIGN_OR_RETURN(rules.conflict, BindConflict(catalog, table, index));
   }
   return rules;
 }

@@ -95,9 +95,22 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
   }
 }
 
+void AddOverlap(const std::vector<KeyTest>& tests, size_t column, Match* match) {
+  const KeyTest* const overlap = FindTest(
+      tests, column, [](Comparison comparison) { return comparison == Comparison::kNone; });
+  if (overlap == nullptr) return;
+  match->range = true;
+  match->selectivity *= kEqualSelectivity;
+  for (KeySpan& span : match->spans) span.low = {.value = overlap->values[0]};
+}
+
 Match MatchIndex(const Index& index, const std::vector<KeyTest>& tests) {
   Match match{.spans = {KeySpan{}}};
   for (const IndexColumn& column : index.columns) {
+    if (column.by_extent) {
+      AddOverlap(tests, column.column, &match);
+      break;
+    }
     const KeyTest* const equal = FindTest(tests, column.column, [](Comparison comparison) {
       return comparison == Comparison::kEqual;
     });
@@ -307,6 +320,7 @@ class PathChooser {
                                   .not_null = table.columns[column.column].not_null});
     };
     for (size_t i = 0; i < index.columns.size(); ++i) {
+      if (index.columns[i].by_extent) return ordering;
       if (i < match.single) {
         ordering.constants.Add(request_.table.first + index.columns[i].column);
       } else {

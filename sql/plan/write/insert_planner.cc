@@ -62,7 +62,7 @@ absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
   }
   const Index* partial = nullptr;
   for (const Index& index : target.table().indexes) {
-    if (!index.unique && !index.deferrable()) continue;
+    if (!index.is_key()) continue;
     const std::vector<ExpressionPtr> keys = KeysOf(target.rules(), index, first);
     if (!HasEachOf(keys, wanted) || !HasEachOf(wanted, keys)) continue;
     if (index.deferrable()) return DeferrableArbiter();
@@ -77,7 +77,7 @@ absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
       conflict.position);
 }
 
-// Returns null if any unique index is an arbiter.
+// Returns null if all unique indexes and exclusion constraints are arbiters.
 absl::StatusOr<const Index*> FindArbiter(const syntax::OnConflict& conflict,
                                          const ChangeTarget& target, Attribute first,
                                          ExpressionBinder* binder) {
@@ -85,7 +85,11 @@ absl::StatusOr<const Index*> FindArbiter(const syntax::OnConflict& conflict,
   if (!conflict.constraint.empty()) {
     const Index* const index = table.FindIndex(conflict.constraint);
     if (index != nullptr && index->deferrable()) return DeferrableArbiter();
-    if (index != nullptr && index->unique) return index;
+    if (index != nullptr && index->excludes() && conflict.update) {
+      return SqlError(sqlstate::kWrongObjectType,
+                      "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+    }
+    if (index != nullptr && (index->unique || index->excludes())) return index;
     return SqlError(sqlstate::kUndefinedObject,
                     absl::StrCat("constraint \"", conflict.constraint, "\" for table \"",
                                  table.name, "\" does not exist"),

@@ -1,0 +1,44 @@
+// KeyExtent: the stretch of one number line that a range or a network covers. An ordered index on
+// extents finds the values that overlap another, which GiST does in PostgreSQL.
+//
+//   key of a value:  [level, start]
+//
+// An extent of level n is shorter than 8^n. So one that overlaps [a, b] starts in (a - 8^n, b], and
+// a search reads one range of keys for each level. The last level has all longer extents. Positions
+// are coarse and bounds count as inclusive, so the caller must test each value that it finds.
+// Format: docs/formats.md, "Rows".
+#ifndef SQL_ROWS_EXTENT_H_
+#define SQL_ROWS_EXTENT_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/types/datum.h"
+#include "storage/key_encoding.h"
+
+namespace sql {
+
+struct KeyExtent {
+  int64_t first = 0;
+  int64_t last = 0;
+};
+
+// Whether the type is a range, inet or cidr.
+bool HasExtent(const Type& type);
+// `value` is of such a type, or is a bound of a range. An empty range has no extent.
+std::optional<KeyExtent> ExtentOf(const Type& type, const Datum& value);
+
+// `value` may be null.
+void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder* key);
+absl::Status SkipExtentInKey(storage::KeyReader* key);
+
+// Returns the ranges of the keys that go on from `prefix` with an extent that may overlap `extent`,
+// or with an empty range. The first of them has the key of `extent` itself.
+std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix,
+                                               const std::optional<KeyExtent>& extent);
+
+}  // namespace sql
+
+#endif  // SQL_ROWS_EXTENT_H_

@@ -1,0 +1,124 @@
+#include "sql/rows/index_classes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/rows/key_datum.h"
+
+namespace sql {
+namespace {
+
+constexpr AccessMethod kAccessMethods[] = {
+    {.method = IndexMethod::kBtree,
+     .name = "btree",
+     .oid = 403,
+     .takes_include = true,
+     .can_exclude = true},
+    {.method = IndexMethod::kGin, .name = "gin", .oid = 2742},
+    {.method = IndexMethod::kHash,
+     .name = "hash",
+     .oid = 405,
+     .takes_several_columns = false,
+     .can_exclude = true},
+    {.method = IndexMethod::kGist,
+     .name = "gist",
+     .oid = 783,
+     .takes_include = true,
+     .can_exclude = true},
+    {.method = IndexMethod::kSpgist,
+     .name = "spgist",
+     .oid = 4000,
+     .takes_several_columns = false,
+     .takes_include = true,
+     .can_exclude = true},
+    {.method = IndexMethod::kBrin, .name = "brin", .oid = 3580},
+};
+
+constexpr Type kAnyArrayClassType{TypeId::kUnknown, /*array=*/true};
+constexpr Type kAnyRangeClassType{TypeId::kInt4Range};
+
+// The classes that are named after their type, such as int4_ops and gist_int4_ops.
+void AddScalarClasses(TypeId id, std::vector<IndexClass>* classes) {
+  using enum IndexMethod;
+  const Type type = ClassTypeOf({id});
+  const std::string name(id == TypeId::kEnum ? "enum" : ShortTypeName(id));
+  const bool is_default = type.id == id && !IsRange(id);
+  const absl::string_view extension = ExtensionOf(id);
+  for (const IndexMethod method : {kBtree, kHash}) {
+    const char* const prefix = id != TypeId::kHstore ? "" : method == kBtree ? "btree_" : "hash_";
+    classes->push_back({absl::StrCat(prefix, name, "_ops"), method, type, is_default, extension});
+    // The pattern classes compare bytes, as the default collation does.
+    if (IsText(id) || id == TypeId::kCitext)
+      classes->push_back({name + "_pattern_ops", method, type, false, extension});
+  }
+  if (!is_default || !extension.empty() || id == TypeId::kJsonb || id == TypeId::kTsvector) return;
+  classes->push_back({name + "_ops", kGin, type, true, "btree_gin", IndexClass::Entries::kByTerms});
+  classes->push_back({absl::StrCat("gist_", name, "_ops"), kGist, type, true, "btree_gist"});
+  if (id == TypeId::kBoolean || id == TypeId::kEnum) return;
+  classes->push_back({name + "_minmax_ops", kBrin, type, id != TypeId::kInet});
+  classes->push_back({name + "_minmax_multi_ops", kBrin, type, false});
+  classes->push_back({name + "_bloom_ops", kBrin, type, false});
+}
+
+std::vector<IndexClass> ListIndexClasses() {
+  using enum IndexMethod;
+  using enum IndexClass::Entries;
+  std::vector<IndexClass> classes = {
+      {"array_ops", kBtree, kAnyArrayClassType},
+      {"range_ops", kBtree, kAnyRangeClassType},
+      {"array_ops", kHash, kAnyArrayClassType},
+      {"range_ops", kHash, kAnyRangeClassType},
+      {"array_ops", kGin, kAnyArrayClassType, true, "", kByTerms},
+      {"jsonb_ops", kGin, kJsonbType, true, "", kByTerms},
+      {"jsonb_path_ops", kGin, kJsonbType, false, "", kByTerms},
+      {"tsvector_ops", kGin, {TypeId::kTsvector}, true, "", kByTerms},
+      {"gin_trgm_ops", kGin, kTextType, false, "pg_trgm", kByTerms},
+      {"gin_hstore_ops", kGin, {TypeId::kHstore}, true, "hstore", kByTerms},
+      {"varchar_ops", kGin, kTextType, false, "btree_gin", kByTerms},
+      {"range_ops", kGist, kAnyRangeClassType, true, "", kByExtent},
+      {"inet_ops", kGist, {TypeId::kInet}, false, "", kByExtent},
+      {"tsvector_ops", kGist, {TypeId::kTsvector}, true, "", kByTerms},
+      {"gist_trgm_ops", kGist, kTextType, false, "pg_trgm", kByTerms},
+      {"gist_hstore_ops", kGist, {TypeId::kHstore}, true, "hstore", kByTerms},
+      {"text_ops", kSpgist, kTextType},
+      {"range_ops", kSpgist, kAnyRangeClassType, true, "", kByExtent},
+      {"inet_ops", kSpgist, {TypeId::kInet}, true, "", kByExtent},
+      {"range_inclusion_ops", kBrin, kAnyRangeClassType, true, "", kByExtent},
+      {"inet_inclusion_ops", kBrin, {TypeId::kInet}, true, "", kByExtent},
+  };
+  for (int number = 0; number <= static_cast<int>(kLastTypeId); ++number) {
+    const auto id = static_cast<TypeId>(number);
+    if (IsKeyType({id})) AddScalarClasses(id, &classes);
+  }
+  for (uint32_t oid = 10'000; IndexClass & each : classes) each.oid = oid++;
+  return classes;
+}
+
+}  // namespace
+
+absl::Span<const AccessMethod> AccessMethods() { return kAccessMethods; }
+
+const std::vector<IndexClass>& IndexClasses() {
+  static const auto* const classes = new std::vector<IndexClass>(ListIndexClasses());
+  return *classes;
+}
+
+Type ClassTypeOf(const Type& type) {
+  if (type.array) return kAnyArrayClassType;
+  if (IsRange(type.id)) return kAnyRangeClassType;
+  if (IsRegistered(type.id)) return {TypeId::kOid};
+  if (type.id == TypeId::kCidr) return {TypeId::kInet};
+  return type.id == TypeId::kVarchar ? kTextType : Type{type.id};
+}
+
+const IndexClass* FindIndexClass(IndexMethod method, absl::string_view name, const Type& type) {
+  const Type wanted = ClassTypeOf(type);
+  const auto found = std::ranges::find_if(IndexClasses(), [&](const IndexClass& each) {
+    return each.method == method &&
+           (name.empty() ? each.is_default && each.type == wanted : each.name == name);
+  });
+  return found == IndexClasses().end() ? nullptr : &*found;
+}
+
+}  // namespace sql

@@ -1,0 +1,59 @@
+// The index methods and their operator classes, as PostgreSQL names them.
+//
+// There are only two kinds of index: ordered ones (row_codec.h) and inverted ones
+// (inverted_codec.h). Each class says which of them answers its operators.
+#ifndef SQL_ROWS_INDEX_CLASSES_H_
+#define SQL_ROWS_INDEX_CLASSES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "sql/catalog/table.h"
+
+namespace sql {
+
+struct AccessMethod {
+  IndexMethod method;
+  absl::string_view name;
+  uint32_t oid;
+  bool takes_several_columns = true;
+  bool takes_include = false;
+  bool can_exclude = false;
+};
+// In the order of IndexMethod.
+absl::Span<const AccessMethod> AccessMethods();
+inline const AccessMethod& AccessMethodOf(IndexMethod method) {
+  return AccessMethods()[static_cast<size_t>(method)];
+}
+
+struct IndexClass {
+  enum class Entries : uint8_t {
+    kByValue,
+    kByExtent,  // See extent.h.
+    kByTerms,   // The index is inverted.
+  };
+
+  std::string name;
+  IndexMethod method = IndexMethod::kBtree;
+  // It accepts all types with the same ClassTypeOf().
+  Type type = {};
+  bool is_default = true;
+  absl::string_view extension = {};
+  Entries entries = Entries::kByValue;
+  uint32_t oid = 0;
+};
+const std::vector<IndexClass>& IndexClasses();
+
+// Returns the type that stands for all types with the same operator classes: text for varchar,
+// int4range for all ranges, an array of unknown for all arrays.
+Type ClassTypeOf(const Type& type);
+// Returns the class of this name, or the default class for `type` if `name` is empty, or null. A
+// class that is named need not accept the type.
+const IndexClass* FindIndexClass(IndexMethod method, absl::string_view name, const Type& type);
+
+}  // namespace sql
+
+#endif  // SQL_ROWS_INDEX_CLASSES_H_
