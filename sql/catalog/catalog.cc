@@ -274,6 +274,23 @@ const SchemaDefinition* Catalog::FindSchema(std::string_view name) const {
       BuiltIns().Find({NameSpace::kSchema, kInitialDatabase, "", name}));
 }
 
+const CollationDefinition* Catalog::FindCollation(std::string_view schema,
+                                                  std::string_view name) const {
+  if (!schema.empty())
+    return ObjectAs<CollationDefinition>(Find(NameSpace::kCollation, schema, name));
+  for (const std::string& each : lookup_path_) {
+    if (const CollationDefinition* const found = FindCollation(each, name)) return found;
+  }
+  return nullptr;
+}
+
+std::vector<const CollationDefinition*> Catalog::collations() const {
+  std::vector found =
+      objects().Listed<CollationDefinition>(ObjectSet::List::OfKind(Object::Kind::kCollation));
+  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
+  return found;
+}
+
 const ExtensionDefinition* Catalog::FindExtension(std::string_view name) const {
   return ObjectAs<ExtensionDefinition>(Find(NameSpace::kExtension, "", name));
 }

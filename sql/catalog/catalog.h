@@ -125,6 +125,9 @@ class Catalog {
   const SchemaDefinition* FindSchema(std::string_view name) const;
   bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }
   const ExtensionDefinition* FindExtension(std::string_view name) const;
+  // An empty `schema` means the lookup path. Built-in collations are not objects.
+  const CollationDefinition* FindCollation(std::string_view schema, std::string_view name) const;
+  std::vector<const CollationDefinition*> collations() const;
 
   // A cache for data that the planner derives from the tables (sql/plan/bind/table_expression.h).
   // All its users must share one loop.

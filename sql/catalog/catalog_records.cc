@@ -106,7 +106,8 @@ void Encode(const Column& column, proto::Column* out) {
   out->set_generated_always(column.identity == Column::Identity::kAlways);
   out->set_generated_text(column.generation.text);
   if (IsStoredResolved(column.generation)) Encode(column.generation, out->mutable_generation());
-  if (column.type.definition) AppendType(column.type, out->mutable_defined_type());
+  if (column.type.definition || column.type.collation)
+    AppendType(column.type, out->mutable_defined_type());
   if (!column.missing.is_null()) out->set_missing(ToText(column.type, column.missing, {}));
 }
 
@@ -210,6 +211,10 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     EncodeBody(*table, out);
   } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
     out->set_extension_version(extension->version);
+  } else if (const auto* const collation = object.As<CollationDefinition>()) {
+    out->mutable_collation()->set_locale(collation->locale);
+    out->mutable_collation()->set_icu(collation->icu);
+    out->mutable_collation()->set_deterministic(collation->deterministic);
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
@@ -445,7 +450,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kRoutine));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kCollation));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -499,6 +504,10 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
   std::shared_ptr<Object> object = NewObject(std::move(head));
   if (auto* const extension = object->As<ExtensionDefinition>()) {
     extension->version = in.extension_version();
+  } else if (auto* const collation = object->As<CollationDefinition>()) {
+    collation->locale = in.collation().locale();
+    collation->icu = in.collation().icu();
+    collation->deterministic = in.collation().deterministic();
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
     for (const proto::StoredSetting& setting : in.settings()) {

@@ -125,6 +125,7 @@ std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const 
   for (const auto& view : catalog.system_views()) add_all(*view);
   for (const Object* object : catalog.database_objects()) add_all(*object);
   for (const Object* extension : catalog.extensions()) add_all(*extension);
+  for (const Object* collation : catalog.collations()) add_all(*collation);
   for (const Object* schema : catalog.schemas()) add_all(*schema);
   for (const Object* database : catalog.databases()) add_all(*database);
   const std::string& owner = *NameOfRole(catalog, kOwnerOid, user);

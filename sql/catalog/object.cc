@@ -20,6 +20,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<SchemaDefinition>(whole);
     case Object::Kind::kExtension:
       return CopyOrMake<ExtensionDefinition>(whole);
+    case Object::Kind::kCollation:
+      return CopyOrMake<CollationDefinition>(whole);
     case Object::Kind::kDatabase:
       return CopyOrMake<DatabaseDefinition>(whole);
     case Object::Kind::kRole:

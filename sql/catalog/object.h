@@ -72,6 +72,7 @@ struct Object {
     kDatabase,
     kRole,
     kRoutine,  // A function, a procedure or an aggregate (routine.h).
+    kCollation,
   };
 
   ObjectId id;
@@ -123,6 +124,15 @@ struct ExtensionDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kExtension; }
 
   std::string version = {};
+};
+
+// The types of columns have copies of its body (sql/types/collation.h), which never changes.
+struct CollationDefinition : Object {
+  static bool HasKind(Kind kind) { return kind == Kind::kCollation; }
+
+  std::string locale = {};
+  bool icu = false;
+  bool deterministic = true;
 };
 
 // A setting's default for new sessions, from ALTER DATABASE ... SET or ALTER ROLE ... SET.

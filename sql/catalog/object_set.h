@@ -33,6 +33,7 @@ enum class NameSpace : uint8_t {
   kDatabase,
   kRole,
   kRoutine,
+  kCollation,
 };
 
 struct ObjectName {

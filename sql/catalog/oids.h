@@ -61,6 +61,7 @@ enum class ObjectClass : uint16_t {
   kRule = 2618,
   kTrigger = 2620,
   kExtension = 3079,
+  kCollation = 3456,
 };
 
 // Whether comments of this class are in pg_shdescription rather than pg_description.

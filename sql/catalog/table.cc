@@ -4,6 +4,7 @@
 #include <set>
 
 #include "runtime/check.h"
+#include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 #include "storage/crc32c.h"
 
@@ -98,6 +99,8 @@ std::vector<ObjectId> Table::UsedObjects() const {
   for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
   for (const Column& column : columns) {
     if (column.type.definition) ids.emplace(column.type.definition->oid);
+    if (const ObjectId collation = CollationObjectOf(column.type); collation != ObjectId())
+      ids.insert(collation);
   }
   ForEachDefinition(*this, [&ids](DefinitionKind, const std::string&, const Definition& each) {
     for (const Dependency& used : each.uses) ids.insert(used.object);
@@ -111,6 +114,18 @@ bool Table::HasUnresolvedDefinition() const {
     found |= !each.resolved();
   });
   return found;
+}
+
+ObjectId CollationObjectOf(const Type& type) {
+  return ObjectId(type.collation ? type.collation->spec().oid : 0);
+}
+
+const Column* OutdatedKeyColumn(const Table& table, const Index& index) {
+  for (const IndexColumn& key : index.columns) {
+    const Column& column = table.columns[key.column];
+    if (column.type.collation && column.type.collation->outdated()) return &column;
+  }
+  return nullptr;
 }
 
 uint32_t ColumnNumberOf(const Table& table, const Column& column) {

@@ -273,6 +273,12 @@ void ForEachDefinition(AnyTable& table, const Visit& visit) {
   if (table.view) offer(DefinitionKind::kQuery, table.name, table.view->query);
 }
 
+// Returns the id of the type's collation, or 0 if that is built in.
+ObjectId CollationObjectOf(const Type& type);
+// Returns a column whose keys were made with another version of ICU than this process has, or null.
+// Such an index can be scanned as a whole, but neither searched nor written.
+const Column* OutdatedKeyColumn(const Table& table, const Index& index);
+
 // Returns the number by which a resolved tree names the column. That is its id, except in a system
 // view: a release may insert columns there, so the number is a checksum of the name.
 uint32_t ColumnNumberOf(const Table& table, const Column& column);

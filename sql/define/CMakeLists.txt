@@ -4,7 +4,8 @@ add_floor(
     alter.cc
     alter_column.cc
     alter_hints.cc
-    columns.cc
+    collations.cc columns.cc
+         
     comment.cc
     constraints.cc
     create_table.cc

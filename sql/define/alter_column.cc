@@ -75,7 +75,7 @@ absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
 // Whether every stored value of one type is also, unchanged, a value of the other.
 bool KeepsValues(const Type& old_type, const Type& new_type) {
   if (old_type == new_type) return true;
-  if (HasDomainChecks(new_type)) return false;
+  if (HasDomainChecks(new_type) || old_type.collation != new_type.collation) return false;
   const Type from = BaseTypeOf(old_type);
   const Type to = BaseTypeOf(new_type);
   if (from == to) return true;

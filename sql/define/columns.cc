@@ -7,12 +7,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/define/collations.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
@@ -71,7 +73,9 @@ absl::StatusOr<Type> BindColumnType(const Editor& editor, const syntax::ColumnDe
     return Error(sqlstate::kInvalidTableDefinition, "composite type ", table.name,
                  " cannot be made a member of itself");
   }
-  if (written.collated) RETURN_IF_ERROR(CheckCollatable(type));
+  if (!written.collation.empty()) {
+    ASSIGN_OR_RETURN(type.collation, CollationOfColumn(editor, written.collation, type));
+  }
   if (written.compressed && LengthOf(type) > 0) {
     return Error(sqlstate::kFeatureNotSupported, "column data type ", TypeName(type),
                  " does not support compression");
@@ -88,6 +92,13 @@ absl::Status AppendColumn(Column column, Table* table) {
     return Error(sqlstate::kTooManyColumns, "tables can have at most ", kColumnsMax, " columns");
   }
   RETURN_IF_ERROR(RefusePseudoType(column.name, column.type));
+  if (column.type.collation.get() == Collation::Undetermined().get()) {
+    return SqlError(
+        {.sqlstate = sqlstate::kIndeterminateCollation,
+         .message = absl::StrCat("no collation was derived for column ", Quoted(column.name),
+                                 " with collatable type ", TypeName(column.type)),
+         .hint = "Use the COLLATE clause to set the collation explicitly."});
+  }
   column.id = table->next_column;
   table->next_column = ColumnId(column.id.value() + 1);
   table->columns.push_back(std::move(column));

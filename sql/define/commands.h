@@ -25,6 +25,8 @@ absl::Status Apply(const syntax::CreateDomain& written, Editor* editor);
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor);
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor);
 absl::Status Apply(const syntax::CreateExtension& written, Editor* editor);
+absl::Status Apply(const syntax::CreateCollation& written, Editor* editor);
+absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor);
 absl::Status Apply(const syntax::AlterTable& written, Editor* editor);
 absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor);
 absl::Status Apply(const syntax::ChangeRole& written, Editor* editor);

@@ -33,6 +33,8 @@ syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
       return syntax::ObjectKind::kSchema;
     case Kind::kExtension:
       return syntax::ObjectKind::kExtension;
+    case Kind::kCollation:
+      return syntax::ObjectKind::kCollation;
     case Kind::kDatabase:
       return syntax::ObjectKind::kDatabase;
     default:
@@ -77,7 +79,10 @@ absl::StatusOr<CommentPlace> FindCommented(const syntax::Comment& comment, const
   if (kind == syntax::ObjectKind::kDatabase && comment.name == editor.session().database()) {
     return CommentPlace{database, CommentKey()};
   }
-  ASSIGN_OR_RETURN(const Object* const object, ResolveUnqualified(editor, kind, comment.name));
+  ASSIGN_OR_RETURN(
+      const Object* const object,
+      ResolvePlain(editor, kind,
+                   comment.relation.empty() ? syntax::Name{comment.name} : comment.relation));
   return PlaceOfComment(*object, database);
 }
 

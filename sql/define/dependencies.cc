@@ -126,6 +126,18 @@ std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& sche
   return found;
 }
 
+std::vector<Dependent> CollationDependents(const Editor& editor, const Object& collation) {
+  std::vector<Dependent> found;
+  for (const Table* user : editor.UsersOf(collation.id)) {
+    for (const Column& column : user->columns) {
+      if (CollationObjectOf(column.type) != collation.id) continue;
+      found.push_back({DroppablePart(*user, {Part::Kind::kColumn, user->id, column.name})});
+    }
+    AddUsingParts(*user, collation.id, AnyUse, &found);
+  }
+  return found;
+}
+
 // Types and operator classes name their extension instead of its id, so no list has their users.
 std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& extension) {
   std::vector<Dependent> found;
@@ -166,6 +178,7 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   const Object& head = *editor.FindObject(part.object);
   if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
+  if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
   if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
   if (!Table::HasKind(head.kind)) return {};
   const Table& object = *head.As<Table>();

@@ -179,12 +179,11 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<
   return absl::OkStatus();
 }
 
-// DROP SCHEMA, DROP EXTENSION and DROP DATABASE.
+// DROP of a schema, an extension, a collation or a database.
 absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
   std::vector<Part> parts;
   for (const syntax::Name& name : written.names) {
-    const absl::StatusOr<const Object*> found =
-        ResolveUnqualified(*editor, written.kind, name.back());
+    const absl::StatusOr<const Object*> found = ResolvePlain(*editor, written.kind, name);
     if (!found.ok()) {
       RETURN_IF_ERROR(editor->SkipIf(written.if_exists, found.status()));
       continue;

@@ -19,6 +19,7 @@
 #include "sql/define/user_types.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/collation.h"
 
 namespace sql {
 namespace {
@@ -59,6 +60,8 @@ void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
   for (const Column& column : changed.columns) {
     if (IsOfLevel2(column.type.id))
       editor->result().feature_of_level_2 = "the type " + TypeName({column.type.id});
+    if (column.type.collation)
+      editor->result().feature_of_level_2 = "the collation " + column.type.collation->spec().name;
   }
   for (const Index& index : changed.indexes) {
     std::string& feature = editor->result().feature_of_level_2;

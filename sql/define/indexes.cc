@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/define/collations.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
@@ -15,6 +17,7 @@
 #include "sql/define/index_methods.h"
 #include "sql/define/names.h"
 #include "sql/define/storage_hints.h"
+#include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/rows/key_datum.h"
@@ -129,13 +132,29 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::strin
   return table->columns.size() - 1;
 }
 
+// A collation with another order than the column's makes it an expression.
+absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnOrder& written,
+                                     Table* table) {
+  const bool plain = written.expression_text.empty();
+  ASSIGN_OR_RETURN(const size_t column,
+                   plain ? RequireColumn(*table, written.column)
+                         : AddIndexExpression(editor, written.expression_text, table));
+  if (written.collation.empty()) return column;
+  const Type type = table->columns[column].type;
+  ASSIGN_OR_RETURN(const CollationPtr collation,
+                   CollationOfColumn(editor, written.collation, type));
+  if (collation == type.collation) return column;
+  if (table->columns[column].hidden) EraseColumn(column, table);
+  const std::string text = plain ? QuoteIdentifier(written.column) : written.expression_text;
+  const std::string name = absl::StrJoin(
+      written.collation, ".",
+      [](std::string* out, const std::string& part) { *out += QuoteIdentifier(part); });
+  return AddIndexExpression(editor, absl::StrCat("(", text, ") COLLATE ", name), table);
+}
+
 absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
                             Index* index) {
-  ASSIGN_OR_RETURN(const size_t column,
-                   written.expression_text.empty()
-                       ? RequireColumn(*table, written.column)
-                       : AddIndexExpression(editor, written.expression_text, table));
-  if (!written.collation.empty()) RETURN_IF_ERROR(CheckCollatable(table->columns[column].type));
+  ASSIGN_OR_RETURN(const size_t column, ColumnToIndex(editor, written, table));
   ASSIGN_OR_RETURN(IndexColumn key, DefineIndexColumn(editor, *index, written, column));
   const std::optional<size_t> source = FindInIndex(*index, column);
   if (!source) {

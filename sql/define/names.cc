@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
+#include "sql/define/collations.h"
 #include "sql/define/errors.h"
 #include "sql/expression/functions/identifier.h"
 
@@ -66,6 +67,8 @@ ObjectKind KindOf(const Object& object) {
       return ObjectKind::kSchema;
     case Table::Kind::kExtension:
       return ObjectKind::kExtension;
+    case Table::Kind::kCollation:
+      return ObjectKind::kCollation;
     case Table::Kind::kDatabase:
       return ObjectKind::kDatabase;
   }
@@ -84,7 +87,7 @@ std::string OfRelation(const char* part, const std::string& name, const Table& t
 
 bool IsInSchema(ObjectKind kind) {
   return kind != ObjectKind::kSchema && kind != ObjectKind::kDatabase &&
-         kind != ObjectKind::kExtension;
+         kind != ObjectKind::kExtension && kind != ObjectKind::kCollation;
 }
 
 absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKind kind,
@@ -97,6 +100,12 @@ absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKin
     return Existing(catalog.FindDatabase(name), sqlstate::kInvalidDatabase, "database", name);
   }
   return Existing(catalog.FindExtension(name), sqlstate::kUndefinedObject, "extension", name);
+}
+
+absl::StatusOr<const Object*> ResolvePlain(const Editor& editor, ObjectKind kind,
+                                           const syntax::Name& name) {
+  if (kind == ObjectKind::kCollation) return ResolveCollation(editor, name);
+  return ResolveUnqualified(editor, kind, name.back());
 }
 
 absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,

@@ -19,11 +19,14 @@ std::string QualifiedName(const Object& object);
 // Returns a phrase for messages: column "a" of relation "t".
 std::string OfRelation(const char* part, const std::string& name, const Table& table);
 
-// Whether objects of this kind are relations, indexes or types, whose names include a schema.
+// Whether objects of this kind are relations, indexes or types.
 bool IsInSchema(syntax::ObjectKind kind);
 // Finds a schema, a database or an extension. Fails if there is none.
 absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, syntax::ObjectKind kind,
                                                  const std::string& name);
+// The same for any kind for which IsInSchema() does not hold, which includes collations.
+absl::StatusOr<const Object*> ResolvePlain(const Editor& editor, syntax::ObjectKind kind,
+                                           const syntax::Name& name);
 // Finds an object among those that share their names with `kind`, for which IsInSchema() holds.
 // Fails if there is none. The object may be of another kind.
 absl::StatusOr<CatalogObject> Resolve(const Editor& editor, syntax::ObjectKind kind,

@@ -11,6 +11,7 @@
 #include "sql/catalog/comments.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
+#include "sql/define/collations.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
@@ -108,14 +109,17 @@ absl::Status RenameDatabase(const std::string& name, Object* database, Editor* e
 }  // namespace
 
 absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
-  const absl::StatusOr<const Object*> found =
-      ResolveUnqualified(*editor, written.kind, written.table.back());
+  const absl::StatusOr<const Object*> found = ResolvePlain(*editor, written.kind, written.table);
   if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
   RETURN_IF_ERROR(RefuseSystemObject(**found));
   ASSIGN_OR_RETURN(Object* const object, EditObject(**found, editor));
   // The grammar allows one action, which is one of these three.
   const AlterTable::Action& action = written.actions.front();
   if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&action)) {
+    if (object->kind == Object::Kind::kCollation) {
+      object->name = rename->to;
+      return CheckCollationNameFree(*editor, object->schema, object->name);
+    }
     return object->kind == Object::Kind::kSchema ? RenameSchema(rename->to, object, editor)
                                                  : RenameDatabase(rename->to, object, editor);
   }
@@ -124,7 +128,9 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   }
   ASSIGN_OR_RETURN(object->schema,
                    TargetSchema(*editor, std::get<AlterTable::SetSchema>(action), *object));
-  return absl::OkStatus();
+  if (object->kind != Object::Kind::kCollation || object->schema == (*found)->schema)
+    return absl::OkStatus();
+  return CheckCollationNameFree(*editor, object->schema, object->name);
 }
 
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {

@@ -172,10 +172,4 @@ absl::Status CheckClassHint(IndexMethod method, const syntax::StorageParameter& 
   return CheckHint(hint, parameter);
 }
 
-absl::Status CheckCollatable(const Type& type) {
-  if (IsText(type.id) || type.id == TypeId::kCitext) return absl::OkStatus();
-  return SqlError(sqlstate::kDatatypeMismatch,
-                  absl::StrCat("collations are not supported by type ", TypeName(type)));
-}
-
 }  // namespace sql

@@ -21,9 +21,6 @@ absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parame
 // Checks a parameter of an operator class.
 absl::Status CheckClassHint(IndexMethod method, const syntax::StorageParameter& parameter);
 
-// Fails with 42804 if the type does not support COLLATE.
-absl::Status CheckCollatable(const Type& type);
-
 }  // namespace sql
 
 #endif  // SQL_DEFINE_STORAGE_HINTS_H_

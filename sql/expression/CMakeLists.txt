@@ -26,7 +26,8 @@ add_floor(
           json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc
           json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
-          resolver/choose.cc resolver/missing_functions.cc resolver/resolver.cc
+          resolver/choose.cc resolver/collations.cc
+          resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map

@@ -119,7 +119,8 @@ ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type) {
   if (operand->type == type) return operand;
   // A call that builds a record finds the fields in its own type, so it must not lose them.
   if (type.id == TypeId::kRecord && operand->type.id == type.id && !type.definition) return operand;
-  return MakeExpression(type, operand->node, operand->position);
+  return std::make_shared<const Expression>(
+      Expression{type, operand->node, operand->position, 0, operand->written_collation});
 }
 
 ExpressionPtr MakeAnd(std::vector<ExpressionPtr> terms) {

@@ -136,6 +136,8 @@ struct Expression {
   int position = -1;
   // While a definition is resolved, the serial of the syntax node that this is the value of, or 0.
   uint32_t origin = 0;
+  // Set by COLLATE, for the resolver (resolver/collations.h). The type may be unknown yet.
+  CollationPtr written_collation = {};
   ProgramCache compiled = {};
 };
 

@@ -292,6 +292,7 @@ class Resolver {
   // A unary operator has one argument. array[index] is the operator "[]".
   absl::StatusOr<ExpressionPtr> MakeOperator(absl::string_view name,
                                              std::vector<ExpressionPtr> arguments, int position);
+  // If `to` has no collation, a string keeps its own.
   absl::StatusOr<ExpressionPtr> Cast(ExpressionPtr operand, const Type& to, CastContext context,
                                      int position);
   // Whether the cast exists in this context. It may still fail for particular values.
@@ -348,6 +349,9 @@ class Resolver {
   // Updates a parameter reference with the type that another use may have determined in the
   // meantime.
   ExpressionPtr Decided(ExpressionPtr expression) const;
+  // The part of Cast() that does not change the collation.
+  absl::StatusOr<ExpressionPtr> Convert(ExpressionPtr operand, const Type& to, CastContext context,
+                                        int position);
   absl::StatusOr<ExpressionPtr> CallOf(const Function* function,
                                        std::vector<ExpressionPtr> arguments, int position);
   // Returns the type that anyelement stands for in a call of a polymorphic function.

@@ -23,6 +23,11 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
     const syntax::Expression::Node& node = (*expression)->node;
     if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) used_.insert(*key);
     if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) See(*constant);
+    if (const auto* const collate = std::get_if<syntax::Collate>(&node)) {
+      const std::string& name = collate->collation.back();
+      if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic")
+        found_ = "the collation " + name;
+    }
     const auto* const call = std::get_if<syntax::FunctionCall>(&node);
     if (call != nullptr && call->over != nullptr &&
         call->over->frame.exclusion != syntax::WindowFrame::Exclusion::kNone)

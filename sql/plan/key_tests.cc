@@ -89,7 +89,8 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
   if (comparison == Comparison::kNone) {
     const std::optional<size_t> column = ColumnOf(table, call.arguments[0]);
     if (column.has_value() && call.function->name == "~~" &&
-        call.function->arguments[0].id == TypeId::kText)
+        call.function->arguments[0].id == TypeId::kText &&
+        call.arguments[0]->type.collation.compares_bytes())
       AddPrefixTests({.column = *column, .condition = number}, call.arguments[1], tests);
     return;
   }

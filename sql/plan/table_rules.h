@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "sql/catalog/table.h"
 #include "sql/plan/attribute.h"
 
@@ -55,6 +56,8 @@ struct TableRules {
   Type row_type = {};                          // Set if there are triggers.
   // The events for which the table has an AFTER row trigger, or an action that can reach a trigger.
   unsigned ordered_events = 0;
+  // An error if a write would need an index that has keys of another version of ICU.
+  absl::Status writable = {};
 
   const IndexRules& Of(const Index& index) const {
     return indexes[static_cast<size_t>(&index - table->indexes.data())];

@@ -57,9 +57,10 @@ class NodePrinter {
     return Test(*node.operand, node.negated, kWords[static_cast<size_t>(node.kind)]);
   }
   Piece operator()(const syntax::Collate& node) const {
-    return join_.Operation(absl::StrCat(join_.Operand(Shown(*node.operand), Shape::kLoose),
-                                        " COLLATE ", QuoteIdentifier(node.collation.back())),
-                           Shape::kLoose);
+    return join_.Operation(
+        absl::StrCat(join_.Operand(Shown(*node.operand), Shape::kLoose), " COLLATE ",
+                     CollationName(*printer_->options.catalog, node.id, node.collation.back())),
+        Shape::kLoose);
   }
 
   Piece operator()(const syntax::ArrayOf& node) const {

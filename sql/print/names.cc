@@ -9,6 +9,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
 #include "sql/syntax/keywords.h"
+#include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -46,6 +47,14 @@ bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
   if (FindType(defined.name)) return defined.schema == "pg_catalog";
   const auto* const found = catalog.FindType("", defined.name);
   return found != nullptr && found->schema == defined.schema;
+}
+
+std::string CollationName(const Catalog& catalog, uint32_t id, const std::string& built_in) {
+  const Object* const created = id == 0 ? nullptr : catalog.Find(ObjectId(id));
+  if (created == nullptr) return QuoteIdentifier(built_in);
+  const bool visible = catalog.FindCollation("", created->name) == created &&
+                       FindBuiltInCollation(created->name) == nullptr;
+  return visible ? QuoteIdentifier(created->name) : QuoteQualified(created->schema, created->name);
 }
 
 std::string SchemaPrefix(const Catalog& catalog, absl::string_view extension) {

@@ -20,6 +20,8 @@ bool IsOnSearchPath(const Catalog& catalog, const Type& type);
 std::string ShownName(const Catalog& catalog, const Type& type);
 // Like ShownName(), but the text also reads back as this type after "::".
 std::string CastName(const Catalog& catalog, const Type& type);
+// Returns the name of a collation. `id` is 0 for a built-in one, whose name is `built_in`.
+std::string CollationName(const Catalog& catalog, uint32_t id, const std::string& built_in);
 // Returns "schema." for what an extension brings, or nothing if the search path finds it.
 std::string SchemaPrefix(const Catalog& catalog, absl::string_view extension);
 

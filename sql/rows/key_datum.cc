@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/rows/nested_key.h"
 #include "sql/types/citext.h"
+#include "sql/types/collation.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
@@ -34,6 +35,7 @@ enum class KeyForm : uint8_t {
   kText,
   kBlankPadded,
   kFolded,
+  kCollated,
   kUuid,
   kInterval,
   kEnum,
@@ -43,6 +45,7 @@ enum class KeyForm : uint8_t {
 
 KeyForm FormOf(const Type& type) {
   if (type.array) return FormOf({type.id}) == KeyForm::kNone ? KeyForm::kNone : KeyForm::kNested;
+  if (!type.collation.compares_bytes()) return KeyForm::kCollated;
   switch (type.id) {
     case TypeId::kBoolean:
       return KeyForm::kBool;
@@ -228,6 +231,9 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
     case KeyForm::kFolded:
       key->AppendText(FoldCitext(value.text()), ordering);
       return;
+    case KeyForm::kCollated:
+      key->AppendText(type.collation->KeyOf(ComparedText(type.id, value.text())), ordering);
+      return;
     case KeyForm::kUuid:
       key->AppendUuid(value.uuid(), ordering);
       return;
@@ -270,6 +276,10 @@ absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* 
       if (!value) return Datum();
       return Padded(type, *std::move(value));
     }
+    case KeyForm::kCollated: {
+      ASSIGN_OR_RETURN(const std::optional<std::string> bytes, key->ReadText(ordering));
+      return bytes ? Datum(std::string(Collation::TextOfKey(*bytes))) : Datum();
+    }
     case KeyForm::kUuid:
       return DatumOf(key->ReadUuid(ordering));
     case KeyForm::kInterval:
@@ -310,6 +320,8 @@ bool KeyHasAll(const Type& type, const Datum& value) {
     }
     case KeyForm::kFolded:
       return FoldCitext(value.text()) == value.text();
+    case KeyForm::kCollated:
+      return type.collation->spec().deterministic && FormOf({type.id}) == KeyForm::kText;
     case KeyForm::kNested:
       return false;
     default:

@@ -147,10 +147,41 @@ absl::StatusOr<CreateExtension> ToCreateExtension(const PgQuery__CreateExtension
   return create;
 }
 
+absl::StatusOr<CreateCollation> ToCreateCollation(const PgQuery__DefineStmt& written,
+                                                  Conversion* conversion) {
+  CreateCollation create{.name = ToStrings(List(written.n_defnames, written.defnames)),
+                         .if_not_exists = written.if_not_exists != 0};
+  const PgNodes options = List(written.n_definition, written.definition);
+  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
+  for (const PgQuery__Node* node : options) {
+    const PgQuery__DefElem& option = *node->def_elem;
+    StorageParameter given{option.defname, "true", conversion->At(option.location)};
+    const auto kind = option.arg != nullptr ? option.arg->node_case : PG_QUERY__NODE__NODE__NOT_SET;
+    // The grammar reads a bare word as the name of a type.
+    if (kind == PG_QUERY__NODE__NODE_LIST || kind == PG_QUERY__NODE__NODE_TYPE_NAME) {
+      ASSIGN_OR_RETURN(const Name word, ToObjectName(*option.arg, conversion));
+      given.value = word.back();
+      if (given.name == "from") create.from = word;
+    } else if (option.arg != nullptr) {
+      ASSIGN_OR_RETURN(given.value, OptionValue(option, conversion));
+      if (given.name == "from") create.from = {given.value};
+    }
+    if (given.name != "from") create.options.push_back(std::move(given));
+  }
+  return create;
+}
+
+absl::StatusOr<RefreshCollation> ToRefreshCollation(const PgQuery__AlterCollationStmt& written) {
+  return RefreshCollation{ToStrings(List(written.n_collname, written.collname))};
+}
+
 }  // namespace
 
 absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
                                                Conversion* conversion) {
+  if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
+      node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
+    return Tagged("CREATE COLLATION", ToCreateCollation(*node.define_stmt, conversion));
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
@@ -170,6 +201,8 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
       return Tagged("CREATE SCHEMA", ToCreateSchema(*node.create_schema_stmt));
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return Tagged("CREATE EXTENSION", ToCreateExtension(*node.create_extension_stmt, conversion));
+    case PG_QUERY__NODE__NODE_ALTER_COLLATION_STMT:
+      return Tagged("ALTER COLLATION", ToRefreshCollation(*node.alter_collation_stmt));
     case PG_QUERY__NODE__NODE_CREATEDB_STMT:
       return Tagged("CREATE DATABASE", ToCreateDatabase(*node.createdb_stmt, conversion),
                     /*refused_in_block=*/true);
@@ -231,6 +264,8 @@ absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_v
       return ObjectKind::kDomain;
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
       return ObjectKind::kExtension;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
+      return ObjectKind::kCollation;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return ObjectKind::kDatabase;
     default:
@@ -255,8 +290,8 @@ RoleName ToRoleName(const PgQuery__RoleSpec* role) {
 
 const char* NameOf(ObjectKind kind) {
   static constexpr const char* kNames[] = {
-      "table", "index",  "view",      "schema",  "sequence", "materialized view",
-      "type",  "domain", "extension", "database"};
+      "table", "index",  "view",      "schema",   "sequence", "materialized view",
+      "type",  "domain", "extension", "database", "collation"};
   return kNames[static_cast<size_t>(kind)];
 }
 

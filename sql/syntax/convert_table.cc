@@ -84,13 +84,10 @@ absl::Status CheckColumnConflicts(PgNodes constraints, const ColumnDefinition& c
   return absl::OkStatus();
 }
 
-absl::Status ReadColumnOptions(const PgQuery__ColumnDef& written, ColumnDefinition* column,
-                               Conversion* conversion) {
+absl::Status ReadColumnOptions(const PgQuery__ColumnDef& written, ColumnDefinition* column) {
   if (written.n_fdwoptions > 0) return NotSupported("OPTIONS for a column", column->position);
   if (const PgQuery__CollateClause* const clause = written.coll_clause) {
-    RETURN_IF_ERROR(CheckCollation(List(clause->n_collname, clause->collname),
-                                   conversion->At(clause->location)));
-    column->collated = true;
+    column->collation = ToStrings(List(clause->n_collname, clause->collname));
   }
   const absl::string_view method = written.compression;
   column->compressed = !method.empty() && method != "default";
@@ -161,14 +158,6 @@ absl::StatusOr<SequenceOptions> ToSequenceOptions(PgNodes options, Conversion* c
   return result;
 }
 
-absl::Status CheckCollation(PgNodes name, int position) {
-  const std::string last = ToStrings(name).back();
-  if (last == "C" || last == "POSIX" || last == "default" || last == "ucs_basic") {
-    return absl::OkStatus();
-  }
-  return NotSupported("a collation other than \"C\"", position);
-}
-
 absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
                                           Conversion* conversion) {
   ColumnOrder column{.column = written.name,
@@ -176,8 +165,6 @@ absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
                      .nulls_first = NullsFirst(written.nulls_ordering),
                      .collation = ToStrings(List(written.n_collation, written.collation)),
                      .operator_class = ToStrings(List(written.n_opclass, written.opclass))};
-  if (!column.collation.empty())
-    RETURN_IF_ERROR(CheckCollation(List(written.n_collation, written.collation), -1));
   ASSIGN_OR_RETURN(column.class_options,
                    ToStorage(List(written.n_opclassopts, written.opclassopts), conversion));
   ASSIGN_OR_RETURN(column.expression_text, ToExpressionText(written.expr, conversion));
@@ -231,7 +218,7 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
   ColumnDefinition column{
       .name = written.colname, .type = {}, .position = conversion->At(written.location)};
   ASSIGN_OR_RETURN(column.type, ToTypeName(*written.type_name, conversion));
-  RETURN_IF_ERROR(ReadColumnOptions(written, &column, conversion));
+  RETURN_IF_ERROR(ReadColumnOptions(written, &column));
   Constraint* preceding = nullptr;
   for (const PgQuery__Node* node : List(written.n_constraints, written.constraints)) {
     const PgQuery__Constraint& constraint = *node->constraint;

@@ -56,8 +56,6 @@ absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
 // `column` names the column of a column constraint, and is empty for a table constraint.
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);
-// Text is compared bytewise. Fails with 0A000 if the collation requires another order.
-absl::Status CheckCollation(PgNodes name, int position);
 // Converts the storage parameters of `WITH (name = value, ...)`.
 absl::StatusOr<std::vector<StorageParameter>> ToStorage(PgNodes options, Conversion* conversion);
 

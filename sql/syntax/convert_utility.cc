@@ -69,6 +69,8 @@ absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string
       return Comment::Kind::kType;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
       return Comment::Kind::kDomain;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
+      return Comment::Kind::kCollation;
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
       return Comment::Kind::kExtension;
     default:

@@ -228,6 +228,7 @@ struct Cast {
 struct Collate {
   ExpressionPtr operand;
   Name collation;
+  uint32_t id = 0;  // In a resolved tree, it replaces the name of a collation that users created.
 };
 
 struct Subquery {

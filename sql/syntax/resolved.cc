@@ -48,7 +48,7 @@ auto Members(Between& n) { return std::tie(n.operand, n.low, n.high, n.symmetric
 auto Members(Special& n) { return std::tie(n.kind, n.arguments); }
 auto Members(CurrentValue& n) { return std::tie(n.name, n.precision); }
 auto Members(Cast& n) { return std::tie(n.operand, n.type, n.implicit); }
-auto Members(Collate& n) { return std::tie(n.operand, n.collation); }
+auto Members(Collate& n) { return std::tie(n.operand, n.collation, n.id); }
 auto Members(Subquery& n) { return std::tie(n.kind, n.left, n.operator_name, n.select); }
 auto Members(ArrayOf& n) { return std::tie(n.elements); }
 auto Members(RowOf& n) { return std::tie(n.elements, n.field_ids); }

@@ -67,8 +67,8 @@ struct ColumnDefinition {
   bool generated_always = false;
   SequenceOptions sequence = {};
   std::string generated_text = {};  // The expression of GENERATED ALWAYS AS (...) STORED.
-  bool collated = false;            // A COLLATE clause is present.
-  bool compressed = false;          // COMPRESSION names a method.
+  Name collation = {};
+  bool compressed = false;  // COMPRESSION names a method.
   int position = -1;
 };
 
@@ -220,6 +220,18 @@ struct CreateExtension {
   std::string schema = {};
   std::string version = {};
   bool if_not_exists = false;
+};
+
+struct CreateCollation {
+  Name name;
+  Name from = {};  // The collation to copy, if there are no options.
+  std::vector<StorageParameter> options = {};
+  bool if_not_exists = false;
+};
+
+// ALTER COLLATION ... REFRESH VERSION.
+struct RefreshCollation {
+  Name name;
 };
 
 // ALTER of a table or any other kind of object. The kinds share most of their actions.
@@ -392,6 +404,7 @@ struct Comment {
     kDomain,
     kDomainConstraint,
     kExtension,
+    kCollation,
   };
   Kind kind = Kind::kTable;
   Name relation = {};     // The relation or type.
@@ -400,10 +413,11 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
-                            Refresh, CreateView, CreateSequence, CreateEnum, CreateComposite,
-                            CreateDomain, CreateSchema, CreateDatabase, CreateExtension,
-                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
+  using Node =
+      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
+                   CreateView, CreateSequence, CreateEnum, CreateComposite, CreateDomain,
+                   CreateSchema, CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
+                   AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
   Node node;
 };
 

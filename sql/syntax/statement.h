@@ -206,6 +206,7 @@ enum class ObjectKind : uint8_t {
   kDomain,
   kExtension,
   kDatabase,
+  kCollation,
 };
 
 struct SchemaCommand;  // Defined in schema_statement.h.

@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/citext.h"
+#include "sql/types/collation.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
@@ -40,7 +41,7 @@ __int128 LengthOf(const Interval& interval) {
 }
 
 int CompareArrays(const Type& type, const Array& a, const Array& b) {
-  const Type element{type.id};
+  const Type element{.id = type.id, .collation = type.collation};
   const size_t common = std::min(a.elements.size(), b.elements.size());
   for (size_t i = 0; i < common; ++i) {
     const int order = CompareForSort(element, {}, a.elements[i], b.elements[i]);
@@ -270,8 +271,16 @@ size_t Datum::copies() const {
   return text != nullptr ? text->use_count() : 1;
 }
 
+std::string ComparedText(TypeId type, const std::string& text) {
+  if (type == TypeId::kCitext) return FoldCitext(text);
+  return type == TypeId::kBpchar ? std::string(WithoutBlanks(text)) : text;
+}
+
 int Compare(const Type& type, const Datum& a, const Datum& b) {
   if (type.array) return a.Shares(b) ? 0 : CompareArrays(type, a.array(), b.array());
+  if (!type.collation.compares_bytes()) [[unlikely]]
+    return type.collation->Compare(ComparedText(type.id, a.text()),
+                                   ComparedText(type.id, b.text()));
   switch (type.id) {
     case TypeId::kBoolean:
       return a.boolean() - b.boolean();
@@ -323,15 +332,21 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
 
 namespace {
 
+bool IgnoresDifferences(const Type& type) {
+  return type.collation && !type.collation->spec().deterministic;
+}
+
 size_t HashOfContent(const Type& type, const Datum& value) {
   if (value.is_null()) return 0;
   if (type.array) {
     size_t hash = value.array().elements.size();
     for (const Datum& element : value.array().elements) {
-      hash = Mix(hash + Hash(Type{type.id}, element));
+      hash = Mix(hash + Hash({.id = type.id, .collation = type.collation}, element));
     }
     return hash;
   }
+  if (IgnoresDifferences(type))
+    return HashOfText(type.collation->KeyOf(ComparedText(type.id, value.text())));
   switch (type.id) {
     case TypeId::kBoolean:
       return Mix(value.boolean() ? 1 : 2);
@@ -394,7 +409,7 @@ Datum::KeptHash* Datum::kept_hash() const {
 
 size_t Hash(const Type& type, const Datum& value) {
   Datum::KeptHash* const kept = value.kept_hash();
-  if (kept == nullptr) return HashOfContent(type, value);
+  if (kept == nullptr || IgnoresDifferences(type)) return HashOfContent(type, value);
   const int id = static_cast<int>(type.id);
   if (kept->type.load(std::memory_order_acquire) == id) return kept->hash;
   const size_t hash = HashOfContent(type, value);

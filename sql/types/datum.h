@@ -180,9 +180,11 @@ Datum::Kind RepresentationOf(const Type& type);
 // Whether `value` is null or has the representation of `type`.
 bool IsHeldAs(const Type& type, const Datum& value);
 
+// Returns the part of a string that its collation compares: citext in lower case, char(n) trimmed.
+std::string ComparedText(TypeId type, const std::string& text);
 // Compares two non-null values of one type in SQL order. The result is negative, zero or positive.
-// NaN is above all numbers and equals itself, and -0 equals 0. Text compares bytewise (collation
-// "C"), and char(n) ignores trailing blanks.
+// NaN is above all numbers and equals itself, and -0 equals 0. Text compares by the collation of
+// the type, and char(n) ignores trailing blanks.
 int Compare(const Type& type, const Datum& a, const Datum& b);
 // Equal values have equal hashes; null has one too. A shared value is hashed only once.
 size_t Hash(const Type& type, const Datum& value);

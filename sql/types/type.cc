@@ -177,6 +177,13 @@ bool IsText(TypeId id) {
          id == TypeId::kName;
 }
 
+bool IsCollatable(const Type& type) { return IsText(type.id) || type.id == TypeId::kCitext; }
+
+Type WithCollation(Type type, CollationPtr collation) {
+  if (IsCollatable(type)) type.collation = collation;
+  return type;
+}
+
 bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
          id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace ||

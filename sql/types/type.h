@@ -115,6 +115,30 @@ class DefinitionPtr {
   const TypeDefinition* definition_ = nullptr;
 };
 
+class Collation;  // Defined in collation.h.
+
+// The collation of a string type, or null for the default one, which compares bytes. Collations
+// that all compare bytes count as equal.
+class CollationPtr {
+ public:
+  constexpr CollationPtr() = default;
+  explicit constexpr CollationPtr(const Collation* collation) : collation_(collation) {}
+
+  explicit operator bool() const { return collation_ != nullptr; }
+  const Collation* get() const { return collation_; }
+  const Collation* operator->() const { return collation_; }
+  bool compares_bytes() const { return collation_ == nullptr || IsBytewise(); }
+
+  bool operator==(const CollationPtr& other) const {
+    return collation_ == other.collation_ || (compares_bytes() && other.compares_bytes());
+  }
+
+ private:
+  bool IsBytewise() const;
+
+  const Collation* collation_ = nullptr;
+};
+
 struct Type {
   TypeId id = TypeId::kUnknown;
   bool array = false;
@@ -122,6 +146,7 @@ struct Type {
   int32_t modifier = -1;
   // Null for built-in types. Without it, kEnum and kRecord stand for any enum and any record.
   DefinitionPtr definition = {};
+  CollationPtr collation = {};
 
   friend bool operator==(const Type&, const Type&) = default;
 };
@@ -136,7 +161,7 @@ inline bool SameKind(const Type& a, const Type& b) {
          ((!a.definition && !b.definition) || IdentityOf(a) == IdentityOf(b));
 }
 
-// These keep the modifier and the definition, which Type{array.id} would lose.
+// These keep the modifier, the definition and the collation, which Type{array.id} would lose.
 Type ElementTypeOf(const Type& array);
 Type ArrayTypeOf(const Type& element);
 // Whether the type is a domain. An array of a domain is not one.
@@ -145,6 +170,11 @@ bool IsDomain(const Type& type);
 Type BaseTypeOf(const Type& type);
 // Returns the type without a modifier and without domains, also those of an array's elements.
 Type PlainTypeOf(const Type& type);
+
+// Whether the type or its elements are strings, which have a collation.
+bool IsCollatable(const Type& type);
+// A type that is not collatable stays as it is.
+Type WithCollation(Type type, CollationPtr collation);
 
 inline constexpr Type kUnknownType{TypeId::kUnknown};
 inline constexpr Type kBooleanType{TypeId::kBoolean};

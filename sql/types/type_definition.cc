@@ -64,12 +64,13 @@ bool IsDomain(const Type& type) {
 }
 
 Type BaseTypeOf(const Type& type) {
-  return IsDomain(type) ? BaseTypeOf(type.definition->base) : type;
+  return IsDomain(type) ? WithCollation(BaseTypeOf(type.definition->base), type.collation) : type;
 }
 
 Type PlainTypeOf(const Type& type) {
   return {type.id, type.array, -1,
-          HasDomain(type) ? PlainTypeOf(type.definition->base).definition : type.definition};
+          HasDomain(type) ? PlainTypeOf(type.definition->base).definition : type.definition,
+          type.collation};
 }
 
 Type ElementTypeOf(const Type& array) {
@@ -82,7 +83,7 @@ Type ElementTypeOf(const Type& array) {
 
 Type ArrayTypeOf(const Type& element) {
   if (element.array) return BaseTypeOf(element);
-  return {element.id, /*array=*/true, element.modifier, element.definition};
+  return {element.id, /*array=*/true, element.modifier, element.definition, element.collation};
 }
 
 Type DefinedType(TypeDefinition definition) {
@@ -106,11 +107,12 @@ bool UsesType(const Type& type, uint32_t oid) {
 Type Redefined(const Type& type, const Type& changed) {
   const uint32_t oid = changed.definition->oid;
   if (!UsesType(type, oid)) return type;
-  if (type.definition->oid == oid) return {type.id, type.array, type.modifier, changed.definition};
+  if (type.definition->oid == oid)
+    return {type.id, type.array, type.modifier, changed.definition, type.collation};
   TypeDefinition definition = *type.definition;
   definition.base = Redefined(definition.base, changed);
   for (RecordField& field : definition.fields) field.type = Redefined(field.type, changed);
-  return {type.id, type.array, type.modifier, DefinitionPtr(std::move(definition))};
+  return {type.id, type.array, type.modifier, DefinitionPtr(std::move(definition)), type.collation};
 }
 
 bool HasDomainChecks(const Type& type) {

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/types/collation.h"
 #include "sql/types/decimal.h"
 #include "sql/types/type_definition.h"
 
@@ -19,7 +20,7 @@ namespace {
 
 using storage::Decoder;
 
-constexpr uint8_t kIsArray = 1, kHasDefinition = 2;
+constexpr uint8_t kIsArray = 1, kHasDefinition = 2, kHasCollation = 4;
 // Takes the place of Datum::Kind::kArray for an array whose shape follows its elements.
 constexpr uint8_t kShapedArray = 0x80;
 
@@ -78,6 +79,26 @@ TypeDefinition TakeDefinition(Decoder* in) {
   return definition;
 }
 
+void AppendCollation(const CollationSpec& spec, std::string* out) {
+  storage::AppendBytes(spec.name, out);
+  storage::AppendVarint(spec.oid, out);
+  storage::AppendBytes(spec.locale, out);
+  out->push_back(spec.icu ? 1 : 0);
+  out->push_back(spec.deterministic ? 1 : 0);
+  storage::AppendBytes(spec.version, out);
+}
+
+CollationPtr TakeCollation(Decoder* in) {
+  const auto text = [in] { return std::string(in->TakeBytes()); };
+  const CollationSpec spec{text(),
+                           static_cast<uint32_t>(in->TakeVarint()),
+                           text(),
+                           in->TakeByte() != 0,
+                           in->TakeByte() != 0,
+                           text()};
+  return in->failed() ? CollationPtr() : Collation::Of(spec);
+}
+
 void AppendDatums(const std::vector<Datum>& values, std::string* out) {
   storage::AppendVarint(values.size(), out);
   for (const Datum& value : values) AppendDatum(value, out);
@@ -115,10 +136,12 @@ absl::StatusOr<Datum> TakeArray(bool shaped, Decoder* in) {
 
 void AppendType(const Type& type, std::string* out) {
   out->push_back(static_cast<char>(type.id));
-  out->push_back(
-      static_cast<char>((type.array ? kIsArray : 0) | (type.definition ? kHasDefinition : 0)));
+  out->push_back(static_cast<char>((type.array ? kIsArray : 0) |
+                                   (type.definition ? kHasDefinition : 0) |
+                                   (type.collation ? kHasCollation : 0)));
   storage::AppendFixed32(static_cast<uint32_t>(type.modifier), out);
   if (type.definition) AppendDefinition(*type.definition, out);
+  if (type.collation) AppendCollation(type.collation->spec(), out);
 }
 
 Type TakeType(Decoder* in) {
@@ -127,6 +150,7 @@ Type TakeType(Decoder* in) {
   type.array = (flags & kIsArray) != 0;
   type.modifier = static_cast<int32_t>(in->TakeFixed32());
   if ((flags & kHasDefinition) != 0) type.definition = DefinitionPtr(TakeDefinition(in));
+  if ((flags & kHasCollation) != 0) type.collation = TakeCollation(in);
   return type;
 }
 

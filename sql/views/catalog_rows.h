@@ -89,8 +89,6 @@ std::string InternalNameOf(const Type& type);
 int64_t OperatorClassOf(IndexMethod method, const std::string& name, const Type& type);
 // Returns the value of pg_type.typstorage.
 const char* StorageOf(const Type& type);
-// Returns the value of pg_type.typcollation.
-int64_t CollationOf(const Type& type);
 
 }  // namespace sql
 

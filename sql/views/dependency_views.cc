@@ -91,6 +91,13 @@ class DependencyRows {
       Add(object.is_relation() ? AddressOf(object.id, column.id) : self,
           {ObjectClass::kType, OidOf(column.type)}, kNormal);
     }
+    for (const Column& column : object.columns) {
+      const Object* const collation =
+          column.hidden ? nullptr : catalog_.Find(CollationObjectOf(column.type));
+      if (collation != nullptr)
+        Add(object.is_relation() ? AddressOf(object.id, column.id) : self, AddressOf(*collation),
+            kNormal);
+    }
     if (const auto& sequence = object.sequence; sequence && sequence->owner_table) {
       Add(self, AddressOf(*sequence->owner_table, sequence->owner_column),
           sequence->identity ? kInternal : kAutomatic);
@@ -153,6 +160,7 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   dependencies.AddMembers();
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
+  for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);
   ForEachIndex(*rows, std::bind_front(&DependencyRows::AddIndex, &dependencies));
   ForEachDefault(session, *rows, /*numbered=*/true,

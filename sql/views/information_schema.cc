@@ -10,6 +10,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/types/collation.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
@@ -173,6 +174,12 @@ void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows
                {"udt_catalog", Text(session.database())},
                {"udt_schema", Text(schema)},
                {"udt_name", Text(InternalNameOf(type))}});
+  if (!type.collation) return;
+  const Object* const created = session.catalog().Find(CollationObjectOf(type));
+  rows->Amend(
+      {{"collation_catalog", Text(session.database())},
+       {"collation_schema", Text(created != nullptr ? created->schema : "pg_catalog")},
+       {"collation_name", Text(created != nullptr ? created->name : type.collation->spec().name)}});
 }
 
 void AmendWithDomain(const SessionFacts& session, const TypeDefinition& domain, ViewRows* rows) {

@@ -10,6 +10,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -126,7 +127,7 @@ void AddAttribute(const Catalog& catalog, uint32_t relation, int64_t number, con
              {"attidentity", Datum(of_table ? IdentityCode(column) : "")},
              {"attgenerated", Datum(of_table && column.generated() ? "s" : "")},
              {"attislocal", Datum(true)},
-             {"attcollation", Number(CollationOf(column.type))}});
+             {"attcollation", Number(CollationOidOf(column.type))}});
 }
 
 // Returns the type that PostgreSQL shows for a column of a GIN index.
@@ -184,7 +185,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
     for (const IndexColumn& part : index.WrittenColumns()) {
       const Column& column = table.columns[part.column];
       keys.push_back(part.column);
-      collations.push_back(CollationOf(column.type));
+      collations.push_back(CollationOidOf(column.type));
       classes.push_back(OperatorClassOf(index.method, part.operator_class, column.type));
       options.push_back((part.order.descending ? kDescending : 0) +
                         (part.order.nulls_first ? kNullsFirst : 0));

@@ -16,14 +16,13 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
 namespace {
 
-// PostgreSQL's OIDs of the collations "default" and "C".
-constexpr int64_t kDefaultCollation = 100, kBytesCollation = 950;
 // pg_proc.oid of array_in(), by which drivers recognize array types.
 constexpr int64_t kArrayInput = 750;
 constexpr int64_t kInternalLanguage = 12;
@@ -145,7 +144,7 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typalign", Datum(AlignmentOf(type))},
              {"typstorage", Datum(StorageOf(type))},
              {"typtypmod", Number(-1)},
-             {"typcollation", Number(CollationOf(type))}});
+             {"typcollation", Number(CollationOidOf(type))}});
 }
 
 const char* CategoryCode(const Type& type) {
@@ -183,7 +182,8 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
                  {"typdefaultbin", initial},
                  {"typdefault", initial}});
   }
-  AddType({type.id, /*array=*/true}, "_" + object.name, {"A", false, kArrayInput}, rows);
+  AddType({.id = type.id, .array = true, .collation = type.collation}, "_" + object.name,
+          {"A", false, kArrayInput}, rows);
   rows->Amend(place);
   rows->Amend({{"oid", Number(OidOfArrayType(object))},
                {"typtype", Datum("b")},
@@ -385,27 +385,37 @@ void FillCast(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-void FillCollation(const SessionFacts&, ViewRows* rows) {
-  struct Collation {
-    int64_t oid;
-    const char* name;
-    const char* provider;
-  };
-  constexpr Collation kCollations[] = {
-      {kDefaultCollation, "default", "d"}, {kBytesCollation, "C", "c"}, {951, "POSIX", "c"}};
-  for (const Collation& collation : kCollations) {
-    const bool is_default = collation.oid == kDefaultCollation;
-    rows->Add({{"oid", Number(collation.oid)},
-               {"collname", Datum(collation.name)},
+void FillCollation(const SessionFacts& session, ViewRows* rows) {
+  const Row* const oids = rows->KeysOf("oid");
+  const auto add = [&](uint32_t oid, const CollationSpec& spec) {
+    if (oids != nullptr && std::ranges::count(*oids, oid, &Datum::integer) == 0) return false;
+    const Datum libc = spec.icu ? Datum() : TextOrNull(spec.locale);
+    rows->Add({{"oid", Number(oid)},
+               {"collname", Text(spec.name)},
                {"collnamespace", Number(OidOfSchema("pg_catalog"))},
                {"collowner", Number(kOwnerOid)},
-               {"collprovider", Datum(collation.provider)},
-               {"collisdeterministic", Datum(true)},
+               {"collprovider", Datum(spec.icu                      ? "i"
+                                      : oid == kDefaultCollationOid ? "d"
+                                                                    : "c")},
+               {"collisdeterministic", Datum(spec.deterministic)},
                {"collencoding", Number(-1)},
-               {"collcollate", is_default ? Datum() : Datum(collation.name)},
-               {"collctype", is_default ? Datum() : Datum(collation.name)}});
+               {"collcollate", libc},
+               {"collctype", libc},
+               {"colliculocale", spec.icu ? Text(spec.locale) : Datum()}});
+    if (spec.icu && rows->Wants("collversion"))
+      rows->Amend({{"collversion", TextOrNull(VersionOfLocale(spec.locale).value_or(""))}});
+    return true;
+  };
+  for (const BuiltInCollation& built_in : BuiltInCollations()) add(built_in.oid, built_in.spec);
+  for (const CollationDefinition* const created : session.catalog().collations()) {
+    if (!add(OidOf(*created), CollationDefinedBy(*created)->spec())) continue;
+    rows->Amend({{"collnamespace", SchemaOidOf(session, *created)},
+                 {"collowner", OwnerOidOf(session, *created)}});
   }
 }
+
+// FillCollation() tests the keys itself.
+ViewLookup::Objects NoTables(const Catalog&, const Datum&) { return std::vector<const Table*>(); }
 
 void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
   rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
@@ -443,7 +453,7 @@ constexpr SystemView kTypeViews[] = {
      "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, "
      "collisdeterministic bool, collencoding int4, collcollate text, collctype text, "
      "colliculocale text, collversion text",
-     FillCollation},
+     FillCollation, kReadsOwners, {{"oid", NoTables}}},
     {2601, "pg_catalog", "pg_am",
      "oid oid, amname name, amhandler regproc, amtype char",
      FillAccessMethods},
@@ -485,11 +495,6 @@ std::string InternalNameOf(const Type& type) {
 int64_t OperatorClassOf(IndexMethod method, const std::string& name, const Type& type) {
   const IndexClass* const found = FindIndexClass(method, name, type);
   return found != nullptr ? found->oid : 0;
-}
-
-int64_t CollationOf(const Type& type) {
-  if (type.id == TypeId::kName) return kBytesCollation;
-  return IsText(type.id) || type.id == TypeId::kCitext ? kDefaultCollation : 0;
 }
 
 const char* StorageOf(const Type& type) {

@@ -20,7 +20,7 @@ struct SortEntry {
 };
 
 bool SortsAsBytes(const Type& type) {
-  return !type.array &&
+  return !type.array && type.collation.compares_bytes() &&
          (type.id == TypeId::kText || type.id == TypeId::kVarchar || type.id == TypeId::kBytea);
 }
 
@@ -56,6 +56,7 @@ uint64_t Abbreviate(const SortColumn& column, const Datum& value, size_t shared_
     case TypeId::kText:
     case TypeId::kVarchar:
     case TypeId::kBytea:
+      if (!column.type.collation.compares_bytes()) break;
       for (size_t i = 0; i < std::min<size_t>(8, value.text().size() - shared_bytes); ++i) {
         number |= uint64_t{static_cast<uint8_t>(value.text()[shared_bytes + i])} << (56 - (8 * i));
       }

@@ -113,6 +113,7 @@ void TableWriter::AddInvertedEntries(const Part& part, const Change& change, con
 }
 
 Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bool notes) {
+  CO_RETURN_IF_ERROR(rules_.writable);
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {

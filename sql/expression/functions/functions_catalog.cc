@@ -18,6 +18,7 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -37,7 +38,8 @@ Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) 
   }
   std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
-  if (type->definition) return Datum(ShownName(in.session->catalog(), *type));
+  if (type->definition || !ExtensionOf(type->id).empty())
+    return Datum(ShownName(in.session->catalog(), *type));
   if (modifier.is_null() || IsVector(*type)) return Datum(TypeName(*type));
   type->modifier = static_cast<int32_t>(modifier.integer());
   // "character" would be read back as character(1).
@@ -155,6 +157,35 @@ bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
 
 // All functions and operators are in pg_catalog.
 bool IsVisible(int64_t) { return true; }
+
+// --- Collations ---
+
+bool CollationIsVisible(const Evaluation& in, int64_t oid) {
+  const Catalog& catalog = in.session->catalog();
+  const auto* const created =
+      ObjectAs<CollationDefinition>(catalog.Find(ObjectId(static_cast<uint64_t>(oid))));
+  return created == nullptr || catalog.FindCollation("", created->name) == created;
+}
+
+// The resolver puts the collation of the argument into the signature.
+std::optional<std::string> CollationFor(const Function& self, const Evaluation& in, const Datum&) {
+  const CollationPtr collation = self.arguments[0].collation;
+  if (collation.get() == Collation::Undetermined().get()) return std::nullopt;
+  if (!collation) return QuoteIdentifier("default");
+  return CollationName(in.session->catalog(), collation->spec().oid, collation->spec().name);
+}
+
+absl::StatusOr<Datum> ActualCollationVersion(const Evaluation& in, int64_t oid) {
+  const Object* const object = in.session->catalog().Find(ObjectId(static_cast<uint64_t>(oid)));
+  const auto* const created = ObjectAs<CollationDefinition>(object);
+  const auto built_in = std::ranges::find(BuiltInCollations(), oid, &BuiltInCollation::oid);
+  if (created == nullptr && built_in == BuiltInCollations().end())
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("collation with OID ", oid, " does not exist"));
+  if (!(created != nullptr ? created->icu : built_in->spec.icu)) return Datum();
+  return absl::StatusOr<Datum>(
+      VersionOfLocale(created != nullptr ? created->locale : built_in->spec.locale));
+}
 
 // --- Functions ---
 
@@ -349,7 +380,9 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},
-    {"pg_collation_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_collation_is_visible(oid) bool", Wrap<CollationIsVisible>, kStable},
+    {"pg_collation_for(text) text", Wrap<CollationFor>, kStable | kTakesNulls | kSinceLevel2},
+    {"pg_collation_actual_version(oid) text", Wrap<ActualCollationVersion>, kStable | kSinceLevel2},
     {"pg_conversion_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_statistics_obj_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_ts_config_is_visible(oid) bool", Wrap<IsVisible>, kStable},

@@ -14,6 +14,7 @@
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
 #include "sql/types/value_limit.h"
@@ -43,7 +44,12 @@ int64_t Bytes(const std::string& text) { return static_cast<int64_t>(text.size()
 int64_t Bits(const std::string& text) { return Bytes(text) * 8; }
 
 template <auto kConvert>
-absl::StatusOr<std::string> ConvertCase(const std::string& text) {
+absl::StatusOr<std::string> ConvertCase(const Function& self, const std::string& text) {
+  if (const CollationPtr collation = self.result.collation) {
+    RETURN_IF_ERROR(CheckValueBytes(3 * text.size()));  // No character grows more.
+    return collation->ToCase(
+        kConvert == ToLower ? Collation::Case::kLower : Collation::Case::kUpper, text);
+  }
   constexpr size_t kPieceCharacters = 8192;
   if (text.size() <= kPieceCharacters) return kConvert(text);
   std::string result;
@@ -54,7 +60,10 @@ absl::StatusOr<std::string> ConvertCase(const std::string& text) {
   }
   return result;
 }
-std::string InitialCapitals(const std::string& text) { return ToTitle(text); }
+std::string InitialCapitals(const Function& self, const std::string& text) {
+  const CollationPtr collation = self.result.collation;
+  return collation ? collation->ToCase(Collation::Case::kTitle, text) : ToTitle(text);
+}
 
 // --- Substrings ---
 

@@ -7,10 +7,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/syntax/parse.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
@@ -142,6 +144,31 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
   }
   if (catalog != nullptr && !schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, *catalog));
   return NoSuchObject(sqlstate::kUndefinedObject, "type", absl::StrJoin(name.name, "."));
+}
+
+absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Catalog& catalog) {
+  const std::string schema = SchemaPart(name);
+  if (schema.empty() || schema == "pg_catalog") {
+    if (const BuiltInCollation* const built_in = FindBuiltInCollation(name.back()))
+      return Collation::Of(built_in->spec);
+  }
+  if (const CollationDefinition* const created = catalog.FindCollation(schema, name.back()))
+    return CollationDefinedBy(*created);
+  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));
+  // The C library's names look like "en_US.utf8".
+  const std::string icu =
+      absl::StrReplaceAll(name.back().substr(0, name.back().find('.')), {{"_", "-"}}) + "-x-icu";
+  return SqlError({.sqlstate = sqlstate::kUndefinedObject,
+                   .message = absl::StrCat("collation \"", absl::StrJoin(name, "."),
+                                           R"(" for encoding "UTF8" does not exist)"),
+                   .hint = FindBuiltInCollation(icu) == nullptr
+                               ? ""
+                               : absl::StrCat("Use the ICU collation \"", icu, "\".")});
+}
+
+CollationPtr CollationDefinedBy(const CollationDefinition& object) {
+  return Collation::Of(
+      {object.name, OidOf(object), object.locale, object.icu, object.deterministic});
 }
 
 bool DefinesType(const Table& object) {

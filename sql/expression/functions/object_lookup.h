@@ -44,6 +44,10 @@ Type TypeDefinedBy(const Table& object);
 // Finds a built-in or user-defined type.
 std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid);
 
+// Finds a built-in collation or one that users created. Fails with 42704.
+absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Catalog& catalog);
+CollationPtr CollationDefinedBy(const CollationDefinition& object);
+
 }  // namespace sql
 
 #endif  // SQL_EXPRESSION_FUNCTIONS_OBJECT_LOOKUP_H_

@@ -182,7 +182,16 @@ std::string ShownIndexColumn(const Display& display, const Table& table, size_t 
   if (!shown.is_index_expression()) return QuoteIdentifier(shown.name);
   const std::string text = ShownText(display, &table, shown.generation);
   const absl::StatusOr<syntax::Tree> tree = OpenExpression(*display.catalog, shown.generation);
-  return tree.ok() && PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
+  if (!tree.ok()) return absl::StrCat("(", text, ")");
+  // An index column with COLLATE is kept as an expression.
+  const auto* const collate = std::get_if<syntax::Collate>(&tree->expression->node);
+  const auto* const key =
+      collate ? std::get_if<syntax::ColumnKey>(&collate->operand->node) : nullptr;
+  if (key != nullptr) {
+    return absl::StrCat(QuoteIdentifier(FindColumnByNumber(table, key->column)->name), " COLLATE ",
+                        CollationName(*display.catalog, collate->id, collate->collation.back()));
+  }
+  return PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
 }
 
 std::string ShownIndexExpressions(const Display& display, const Table& table, const Index& index) {

@@ -102,6 +102,7 @@ class UseCollector final : public syntax::TreeVisitor {
     const syntax::Expression::Node& node = (*expression)->node;
     if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) keys_.insert(*key);
     if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) Add(*constant);
+    if (const auto* const collate = std::get_if<syntax::Collate>(&node)) Add(ObjectId(collate->id));
     AddCalled(node);
     const auto* const field = std::get_if<syntax::Field>(&node);
     if (field == nullptr || field->id == 0) return;

@@ -17,6 +17,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/records.h"
 #include "sql/expression/resolver/choose.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/missing_functions.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
@@ -345,9 +346,8 @@ bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
   return path.kind != CastPath::Kind::kNone && path.context <= context;
 }
 
-absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
-                                             CastContext context, int position) {
-  if (cast_observer_) cast_observer_(*operand, to, context);
+absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Type& to,
+                                                CastContext context, int position) {
   if (to.id == TypeId::kRegrole) traits_ |= kReadsRoles;
   const bool cut = context == CastContext::kExplicit;
   operand = Decided(std::move(operand));
@@ -439,6 +439,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                      Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
                           CastContext::kImplicit, position));
   }
+  ASSIGN_OR_RETURN(function, ApplyCollation(function, &arguments, &result));
   traits_ |= function->traits;
   if (function->Has(kSinceLevel2)) newer_function_ = function;
   ExpressionPtr call = MakeExpression(function->returns_set ? ArrayTypeOf(result) : result,
@@ -564,7 +565,10 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   }
   traits_ |= aggregate->traits;
   if (aggregate->Has(kSinceLevel2)) newer_function_ = aggregate;
-  return AggregateCall{aggregate, std::move(arguments), Instantiated(aggregate->result, generic)};
+  AggregateCall call{.arguments = std::move(arguments),
+                     .result = Instantiated(aggregate->result, generic)};
+  ASSIGN_OR_RETURN(call.aggregate, ApplyCollation(aggregate, &call.arguments, &call.result));
+  return call;
 }
 
 }  // namespace sql

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/records.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
@@ -73,7 +74,8 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
   }
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
   if (common && has_unknown) common = PlainTypeOf(*common);
-  return common.value_or(kTextType);
+  ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation(expressions));
+  return WithCollation(common.value_or(kTextType), collation);
 }
 
 absl::StatusOr<Type> Resolver::Unite(std::vector<ExpressionPtr*> expressions,
@@ -97,6 +99,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
   const absl::StatusOr<Type> type = CommonType(all, "IN", position);
   if (type.ok()) {
     const ExpressionPtr sample = MakeExpression(*type, Constant());
+    if (type->collation) operand = Recollated(std::move(operand), type->collation);
     ASSIGN_OR_RETURN(const ExpressionPtr comparison,
                      MakeOperator("=", {std::move(operand), sample}, position));
     const auto* const call = As<Call>(comparison);
@@ -140,7 +143,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
   if (!array->type.array) {
     return WantsArray("op ANY/ALL (array) requires array on right side", position);
   }
-  const ExpressionPtr sample = MakeExpression(ElementTypeOf(PlainTypeOf(array->type)), Constant());
+  ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation({operand, array}));
+  if (collation) operand = Recollated(std::move(operand), collation);
+  const ExpressionPtr sample =
+      MakeExpression(WithCollation(ElementTypeOf(PlainTypeOf(array->type)), collation), Constant());
   ASSIGN_OR_RETURN(const ExpressionPtr comparison,
                    MakeOperator(name, {std::move(operand), sample}, position));
   const auto* const call = As<Call>(comparison);

@@ -9,9 +9,12 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/stack_depth.h"
@@ -232,14 +235,14 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAs(const syntax::Expression&
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& node,
                                                          int position) {
-  // Text always compares bytewise, so only collations with that order are accepted.
-  const std::string& name = node.collation.back();
-  if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic") {
-    return SqlError(sqlstate::kUndefinedObject,
-                    absl::StrCat("collation \"", name, "\" for encoding \"UTF8\" does not exist"),
-                    position);
-  }
-  return Bind(*node.operand);
+  ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
+  const Catalog& catalog = binding_.catalog();
+  const auto* const created =
+      node.id == 0 ? nullptr : ObjectAs<CollationDefinition>(catalog.Find(ObjectId(node.id)));
+  const absl::StatusOr<CollationPtr> collation =
+      created != nullptr ? CollationDefinedBy(*created) : RequireCollation(node.collation, catalog);
+  if (!collation.ok()) return At(position, collation.status());
+  return Collated(std::move(operand), *collation, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayOf& node,
@@ -398,6 +401,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
 // --- Comparisons ---
 
 absl::Status CheckComparable(const Expression& value, const char* operation) {
+  if (value.type.collation && value.type.collation.get() == Collation::Undetermined().get()) {
+    return SqlError({.sqlstate = sqlstate::kCollationMismatch,
+                     .message = "collation mismatch between implicit collations",
+                     .hint = "You can choose the collation by applying the COLLATE clause to one "
+                             "or both expressions.",
+                     .position = value.position});
+  }
   if (value.type == kUnknownType || IsComparable(value.type)) return absl::OkStatus();
   return SqlError(sqlstate::kUndefinedFunction,
                   absl::StrCat("could not identify an ", operation, " operator for type ",

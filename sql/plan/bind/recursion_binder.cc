@@ -38,7 +38,7 @@ absl::Status Unify(Binding* binding, const syntax::CommonTable& table, const Que
     ExpressionPtr& value = next->columns[i].value;
     ASSIGN_OR_RETURN(const Type both,
                      resolver.CommonType({first.columns[i].value, value}, "UNION", position));
-    if (type != both) {
+    if (type != WithCollation(both, type.collation)) {
       return SqlError(
           {.sqlstate = sqlstate::kDatatypeMismatch,
            .message = absl::StrCat("recursive query \"", table.name, "\" column ", i + 1,

@@ -9,10 +9,12 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -96,7 +98,7 @@ class Resolution::Rewriter final : public syntax::TreeVisitor {
   void Visit(syntax::TypeName* type) override {
     const absl::StatusOr<Type> bound = BindType(binding_.catalog(), *type);
     status_.Update(bound.status());
-    type->resolved = bound.value_or(kUnknownType);
+    type->resolved = WithCollation(bound.value_or(kUnknownType), {});
   }
 
  private:
@@ -187,6 +189,10 @@ void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
     for (syntax::ExpressionPtr& element : std::exchange(row->elements, {}))
       Expand({std::move(element)}, &fields);
     for (syntax::SelectItem& each : fields) row->elements.push_back(std::move(each.expression));
+  } else if (auto* const collate = std::get_if<syntax::Collate>(&node)) {
+    const absl::StatusOr<CollationPtr> found =
+        RequireCollation(collate->collation, binding_.catalog());
+    if (found.ok()) collate->id = (*found)->spec().oid;
   } else if (auto* const choice = std::get_if<syntax::Case>(&node)) {
     RemoveImplicitCast(&choice->operand);
   } else if (auto* const special = std::get_if<syntax::Special>(&node)) {
@@ -301,7 +307,7 @@ Resolution::Resolution(syntax::Tree* tree) : tree_(*tree) {
 ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope& scope,
                                     const ExpressionPtr& value) {
   ValueNote& note = values_[node.serial];
-  note.type = value->type;
+  note.type = WithCollation(value->type, {});  // Binding the tree derives it again.
   note.name = ColumnNameOf(node);
   if (const auto* const name = std::get_if<syntax::ColumnName>(&node.node)) {
     const absl::StatusOr<const Scope::Column*> column = scope.Find(name->name, -1);
@@ -317,8 +323,9 @@ ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope&
 void Resolution::NoteCast(const Expression& operand, const Type& to, CastContext context) {
   if (operand.origin == 0) return;
   ValueNote& note = values_[operand.origin];
-  note.casts_differ |= note.cast.has_value() && *note.cast != to;
-  if (!std::exchange(note.cast, to)) note.context = context;
+  const Type type = WithCollation(to, {});
+  note.casts_differ |= note.cast.has_value() && *note.cast != type;
+  if (!std::exchange(note.cast, type)) note.context = context;
 }
 
 void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding,

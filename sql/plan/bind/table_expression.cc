@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -39,6 +40,23 @@ absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table
   return ComputedColumn{position, std::move(value)};
 }
 
+// Fails if keys made now would not fit those that the index has.
+absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
+  const Column* const column = OutdatedKeyColumn(table, index);
+  if (column == nullptr) return absl::OkStatus();
+  const CollationSpec& spec = column->type.collation->spec();
+  return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message =
+           absl::StrCat("index \"", index.name, "\" was built with another version of collation \"",
+                        spec.name, "\""),
+       .detail =
+           absl::StrCat("Its version is ", spec.version, ", but the ICU library of this node has ",
+                        VersionOfLocale(spec.locale).value_or("none"), "."),
+       .hint =
+           "Give all nodes the same ICU library, and run ALTER COLLATION ... REFRESH VERSION."});
+}
+
 absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table) {
   TableRules rules{.table = &table};
   for (const Check& check : table.checks) {
@@ -51,10 +69,13 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
   }
   for (const Index& index : table.indexes) {
     ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
+    rules.writable.Update(CheckKeysAreCurrent(table, index));
   }
   for (const ForeignKey& key : table.foreign_keys) {
     if (!key.referencing_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
+    rules.writable.Update(
+        CheckKeysAreCurrent(*rules.parents.back().parent, *rules.parents.back().parent_index));
   }
   for (const Catalog::Reference& from : catalog.ReferencesTo(table.id)) {
     if (!from.key->referenced_side_enabled) continue;

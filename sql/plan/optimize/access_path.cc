@@ -148,6 +148,10 @@ class PathChooser {
   AccessPath Choose() {
     std::optional<AccessPath> best;
     for (const Index& index : request_.table.table->indexes) {
+      if (OutdatedKeyColumn(*request_.table.table, index) != nullptr) {
+        if (!best) best = PathOfAllRows(index);
+        continue;
+      }
       if (index.partial() && !HasAllRows(index)) continue;
       if (!index.inverted) AddExpressionTests(index);
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
@@ -157,6 +161,15 @@ class PathChooser {
   }
 
  private:
+  // Scans the primary index without relying on its order.
+  AccessPath PathOfAllRows(const Index& primary) const {
+    AccessPath path{.index = &primary, .filter = request_.conditions};
+    path.covering = true;
+    path.cost = path.entries = request_.table.rows;
+    path.rows = std::max(1.0, path.entries * selectivity_);
+    return path;
+  }
+
   // Whether a partial index has an entry for each row that the conditions select.
   bool HasAllRows(const Index& index) const {
     const TableColumns& table = request_.table;

@@ -1,0 +1,148 @@
+#include "sql/define/collations.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/indexes.h"
+#include "sql/define/names.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/resolver/collations.h"
+#include "sql/types/collation.h"
+
+namespace sql::define {
+namespace {
+
+absl::Status ReadLocale(std::map<std::string, std::string> given, CollationSpec* spec) {
+  if (given.contains("locale") && (given.contains("lc_collate") || given.contains("lc_ctype")))
+    return Error(sqlstate::kSyntaxError, "conflicting or redundant options");
+  for (const char* const needed :
+       {spec->icu ? "locale" : "lc_collate", spec->icu ? "locale" : "lc_ctype"}) {
+    if (!given.contains("locale") && !given.contains(needed))
+      return Error(sqlstate::kInvalidObjectDefinition, "parameter ", Quoted(needed),
+                   " must be specified");
+    spec->locale = given.contains("locale") ? given["locale"] : given[needed];
+    const std::string lower = absl::AsciiStrToLower(spec->locale);
+    if (spec->icu || lower == "c" || lower == "posix" || lower == "c.utf8" || lower == "c.utf-8")
+      continue;
+    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                     .message = absl::StrCat("the locale ", Quoted(spec->locale),
+                                             " of provider libc is not supported"),
+                     .hint = "Use PROVIDER = icu."});
+  }
+  return spec->icu ? VersionOfLocale(spec->locale).status() : absl::OkStatus();
+}
+
+absl::StatusOr<CollationSpec> SpecOf(const Editor& editor, const syntax::CreateCollation& written) {
+  if (!written.from.empty()) {
+    if (!written.options.empty())
+      return Error(sqlstate::kSyntaxError, "conflicting or redundant options");
+    ASSIGN_OR_RETURN(const CollationPtr copied, RequireCollation(written.from, editor.catalog()));
+    if (copied->spec().name != "default") return copied->spec();
+    return Error(sqlstate::kInvalidObjectDefinition, "collation \"default\" cannot be copied");
+  }
+  CollationSpec spec;
+  std::map<std::string, std::string> locales;
+  for (const auto& [name, value, position] : written.options) {
+    if (name == "locale" || name == "lc_collate" || name == "lc_ctype") {
+      locales[name] = value;
+    } else if (name == "deterministic") {
+      const absl::StatusOr<Datum> on = FromText(kBooleanType, value, {});
+      if (!on.ok()) return Error(sqlstate::kSyntaxError, "deterministic requires a Boolean value");
+      spec.deterministic = on->boolean();
+    } else if (name == "provider") {
+      spec.icu = absl::AsciiStrToLower(value) == "icu";
+      if (!spec.icu && absl::AsciiStrToLower(value) != "libc")
+        return Error(sqlstate::kInvalidObjectDefinition,
+                     "unrecognized collation provider: ", value);
+    } else if (name != "version") {  // Columns record the version that their keys really have.
+      return SqlError(sqlstate::kSyntaxError,
+                      absl::StrCat("collation attribute ", Quoted(name), " not recognized"),
+                      position);
+    }
+  }
+  if (!spec.icu && !spec.deterministic)
+    return Error(sqlstate::kFeatureNotSupported,
+                 "nondeterministic collations not supported with this provider");
+  RETURN_IF_ERROR(ReadLocale(std::move(locales), &spec));
+  return spec;
+}
+
+bool IsOutdatedCopy(const Type& type, CollationPtr current) {
+  return type.collation && type.collation->outdated() &&
+         type.collation->IsNamedLike(*current.get());
+}
+
+}  // namespace
+
+absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const syntax::Name& name,
+                                               const Type& type) {
+  ASSIGN_OR_RETURN(const CollationPtr collation, RequireCollation(name, editor.catalog()));
+  RETURN_IF_ERROR(CheckCollatable(type));
+  // A record of level 1 has no collations. It needs none for those that compare bytes.
+  const bool implied = collation->spec().name == "default" ||
+                       (collation.compares_bytes() && !editor.context().stores_trees);
+  return implied ? CollationPtr() : collation;
+}
+
+absl::StatusOr<const Object*> ResolveCollation(const Editor& editor, const syntax::Name& name) {
+  ASSIGN_OR_RETURN(const CollationPtr collation, RequireCollation(name, editor.catalog()));
+  if (collation->spec().oid != 0) return editor.FindObject(ObjectId(collation->spec().oid));
+  return Error(sqlstate::kInsufficientPrivilege, "permission denied: collation ",
+               Quoted(name.back()), " is built in");
+}
+
+absl::Status CheckCollationNameFree(const Editor& editor, const std::string& schema,
+                                    const std::string& name) {
+  if (editor.catalog().FindCollation(schema, name) == nullptr) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateObject, "collation ", Quoted(name), " already exists");
+}
+
+absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
+  ASSIGN_OR_RETURN(const std::string schema,
+                   CreationSchema(written.name, /*temporary=*/false, editor));
+  ASSIGN_OR_RETURN(const CollationSpec spec, SpecOf(*editor, written));
+  const absl::Status free = CheckCollationNameFree(*editor, schema, written.name.back());
+  if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
+  ASSIGN_OR_RETURN(Object* const object,
+                   editor->CreateObject(Object::Kind::kCollation, schema, written.name.back()));
+  auto* const collation = object->As<CollationDefinition>();
+  collation->locale = spec.locale;
+  collation->icu = spec.icu;
+  collation->deterministic = spec.deterministic;
+  editor->result().feature_of_level_2 = "CREATE COLLATION";
+  return absl::OkStatus();
+}
+
+// Unlike PostgreSQL's, it also builds the indexes again.
+absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor) {
+  ASSIGN_OR_RETURN(const CollationPtr current, RequireCollation(written.name, editor->catalog()));
+  const auto is_outdated = [current](const Column& column) {
+    return IsOutdatedCopy(column.type, current);
+  };
+  bool changed = false;
+  for (const Table* user : editor->catalog().database_objects()) {
+    if (std::ranges::none_of(user->columns, is_outdated)) continue;
+    RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*user));
+    Table* const table = editor->Edit(user->id);
+    const bool has_keys = std::ranges::any_of(table->indexes, [table](const Index& index) {
+      return OutdatedKeyColumn(*table, index) != nullptr;
+    });
+    for (Column& column : table->columns) {
+      if (is_outdated(column)) column.type.collation = current;
+    }
+    if (has_keys) RewriteRows(table, editor);
+    changed = true;
+  }
+  editor->Notice(changed ? "changing version to " + current->spec().version
+                         : "version has not changed");
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

@@ -1,0 +1,25 @@
+// The collations that users create, and those of columns.
+#ifndef SQL_DEFINE_COLLATIONS_H_
+#define SQL_DEFINE_COLLATIONS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/define/editor.h"
+#include "sql/syntax/schema_statement.h"
+
+namespace sql::define {
+
+// Returns what COLLATE means for a column of the type.
+absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const syntax::Name& name,
+                                               const Type& type);
+
+// Finds a collation for ALTER, DROP or COMMENT. Fails for a built-in one.
+absl::StatusOr<const Object*> ResolveCollation(const Editor& editor, const syntax::Name& name);
+absl::Status CheckCollationNameFree(const Editor& editor, const std::string& schema,
+                                    const std::string& name);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_COLLATIONS_H_

@@ -1,0 +1,218 @@
+#include "sql/expression/resolver/collations.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/type_category.h"
+#include "sql/expression/wrap.h"
+#include "sql/types/collation.h"
+#include "sql/types/error.h"
+#include "sql/types/growing_list.h"
+
+namespace sql {
+namespace {
+
+// A function that needs the collation of its arguments, besides the comparisons, min and max.
+struct CollationUse {
+  absl::string_view function;
+  const char* purpose = "string comparison";
+  bool needs_determinism = false;
+};
+constexpr CollationUse kCollationUses[] = {
+    {"greatest"},
+    {"least"},
+    {"array_position"},
+    {"array_positions"},
+    {"array_remove"},
+    {"array_replace"},
+    {"@>"},
+    {"<@"},
+    {"&&"},
+    {"lower", "lower() function"},
+    {"upper", "upper() function"},
+    {"initcap", "initcap() function"},
+    {"~~", "LIKE", true},
+    {"!~~", "LIKE", true},
+    {"~~*", "ILIKE", true},
+    {"!~~*", "ILIKE", true},
+    {"~", "regular expressions", true},
+    {"!~", "regular expressions", true},
+    {"~*", "regular expressions", true},
+    {"!~*", "regular expressions", true},
+    {"regexp_", "regular expressions", true},
+    {"^@", "substring searches", true},
+    {"starts_with", "substring searches", true},
+    {"position", "substring searches", true},
+    {"strpos", "substring searches", true},
+    {"replace", "substring searches", true},
+    {"split_part", "substring searches", true},
+    {"string_to_", "substring searches", true},
+};
+
+// A name that ends with an underscore is a prefix.
+const CollationUse* CollationUseOf(const Function& function) {
+  if (function.routine != nullptr) return nullptr;
+  if (function.comparison != Comparison::kNone || function.Has(kLeast) || function.Has(kGreatest))
+    return kCollationUses;
+  const auto* const found = std::ranges::find_if(kCollationUses, [&](const CollationUse& use) {
+    return use.function.back() == '_' ? absl::StartsWith(function.name, use.function)
+                                      : function.name == use.function;
+  });
+  return found == std::end(kCollationUses) ? nullptr : found;
+}
+
+// Returns the same record for the same arguments, so calls can be compared by address. `plain`
+// must be built in.
+const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
+  struct Copy {
+    const Function* plain;
+    const Collation* collation;
+    Function function;
+  };
+  static GrowingList<Copy> copies;
+  const auto matches = [&](const Copy& copy) {
+    return copy.plain == plain && copy.collation == collation.get();
+  };
+  const auto make = [&] {
+    auto copy = std::make_unique<Copy>(Copy{plain, collation.get(), *plain});
+    for (Type& type : copy->function.arguments) type = WithCollation(type, collation);
+    copy->function.result = WithCollation(plain->result, collation);
+    copy->function.traits |= kSinceLevel2;  // Shards know only the plain record.
+    return copy;
+  };
+  return &copies.FindOrAdd(matches, make).function;
+}
+
+Datum SameString(const Datum& value) { return value; }
+
+bool TakesCollation(const Expression& expression) {
+  return IsCollatable(expression.type) || IsUnknown(expression.type);
+}
+
+// Returns what COLLATE names for the expression or for the strings from which it is computed.
+CollationPtr WrittenCollationOf(const Expression& expression) {
+  if (!TakesCollation(expression)) return {};
+  if (expression.written_collation) return expression.written_collation;
+  for (const ExpressionPtr& part : PartsOf(expression)) {
+    if (const CollationPtr written = WrittenCollationOf(*part)) return written;
+  }
+  return {};
+}
+
+// Level 1 accepts any mix of collations that compare bytes, so those never differ.
+bool AreDifferentCollations(CollationPtr a, CollationPtr b) {
+  return a && b && a != b && !a->IsNamedLike(*b.get());
+}
+
+}  // namespace
+
+absl::Status CheckCollatable(const Type& type, int position) {
+  if (IsCollatable(type)) return absl::OkStatus();
+  return SqlError(sqlstate::kDatatypeMismatch,
+                  absl::StrCat("collations are not supported by type ", TypeName(type)), position);
+}
+
+absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr collation,
+                                       int position) {
+  if (!TakesCollation(*operand)) {
+    // Level 1 accepts these on a value of any type.
+    if (collation.compares_bytes()) return operand;
+    return CheckCollatable(operand->type, position);
+  }
+  // A type without a collation has that order already, and shards of level 1 can read it.
+  if (operand->type.collation || !collation.compares_bytes())
+    operand = Recollated(std::move(operand), collation);
+  auto marked = std::make_shared<Expression>(*operand);
+  marked->origin = 0;
+  marked->written_collation = collation;
+  return marked;
+}
+
+ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation) {
+  if (!IsCollatable(operand->type) || operand->type.collation.get() == collation.get())
+    return operand;
+  const Type type = WithCollation(operand->type, collation);
+  Expression::Node node = operand->node;
+  if (operand->type.collation != collation && !As<Constant>(operand) &&
+      !As<ParameterRef>(operand)) {
+    static const auto* const convert =
+        new Function{.name = "collate", .arguments = {}, .result = {}, .body = Wrap<SameString>};
+    node = Call{FunctionUnder(convert, collation.compares_bytes() ? CollationPtr() : collation),
+                {operand}};
+  }
+  return std::make_shared<const Expression>(
+      Expression{type, std::move(node), operand->position, 0, operand->written_collation});
+}
+
+absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
+                                             CastContext context, int position) {
+  if (cast_observer_) cast_observer_(*operand, to, context);
+  const CollationPtr own = operand->type.collation, written = operand->written_collation;
+  if (!own && !written && !to.collation) return Convert(std::move(operand), to, context, position);
+  ASSIGN_OR_RETURN(operand, Convert(std::move(operand), WithCollation(to, own), context, position));
+  if (written && IsCollatable(to)) {
+    ASSIGN_OR_RETURN(operand, Collated(std::move(operand), written, position));
+    if (context == CastContext::kExplicit) return operand;
+  }
+  return to.collation ? Recollated(std::move(operand), to.collation) : operand;
+}
+
+absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> operands) {
+  CollationPtr common;
+  bool matters = false;
+  for (const ExpressionPtr& operand : operands) {
+    const CollationPtr own = operand->type.collation;
+    matters |= own || !operand->written_collation.compares_bytes();
+    if (!own || own->spec().name == "default") continue;
+    common = AreDifferentCollations(common, own) ? Collation::Undetermined()
+             : common                            ? common
+                                                 : own;
+  }
+  if (!matters) return common;
+  CollationPtr written;
+  for (const ExpressionPtr& operand : operands) {
+    const CollationPtr own = WrittenCollationOf(*operand);
+    if (AreDifferentCollations(written, own)) {
+      return SqlError(sqlstate::kCollationMismatch,
+                      absl::StrCat("collation mismatch between explicit collations \"",
+                                   written->spec().name, "\" and \"", own->spec().name, "\""),
+                      operand->position);
+    }
+    if (own) written = own;
+  }
+  return written ? written : common;
+}
+
+absl::StatusOr<const Function*> ApplyCollation(const Function* function,
+                                               std::vector<ExpressionPtr>* arguments,
+                                               Type* result) {
+  ASSIGN_OR_RETURN(const CollationPtr common, CommonCollation(*arguments));
+  if (function->routine == nullptr && function->name == "pg_collation_for")
+    return FunctionUnder(function, common ? common : WrittenCollationOf(*arguments->front()));
+  if (!common) return function;
+  // A domain keeps a collation of its own.
+  if (!result->collation || !IsDomain(*result)) *result = WithCollation(*result, common);
+  const CollationUse* const use = CollationUseOf(*function);
+  if (use == nullptr) return function;
+  if (common.get() == Collation::Undetermined().get()) {
+    return SqlError(
+        {.sqlstate = sqlstate::kIndeterminateCollation,
+         .message = absl::StrCat("could not determine which collation to use for ", use->purpose),
+         .hint = "Use the COLLATE clause to set the collation explicitly."});
+  }
+  if (use->needs_determinism) {
+    if (common->spec().deterministic) return function;
+    return SqlError(
+        sqlstate::kFeatureNotSupported,
+        absl::StrCat("nondeterministic collations are not supported for ", use->purpose));
+  }
+  for (ExpressionPtr& argument : *arguments) argument = Recollated(std::move(argument), common);
+  return common.compares_bytes() ? function : FunctionUnder(function, common);
+}
+
+}  // namespace sql

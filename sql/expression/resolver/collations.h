@@ -1,0 +1,34 @@
+// Derives the collation of an expression from its operands (PostgreSQL's manual, section 24.2).
+//
+// The type of an expression has its collation. An operand of another order is converted by a call,
+// so that the planner never takes one order for another. A function that compares or converts
+// strings gets a record of its own for each collation, with that collation in its signature.
+#ifndef SQL_EXPRESSION_RESOLVER_COLLATIONS_H_
+#define SQL_EXPRESSION_RESOLVER_COLLATIONS_H_
+
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "sql/expression/function.h"
+
+namespace sql {
+
+// Fails with 42804 unless the type is collatable.
+absl::Status CheckCollatable(const Type& type, int position = -1);
+// Builds `operand COLLATE collation`.
+absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr collation, int position);
+// Returns the operand with this collation in its type.
+ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation);
+
+// Fails with 42P21 if COLLATE names two. Two others give Collation::Undetermined().
+absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> operands);
+// Returns the record to call with these arguments, converts them to their common collation if the
+// function needs it, and gives that to `result`.
+absl::StatusOr<const Function*> ApplyCollation(const Function* function,
+                                               std::vector<ExpressionPtr>* arguments, Type* result);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_RESOLVER_COLLATIONS_H_
