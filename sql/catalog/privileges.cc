@@ -53,8 +53,9 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
     case Object::Kind::kDatabase:
       return {AclKind::kDatabase, "database"};
     case Object::Kind::kExtension:
-    case Object::Kind::kCollation:
       return {AclKind::kColumn, "extension"};  // It has an owner, but no privileges.
+    case Object::Kind::kCollation:
+      return {AclKind::kColumn, "collation"};
     default:
       return {AclKind::kFunction, "function"};
   }

@@ -12,7 +12,7 @@ namespace sql {
 
 std::vector<IndexColumn> Index::WrittenColumns() const {
   std::vector<IndexColumn> written = columns;
-  std::ranges::stable_sort(written, {}, &IndexColumn::place);
+  if (excludes()) std::ranges::sort(written, {}, &IndexColumn::place);
   for (const RepeatedColumn& again : repeated) {
     if (again.included) continue;
     written.insert(written.begin() + static_cast<ptrdiff_t>(std::min(again.place, written.size())),

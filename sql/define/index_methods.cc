@@ -88,17 +88,18 @@ absl::Status CheckExclusionOperator(const Catalog& catalog, const IndexClass& ch
 void OrderForExclusion(Index* index) {
   index->columns = index->WrittenColumns();
   for (size_t place = 0; IndexColumn & key : index->columns) key.place = place++;
-  std::ranges::stable_sort(index->columns, {}, [](const IndexColumn& key) {
-    return key.exclusion_operator == "=" ? 0 : key.by_extent ? 1 : 2;
+  std::ranges::sort(index->columns, {}, [](const IndexColumn& key) {
+    return std::pair(key.exclusion_operator == "=" ? 0 : key.by_extent ? 1 : 2, key.place);
   });
 }
 
 }  // namespace
 
 absl::StatusOr<IndexMethod> RequireMethod(const std::string& name) {
-  const auto* const found = std::ranges::find(AccessMethods(), name, &AccessMethod::name);
-  if (found == AccessMethods().end()) return NotSupported("the index method " + name);
-  return found->method;
+  for (const AccessMethod& known : AccessMethods()) {
+    if (known.name == name) return known.method;
+  }
+  return NotSupported("the index method " + name);
 }
 
 absl::Status CheckMethodAllows(const Index& index) {

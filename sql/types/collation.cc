@@ -27,12 +27,12 @@ std::string VersionOfCollator(const UCollator* collator) {
 int32_t IcuLength(size_t size) { return static_cast<int32_t>(size); }
 
 // Calls an ICU function that returns the length of its result, again if `guess` was too small.
-template <typename Text, typename Write>
-Text WrittenByIcu(size_t guess, const Write& write) {
+template <typename Text, typename Fill>
+Text WrittenByIcu(size_t guess, const Fill& fill) {
   Text text(guess, {});
-  const auto length = static_cast<size_t>(write(text.data(), IcuLength(guess)));
+  const auto length = static_cast<size_t>(fill(text.data(), IcuLength(guess)));
   text.resize(length);
-  if (length > guess) write(text.data(), IcuLength(length));
+  if (length > guess) fill(text.data(), IcuLength(length));
   return text;
 }
 
