@@ -20,6 +20,7 @@ add_floor(
     routine_records.cc
     table.cc
     table_ids.cc
+    trigger_records.cc
     versioned_catalog.cc
     comments.cc extensions.cc
     change_announcer.cc

@@ -31,6 +31,16 @@ struct NameScope {
   // The session's temporary schema, for which "pg_temp" stands. It need not exist yet.
   std::string temporary_schema = {};
   DateOrder date_order = DateOrder::kMdy;
+  // In the function of a trigger with transition tables: their names, which may be empty, and the
+  // table whose columns they have.
+  struct Transition {
+    TableId table = {};
+    std::string old_table = {};
+    std::string new_table = {};
+
+    friend auto operator<=>(const Transition&, const Transition&) = default;
+  };
+  Transition transition = {};
   // The current user (rights.h). It is empty for the node itself, and until rights are enforced.
   std::string user = {};
 

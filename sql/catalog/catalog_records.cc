@@ -11,6 +11,7 @@
 #include "sql/catalog/definition_records.h"
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
+#include "sql/catalog/trigger_records.h"
 #include "sql/types/format.h"
 #include "sql/types/value_coding.h"
 
@@ -186,6 +187,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
   out->set_next_column(table.next_column.value());
   out->set_next_index(table.next_index.value());
   for (const ForeignKey& key : table.foreign_keys) Encode(key, out->add_foreign_keys());
+  for (const Trigger& trigger : table.triggers) EncodeTrigger(trigger, out->add_triggers());
   if (table.view) Encode(*table.view, out->mutable_view());
   if (table.sequence) Encode(*table.sequence, out->mutable_sequence());
   if (table.type.definition) AppendType(table.type, out->mutable_defined_type());
@@ -445,6 +447,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));
   }
   table.row_security = Decode(in.row_security());
+  for (const proto::Trigger& each : in.triggers()) table.triggers.push_back(DecodeTrigger(each));
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   return table;
 }

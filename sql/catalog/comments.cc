@@ -28,6 +28,10 @@ std::map<std::string, ObjectAddress> CommentableParts(const Object& object) {
     add_constraint(table->checks[i].name, OidOfCheck(*table, i));
   }
   for (const ForeignKey& key : table->foreign_keys) add_constraint(key.name, key.oid);
+  for (const Trigger& trigger : table->triggers) {
+    parts[CommentKey(CommentOn::kTrigger, trigger.name)] = {ObjectClass::kTrigger, trigger.oid};
+    if (trigger.constraint) add_constraint(trigger.name, trigger.oid);
+  }
   return parts;
 }
 
@@ -42,7 +46,10 @@ std::optional<std::string> CommentKeyOfPart(const CatalogObject& part, ObjectCla
   if (kind == ObjectClass::kRelation && part.index != nullptr) {
     return CommentKey(CommentOn::kIndex, part.index->name);
   }
+  if (kind == ObjectClass::kTrigger && part.trigger != nullptr)
+    return CommentKey(CommentOn::kTrigger, part.trigger->name);
   if (kind != ObjectClass::kConstraint) return std::nullopt;
+  if (part.trigger != nullptr) return CommentKey(CommentOn::kConstraint, part.trigger->name);
   if (part.index != nullptr) return CommentKey(CommentOn::kConstraint, part.index->name);
   if (part.check != nullptr) return CommentKey(CommentOn::kConstraint, part.check->name);
   if (part.foreign_key == nullptr) return std::nullopt;
@@ -134,6 +141,11 @@ std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const 
   }
   add({ObjectClass::kRole, kOwnerOid}, PlaceOfRoleComment(catalog, owner));
   return comments;
+}
+
+void MoveComment(CommentOn kind, const std::string& from, const std::string& to, Table* table) {
+  Comments::node_type comment = table->comments.extract(CommentKey(kind, from));
+  if (!comment.empty()) table->comments[CommentKey(kind, to)] = std::move(comment.mapped());
 }
 
 void DropOrphanedComments(Table* table) {

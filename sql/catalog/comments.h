@@ -20,6 +20,7 @@ enum class CommentOn : char {
   kColumn = 'a',
   kIndex = 'i',  // An index is known by its name, because TRUNCATE changes its id.
   kConstraint = 'c',
+  kTrigger = 'g',
   // Only databases have these.
   kBuiltInSchema = 's',
   kUserWithoutRole = 'r',
@@ -47,6 +48,8 @@ const std::string* FindComment(const Catalog& catalog, const ObjectAddress& addr
 // Returns the comments in the catalog's database, and those on databases and roles.
 std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const std::string& user);
 
+// Follows the renaming of a part.
+void MoveComment(CommentOn kind, const std::string& from, const std::string& to, Table* table);
 // Erases the comments on parts that the table no longer has.
 void DropOrphanedComments(Table* table);
 // Applies the differences between `before` and `after` to `comments`, except where that differs

@@ -78,6 +78,7 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
     add_beyond_block(table->indexes);
     add_beyond_block(table->checks);
     add_beyond_block(table->foreign_keys);
+    add_beyond_block(table->triggers);
     for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
   } else if (const Routine* const routine = object.As<Routine>()) {
     for (const ObjectId used : routine->UsedObjects()) lists.push_back(List::UsersOf(used));

@@ -97,6 +97,10 @@ std::vector<ObjectId> Table::UsedObjects() const {
   if (interleave_in) ids.insert(*interleave_in);
   if (sequence && sequence->owner_table) ids.insert(*sequence->owner_table);
   for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
+  for (const Trigger& trigger : triggers) {
+    if (trigger.function != ObjectId()) ids.insert(trigger.function);
+    if (trigger.from_table != TableId()) ids.insert(trigger.from_table);
+  }
   for (const Column& column : columns) {
     if (column.type.definition) ids.emplace(column.type.definition->oid);
     if (const ObjectId collation = CollationObjectOf(column.type); collation != ObjectId())

@@ -253,8 +253,16 @@ struct Table : Object, TableStorage {
 };
 
 // Calls visit(kind, name, definition) for each definition of a Table or a const Table. `name` is
-// that of the column, the check, the index or the policy.
-enum class DefinitionKind : uint8_t { kDefault, kGeneration, kCheck, kPredicate, kPolicy, kQuery };
+// that of the column, the check, the index, the trigger or the policy.
+enum class DefinitionKind : uint8_t {
+  kDefault,
+  kGeneration,
+  kCheck,
+  kPredicate,
+  kTrigger,
+  kPolicy,
+  kQuery
+};
 template <typename AnyTable, typename Visit>
 void ForEachDefinition(AnyTable& table, const Visit& visit) {
   const auto offer = [&](DefinitionKind kind, const std::string& name, auto& definition) {
@@ -266,6 +274,8 @@ void ForEachDefinition(AnyTable& table, const Visit& visit) {
   }
   for (auto& check : table.checks) offer(DefinitionKind::kCheck, check.name, check.condition);
   for (auto& index : table.indexes) offer(DefinitionKind::kPredicate, index.name, index.predicate);
+  for (auto& trigger : table.triggers)
+    offer(DefinitionKind::kTrigger, trigger.name, trigger.condition);
   for (auto& policy : table.row_security.policies) {
     offer(DefinitionKind::kPolicy, policy.name, policy.visible);
     offer(DefinitionKind::kPolicy, policy.name, policy.check);

@@ -17,6 +17,7 @@ enum class Deferral : uint8_t { kNotDeferrable, kInitiallyImmediate, kInitiallyD
 struct Trigger {
   enum class Timing : uint8_t { kAfter = 0, kBefore = 2, kInsteadOf = 64 };
   enum Event : uint8_t { kInsert = 4, kDelete = 8, kUpdate = 16, kTruncate = 32 };
+  static constexpr Event kEvents[] = {kInsert, kDelete, kUpdate, kTruncate};
   // The values of session_replication_role under which it fires.
   enum class Enabled : uint8_t { kOrigin, kNever, kReplica, kAlways };
 
@@ -46,6 +47,7 @@ struct Trigger {
   TableId from_table = {};  // Its FROM clause, or 0.
 
   bool Has(Event event) const { return (events & event) != 0; }
+  bool has_transition_table() const { return !old_table.empty() || !new_table.empty(); }
   bool IsEnabled(bool replica) const {
     return enabled == Enabled::kAlways ||
            enabled == (replica ? Enabled::kReplica : Enabled::kOrigin);

@@ -5,6 +5,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -20,10 +21,11 @@ Task<absl::Status> ApplyConstraintModes(Frame* frame, ResultSink*) {
   PendingChecks none;
   const bool writable = transaction != nullptr && !transaction->is_snapshot();
   if (writable) transaction->Begin();
-  const CheckContext context{
-      .rows = transaction, .catalog = &frame->catalog(), .format = &frame->format()};
   PendingChecks* const checks = writable ? transaction->pending_checks() : &none;
   CO_RETURN_IF_ERROR(checks->Set(frame->catalog(), frame->node<syntax::SetConstraints>()));
+  if (writable) CO_RETURN_IF_ERROR(co_await FireDeferredTriggers(frame, /*all=*/false));
+  const CheckContext context{
+      .rows = transaction, .catalog = &frame->catalog(), .format = &frame->format()};
   co_return co_await checks->Run(context, /*all=*/false);
 }
 

@@ -25,6 +25,7 @@ add_floor(
     split_points.cc
     storage_hints.cc
     table_placement.cc
+    triggers.cc
     definitions.cc
     user_types.cc
     views.cc

@@ -98,10 +98,12 @@ absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const 
   for (const Dependent& dependent :
        DependentsOf(editor, {Part::Kind::kColumn, table.id, column.name})) {
     if (dependent.automatic) continue;
-    const bool view = dependent.part.kind == Part::Kind::kObject;
+    const char* use = "by a generated column";
+    if (dependent.part.kind == Part::Kind::kObject) use = "by a view or rule";
+    if (dependent.part.kind == Part::Kind::kTrigger) use = "in a trigger definition";
+    if (dependent.part.kind == Part::Kind::kPolicy) use = "in a policy definition";
     return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
-                     .message = absl::StrCat("cannot alter type of a column used by a ",
-                                             view ? "view or rule" : "generated column"),
+                     .message = absl::StrCat("cannot alter type of a column used ", use),
                      .detail = absl::StrCat(Describe(editor, dependent.part), " depends on column ",
                                             Quoted(column.name))});
   }

@@ -34,6 +34,9 @@ absl::Status Apply(const syntax::RenameRole& written, Editor* editor);
 absl::Status Apply(const syntax::DropRole& written, Editor* editor);
 absl::Status Apply(const syntax::Comment& written, Editor* editor);
 absl::Status Apply(const syntax::Drop& written, Editor* editor);
+absl::Status Apply(const syntax::CreateTrigger& written, Editor* editor);
+absl::Status Apply(const syntax::RenameTrigger& written, Editor* editor);
+absl::Status Apply(const syntax::DropTrigger& written, Editor* editor);
 absl::Status Apply(const syntax::Truncate& written, Editor* editor);
 absl::Status Apply(const syntax::Refresh& written, Editor* editor);
 
@@ -55,7 +58,6 @@ absl::Status Apply(const AlterTable::AddConstraint& action, Table* table, Editor
 absl::Status Apply(const AlterTable::DropConstraint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::ValidateConstraint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AlterConstraint& action, Table* table, Editor* editor);
-absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor);
 
 // --- Actions on names and owners (renames.cc) ---
 
@@ -73,6 +75,7 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
 // --- Actions for one kind of object ---
 
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor);

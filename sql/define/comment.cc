@@ -8,6 +8,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
+#include "sql/define/triggers.h"
 #include "sql/expression/functions/object_lookup.h"
 
 namespace sql::define {
@@ -51,6 +52,10 @@ absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& commen
   if (comment.kind == Kind::kColumn && found.index == nullptr) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, comment.name));
     return PlaceOfComment(table, table.database, CommentKey(table.columns[column].id));
+  }
+  if (comment.kind == Kind::kTrigger) {
+    RETURN_IF_ERROR(RequireTrigger(table, comment.name));
+    return CommentPlace{table.id, CommentKey(CommentOn::kTrigger, comment.name)};
   }
   RETURN_IF_ERROR(CheckKind(found, kind));
   if (found.index != nullptr) {

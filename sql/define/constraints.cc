@@ -203,6 +203,16 @@ absl::Status Apply(const AlterTable::AddConstraint& action, Table* table, Editor
 absl::Status Apply(const AlterTable::DropConstraint& action, Table* table, Editor* editor) {
   const absl::Status exists = RequireConstraint(*table, action.name);
   if (!exists.ok()) return editor->SkipIf(action.if_exists, exists);
+  if (const Trigger* const trigger = table->FindTrigger(action.name);
+      trigger && trigger->constraint) {
+    const std::string owner = Describe(*editor, {Part::Kind::kTrigger, table->id, action.name});
+    return SqlError(
+        {.sqlstate = sqlstate::kDependentObjects,
+         .message = absl::StrCat("cannot drop ",
+                                 Describe(*editor, {Part::Kind::kCheck, table->id, action.name}),
+                                 " because ", owner, " requires it"),
+         .hint = absl::StrCat("You can drop ", owner, " instead.")});
+  }
   Part part{Part::Kind::kIndex, table->id, action.name};
   if (FindNamed(&table->checks, action.name) != nullptr) part.kind = Part::Kind::kCheck;
   if (FindNamed(&table->foreign_keys, action.name) != nullptr) part.kind = Part::Kind::kForeignKey;
@@ -230,22 +240,6 @@ absl::Status Apply(const AlterTable::AlterConstraint& action, Table* table, Edit
                  " is not a foreign key constraint");
   }
   key->deferral = DeferralOf(action.timing);
-  return absl::OkStatus();
-}
-
-absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor) {
-  if (!action.all) return absl::OkStatus();
-  for (ForeignKey& key : table->foreign_keys) key.referencing_side_enabled = action.enabled;
-  const auto references_table = [table](const ForeignKey& key) {
-    return key.referenced_table == table->id;
-  };
-  for (const Table* other : editor->UsersOf(table->id)) {
-    if (std::ranges::none_of(other->foreign_keys, references_table)) continue;
-    Table* const child = editor->Edit(other->id);
-    for (ForeignKey& key : child->foreign_keys) {
-      if (references_table(key)) key.referenced_side_enabled = action.enabled;
-    }
-  }
   return absl::OkStatus();
 }
 

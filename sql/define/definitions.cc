@@ -40,6 +40,7 @@ std::vector<PlacedDefinition> DefinitionsOf(const Table& table) {
 absl::StatusOr<std::string> TextForLevel1(const Table& table, const PlacedDefinition& placed,
                                           Editor* editor) {
   const auto& [kind, name, definition] = placed;
+  if (kind == DefinitionKind::kTrigger) return "";  // CREATE TRIGGER has noted it.
   const Catalog& catalog = editor->catalog();
   ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(catalog, *definition));
   std::string text = PortableText(catalog, &table, tree);

@@ -56,7 +56,8 @@ void AddUsingParts(const Table& user, ObjectId object,
         const Part part = PartOf(user, kind, name);
         // The checks and indexes of a table go with its columns.
         found->push_back({part, user.id == object && part.kind != Part::Kind::kColumn &&
-                                    part.kind != Part::Kind::kPolicy});
+                                    part.kind != Part::Kind::kPolicy &&
+                                    part.kind != Part::Kind::kTrigger});
       });
 }
 
@@ -76,6 +77,11 @@ void AddObjectDependents(const Table& object, const Table& other, std::vector<De
     if (!column.type.definition || column.type.definition->oid != OidOf(object)) continue;
     found->push_back({DroppablePart(other, {Part::Kind::kColumn, other.id, column.name})});
   }
+  for (const Trigger& trigger : other.triggers) {
+    if (trigger.function != object.id && trigger.from_table != object.id) continue;
+    found->push_back(
+        {{Part::Kind::kTrigger, other.id, trigger.name}, trigger.from_table == object.id});
+  }
   AddUsingParts(other, object.id, AnyUse, found);
 }
 
@@ -91,6 +97,10 @@ std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table
   for (const ForeignKey& key : table.foreign_keys) {
     if (std::ranges::count(key.columns, column.id) == 0) continue;
     found.push_back({{Part::Kind::kForeignKey, table.id, key.name}, true});
+  }
+  for (const Trigger& trigger : table.triggers) {
+    if (std::ranges::count(trigger.columns, column.id) > 0)
+      found.push_back({{Part::Kind::kTrigger, table.id, trigger.name}});
   }
   const auto reads = [&column](const Dependency& use) {
     return std::ranges::count(use.columns, column.id) > 0;
@@ -167,6 +177,8 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
       return {Part::Kind::kCheck, table.id, name};
     case DefinitionKind::kPredicate:
       return {Part::Kind::kIndex, table.id, name};
+    case DefinitionKind::kTrigger:
+      return {Part::Kind::kTrigger, table.id, name};
     case DefinitionKind::kPolicy:
       return {Part::Kind::kPolicy, table.id, name};
     case DefinitionKind::kQuery:
@@ -206,6 +218,8 @@ std::string Describe(const Editor& editor, const Part& part) {
   switch (part.kind) {
     case Part::Kind::kObject:
       return whole;
+    case Part::Kind::kTrigger:
+      return absl::StrCat("trigger ", part.name, " on ", whole);
     case Part::Kind::kPolicy:
       return absl::StrCat("policy ", part.name, " on ", whole);
     case Part::Kind::kColumn:

@@ -18,7 +18,16 @@ namespace define {
 // An object, or a part of one that can be dropped on its own.
 struct Part {
   // In the order of removal: an index goes before its columns.
-  enum class Kind : uint8_t { kPolicy, kForeignKey, kCheck, kDefault, kIndex, kColumn, kObject };
+  enum class Kind : uint8_t {
+    kPolicy,
+    kForeignKey,
+    kTrigger,
+    kCheck,
+    kDefault,
+    kIndex,
+    kColumn,
+    kObject
+  };
 
   Kind kind;
   TableId object;

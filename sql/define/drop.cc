@@ -105,6 +105,9 @@ absl::Status ErasePart(const Part& part, Editor* editor) {
     case Part::Kind::kPolicy:
       std::erase_if(table->row_security.policies, named);
       break;
+    case Part::Kind::kTrigger:
+      std::erase_if(table->triggers, named);
+      break;
     case Part::Kind::kCheck:
       std::erase_if(table->checks, named);
       break;
@@ -242,6 +245,7 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
       Restart(*editor, owned->sequence->start, &*editor->Edit(owned->id)->sequence);
     }
   }
+  editor->result().truncated = std::move(tables);
   return absl::OkStatus();
 }
 

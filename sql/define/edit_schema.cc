@@ -30,6 +30,7 @@ absl::Status AssignOids(const EditContext& context, Table* object) {
   for (Index& index : object->indexes) oids.push_back(&index.oid);
   for (Check& check : object->checks) oids.push_back(&check.oid);
   for (ForeignKey& key : object->foreign_keys) oids.push_back(&key.oid);
+  for (Trigger& trigger : object->triggers) oids.push_back(&trigger.oid);
   std::set<uint32_t> used;
   for (const uint32_t* oid : oids) used.insert(*oid);
   const uint32_t block = OidOfArrayType(*object);

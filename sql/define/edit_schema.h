@@ -58,6 +58,7 @@ struct SchemaEdit {
   // Objects of which only the comments change. They keep their revisions.
   CatalogChanges annotations = {};
   std::vector<RowWork> row_work = {};
+  std::vector<TableId> truncated = {};  // The tables of TRUNCATE, in the order of their triggers.
 
   // Fills an empty table or materialized view from a query.
   struct Population {

@@ -219,7 +219,8 @@ absl::StatusOr<Table*> CreateRelation(const syntax::Name& name, const NewRelatio
 
 bool HasConstraint(const Table& table, const std::string& name) {
   const Index* const index = table.FindIndex(name);
-  return (index != nullptr && index->constraint) ||
+  const Trigger* const trigger = table.FindTrigger(name);
+  return (index != nullptr && index->constraint) || (trigger != nullptr && trigger->constraint) ||
          std::ranges::count(table.checks, name, &Check::name) > 0 ||
          std::ranges::count(table.foreign_keys, name, &ForeignKey::name) > 0;
 }

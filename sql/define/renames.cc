@@ -12,6 +12,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/sequences.h"
+#include "sql/define/triggers.h"
 
 namespace sql::define {
 namespace {
@@ -34,11 +35,6 @@ absl::Status MoveIfFree(const std::string& schema, const std::string& name, Tabl
     index.name = MakeName(*editor, *object, {}, object->columns[index.columns[0].column].name);
   }
   return absl::OkStatus();
-}
-
-void MoveComment(CommentOn kind, const std::string& from, const std::string& to, Table* table) {
-  Comments::node_type comment = table->comments.extract(CommentKey(kind, from));
-  if (!comment.empty()) table->comments[CommentKey(kind, to)] = std::move(comment.mapped());
 }
 
 template <typename T>
@@ -117,6 +113,9 @@ absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Edi
                  NameOf(KindOf(*table)), " ", Quoted(table->name), " does not exist");
   }
   RETURN_IF_ERROR(CheckConstraintNameFree(*table, action.to));
+  if (const Trigger* const trigger = table->FindTrigger(action.from);
+      trigger && trigger->constraint)
+    return RenameTriggerOf(action.from, action.to, table);
   if (!RenameIn(&table->checks, action.from, action.to) &&
       !RenameIn(&table->foreign_keys, action.from, action.to)) {
     return RenameIndex(action.from, action.to, table, editor);

@@ -25,6 +25,7 @@ namespace sql {
 
 class ArrayCache;  // Defined in array_search.h.
 class Catalog;
+struct Table;
 struct Trigger;
 struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
 struct ViewRequest;  // Defined in sql/plan/system_view.h.
@@ -63,6 +64,10 @@ class SessionFacts {
   virtual runtime::Task<absl::StatusOr<Datum>> Fire(const TriggerCall* call) const;
   // The number of triggers inside which the statement runs.
   virtual int trigger_depth() const { return 0; }
+  // Call these around a referential action. In PostgreSQL, that is a trigger which runs as the
+  // owner of the table that it changes.
+  virtual void BeginAction(const Table& /*child*/) const {}
+  virtual void EndAction() const {}
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }
 

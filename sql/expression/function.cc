@@ -65,6 +65,8 @@ bool IsOperatorName(absl::string_view name) {
 }
 
 void SetResult(absl::string_view written, TypeId element, Function* function) {
+  function->returns_trigger = written == "trigger";
+  if (function->returns_trigger) written = "record";
   function->returns_set = absl::ConsumePrefix(&written, "setof ");
   std::vector<RecordField> columns;
   for (const absl::string_view column : absl::StrSplit(written, ", ")) {

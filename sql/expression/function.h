@@ -195,7 +195,8 @@ struct Function {
   bool polymorphic = false;
   // A plain or waiting body of a set-returning function returns all rows as one array.
   bool returns_set = false;
-  std::string column = {};                 // The name of its only result column, if not `name`.
+  bool returns_trigger = false;  // A built-in function for triggers. `result` is `record`.
+  std::string column = {};       // The name of its only result column, if not `name`.
   std::vector<Parameter> parameters = {};  // Empty unless the arguments have names.
   absl::string_view schema = "pg_catalog";
   absl::string_view extension = {};  // If set, it is in the schema of that extension instead.

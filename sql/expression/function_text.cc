@@ -88,7 +88,8 @@ absl::StatusOr<int64_t> FindFunctionOid(const FunctionLibrary& library, absl::st
 }
 
 int64_t DeclaredTypeOid(const Function& function, const Type& type) {
-  constexpr int64_t kAny = 2276, kAnyArray = 2277, kAnyElement = 2283;
+  constexpr int64_t kAny = 2276, kAnyArray = 2277, kAnyElement = 2283, kTrigger = 2279;
+  if (function.returns_trigger) return kTrigger;
   if (type.id != TypeId::kUnknown) return OidOf(type);
   return !function.polymorphic ? kAny : type.array ? kAnyArray : kAnyElement;
 }
@@ -102,6 +103,7 @@ std::string ArgumentsText(const Function& function) {
 }
 
 std::string ResultText(const Function& function) {
+  if (function.returns_trigger) return "trigger";
   return absl::StrCat(function.returns_set ? "SETOF " : "", Declared(function, function.result));
 }
 

@@ -12,6 +12,7 @@ add_floor(
     session_sequences.cc
     session_state.cc
     transact.cc
+    trigger_calls.cc
     results/held_results.cc
     results/traced_results.cc
     settings/exact_time.cc

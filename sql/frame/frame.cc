@@ -11,6 +11,7 @@
 #include "sql/frame/loop_access.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/trigger_calls.h"
 
 namespace sql {
 
@@ -31,7 +32,9 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       statement_(statement),
       transaction_(transaction),
       notices_(parent->notices_),
-      trigger_(parent->trigger()) {}
+      trigger_(parent->trigger()),
+      trigger_depth_(parent->trigger_depth_),
+      suppresses_triggers_(parent->suppresses_triggers_) {}
 
 absl::Status Frame::CheckWritable(absl::string_view command) const {
   const bool read_only = transaction_ != nullptr ? transaction_->read_only() : session_.read_only();
@@ -71,7 +74,13 @@ const std::shared_ptr<const Catalog>& Frame::stored_catalog() const {
 const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
   const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
   session_.scope.set_date_order(settings().effects().date_order);
-  return session_.scope.Apply(stored_catalog(), settings().effects().search_path, user());
+  const std::shared_ptr<const Catalog>& visible =
+      session_.scope.Apply(stored_catalog(), settings().effects().search_path, user());
+  if (trigger_ == nullptr || !trigger_->trigger->has_transition_table()) return visible;
+  NameScope scope = visible->scope();
+  scope.transition = {trigger_->table->id, trigger_->trigger->old_table,
+                      trigger_->trigger->new_table};
+  return visible->WithScope(scope);
 }
 
 void Frame::ActAsOwnerOf(const Object& object) {
@@ -117,6 +126,24 @@ runtime::Task<absl::StatusOr<Datum>> Frame::Call(const Function* function, Row a
   return StayOnLoop(function->routine != nullptr
                         ? RunRoutine(frame, {function, std::move(arguments)})
                         : CallInFrame(frame, function, std::move(arguments)));
+}
+
+runtime::Task<absl::StatusOr<Datum>> Frame::Fire(const TriggerCall* call) const {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(CallTrigger(const_cast<Frame*>(this), call));
+}
+
+void Frame::BeginAction(const Table& child) const {
+  const runtime::OnLoop on_loop;
+  auto* const frame = const_cast<Frame*>(this);
+  frame->ActAsOwnerOf(child);
+  ++frame->trigger_depth_;
+}
+
+void Frame::EndAction() const {
+  auto* const frame = const_cast<Frame*>(this);
+  frame->acting_user_ = parent_->acting_user_;
+  --frame->trigger_depth_;
 }
 
 runtime::Task<absl::StatusOr<std::vector<Row>>> Frame::ReadView(const ViewRequest* request) const {

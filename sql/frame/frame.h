@@ -80,10 +80,20 @@ class Frame final : public SessionFacts {
   const std::shared_ptr<const Catalog>& visible_catalog() const;
   // Whether a query that this frame runs inside uses the table.
   bool IsUsedByCaller(TableId table) const;
+  // Makes this the frame of a query, whose plan must outlive it.
+  void set_plan(const PlannedStatement* plan) { plan_ = plan; }
 
   // The call of the trigger whose function runs in this frame. It is null for a function that a
   // query calls, also inside a trigger.
   const TriggerCall* trigger() const { return plan_ == nullptr ? trigger_ : nullptr; }
+  void EnterTrigger(const TriggerCall* call) {
+    trigger_ = call;
+    ++trigger_depth_;
+  }
+  // For a definition that would outlive them.
+  void HideTransitionTables() { trigger_ = nullptr; }
+  // No trigger fires for this frame and those that start above it.
+  void SuppressTriggers() { suppresses_triggers_ = true; }
 
   // Makes the owner of `object` the current user of this frame and of those that start above it, as
   // for SECURITY DEFINER. The frame must have a catalog.
@@ -117,6 +127,13 @@ class Frame final : public SessionFacts {
   runtime::Task<absl::StatusOr<Datum>> Call(const Function* function, Row arguments) const override;
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
       const ViewRequest* request) const override;
+  bool Fires(const Trigger& trigger) const override {
+    return !suppresses_triggers_ && trigger.IsEnabled(settings().effects().replica);
+  }
+  runtime::Task<absl::StatusOr<Datum>> Fire(const TriggerCall* call) const override;
+  int trigger_depth() const override { return trigger_depth_; }
+  void BeginAction(const Table& child) const override;
+  void EndAction() const override;
   bool ignores_foreign_keys() const override { return settings().effects().replica; }
   const SettingWriter* setting_writer() const override { return &session_.setting_writer; }
 
@@ -141,6 +158,8 @@ class Frame final : public SessionFacts {
   std::vector<ErrorReport>* notices_;
   // In the frame of a QueryRun, the call whose transition tables the query can name.
   const TriggerCall* trigger_ = nullptr;
+  int trigger_depth_ = 0;
+  bool suppresses_triggers_ = false;
 };
 
 }  // namespace sql

@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
@@ -135,7 +136,11 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
                      query->Plan(frame_.visible_catalog(), &frame_.session().database.sizes(),
                                  transaction_.isolation()));
   }
-  frame_.plan_ = plan_.get();
+  frame_.set_plan(plan_.get());
+  if (!plan_->transition_tables.empty()) {
+    transition_tables_ = frame_.trigger_->transition_tables;
+    context_.transition_tables = transition_tables_.lock().get();
+  }
   // A type may have been altered since the parameters were read.
   return UpdateValues(plan_->parameters, &context_.parameters);
 }
@@ -148,10 +153,16 @@ void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
   // The caller's catalog may lack the roles.
   if (!(plan_->traits & (kReadsRoles | kReadsOwners))) frame_.catalog_ = caller->stored_catalog();
   frame_.notices_ = caller->notices_;
+  frame_.trigger_ = nullptr;
+  frame_.trigger_depth_ = caller->trigger_depth_;
 }
 
 runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   started_ = true;
+  if (context_.transition_tables != nullptr && transition_tables_.expired()) {
+    co_return SqlError(sqlstate::kNotInPrerequisiteState,
+                       "the cursor reads a transition table of a statement that has ended");
+  }
   if (const auto& compute_time = frame_.session().database.options().compute_time) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
   }

@@ -73,6 +73,7 @@ class QueryRun {
   runtime::Timestamp snapshot_ = runtime::Timestamp::Min();
   LoopRows rows_{&transaction_, &frame_.read_point_};
   LoopRows newest_rows_{&transaction_, /*read_point=*/nullptr};
+  std::weak_ptr<const TransitionTables> transition_tables_;
   MemoryBudget memory_;
   ExecutionContext context_;
   std::vector<StepFigures> figures_;

@@ -6,6 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/frame/results/held_results.h"
+#include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -19,6 +20,10 @@ constexpr char kUnnamedSavepoint[] = "";  // No client can use this name.
 Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   SessionState& session = frame->session();
   SqlTransaction& transaction = *frame->transaction();
+  if (transaction.pending_checks()->has_triggers()) {
+    absl::Status fired = co_await FireDeferredTriggers(frame, /*all=*/true);
+    if (!fired.ok()) co_return co_await transaction.Reconsider(std::move(fired));
+  }
   if (!session.scope.temporary_schema().empty()) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }

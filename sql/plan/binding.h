@@ -88,6 +88,8 @@ class Binding {
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
+  // See PlannedStatement::transition_tables.
+  std::vector<std::pair<size_t, bool>>& transition_tables() { return transition_tables_; }
 
   // Plan steps and variables are numbered across all queries of the statement.
   size_t AddStep() { return steps_++; }
@@ -157,6 +159,7 @@ class Binding {
   Resolution* resolution_ = nullptr;
   bool reads_old_text_ = false;
   size_t working_tables_ = 0;
+  std::vector<std::pair<size_t, bool>> transition_tables_;
   size_t steps_ = 0;
   size_t variables_ = 0;
   std::vector<InlineSubquery> inline_subqueries_;

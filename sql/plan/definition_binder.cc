@@ -54,6 +54,31 @@ absl::StatusOr<ExpressionPtr> BindOnColumns(Binding* binding, const syntax::Expr
                                   CastContext::kAssignment, written.position);
 }
 
+absl::StatusOr<ExpressionPtr> BindOnOldAndNew(Binding* binding, const syntax::Expression& written,
+                                              const Table& table) {
+  // A scope points into the names.
+  static const auto* const kNames = new std::vector<syntax::TableName>{
+      {.name = {}, .alias = "old"}, {.name = {}, .alias = "new"}};
+  Scope scope;
+  for (const uint32_t range : {Trigger::kOldRange, Trigger::kNewRange}) {
+    RETURN_IF_ERROR(AddTableTo(&scope, (*kNames)[range - 1], table, binding->AddTable(table), -1));
+    scope.SetRange(range);
+  }
+  Found found;
+  const Clause clause{
+      .name = "trigger WHEN conditions", .condition_name = "WHEN", .subqueries = false};
+  return Guarded(
+      [&] { return ExpressionBinder(binding, &scope, clause, &found).BindCondition(written); });
+}
+
+struct ColumnKeyCollector final : syntax::TreeVisitor {
+  void Visit(syntax::ExpressionPtr* expression) override {
+    if (const auto* const key = std::get_if<syntax::ColumnKey>(&(*expression)->node))
+      keys.push_back(*key);
+  }
+  std::vector<syntax::ColumnKey> keys;
+};
+
 struct WholeRowFinder final : syntax::TreeVisitor {
   void Visit(syntax::ExpressionPtr* expression) override {
     const auto* const key = std::get_if<syntax::ColumnKey>(&(*expression)->node);
@@ -145,6 +170,34 @@ absl::StatusOr<ExpressionPtr> BindDomainCondition(const Catalog& catalog,
       .BindCondition(*tree.expression);
 }
 
+absl::StatusOr<ResolvedCondition> ResolveTriggerCondition(const DefinitionSource& source,
+                                                          const std::string& text,
+                                                          const Table& table) {
+  ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(*source.catalog, {.text = text}));
+  Resolution resolution(&tree);
+  Binding binding(*source.catalog, {});
+  binding.set_resolution(&resolution);
+  RETURN_IF_ERROR(BindOnOldAndNew(&binding, *tree.expression, table).status());
+  binding.set_resolution(nullptr);
+  ASSIGN_OR_RETURN(Definition definition, resolution.Apply(source, nullptr, &binding));
+  ColumnKeyCollector read;
+  syntax::Walk(&tree, &read);
+  for (const syntax::ColumnKey& key : read.keys) {
+    if (key.column != syntax::ColumnKey::kWholeRow)
+      definition.uses.push_back({table.id, {ColumnId(key.column)}});
+  }
+  return ResolvedCondition{StoreTree(*source.catalog, &tree, nullptr, definition.uses),
+                           std::move(read.keys)};
+}
+
+absl::StatusOr<ExpressionPtr> BindTriggerCondition(const Catalog& catalog, const Table& table,
+                                                   const Trigger& trigger) {
+  ASSIGN_OR_RETURN(const syntax::Tree tree, OpenExpression(catalog, trigger.condition));
+  Binding binding(catalog, {});
+  ASSIGN_OR_RETURN(const ExpressionPtr bound, BindOnOldAndNew(&binding, *tree.expression, table));
+  return Fold(bound);
+}
+
 const Definition& DefaultFor(const Catalog& catalog, const Column& column) {
   if (!column.default_value.empty() || !IsDomain(column.type)) return column.default_value;
   const Table* const domain = catalog.FindTable(TableId(column.type.definition->oid));
@@ -152,6 +205,8 @@ const Definition& DefaultFor(const Catalog& catalog, const Column& column) {
 }
 
 ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::string& name) {
+  if (kind == DefinitionKind::kTrigger)
+    return {.table = &table, .type = kBooleanType, .old_and_new = true};
   if (kind != DefinitionKind::kDefault && kind != DefinitionKind::kGeneration)
     return {&table, kBooleanType};
   return {kind == DefinitionKind::kDefault ? nullptr : &table,
@@ -176,6 +231,7 @@ absl::StatusOr<Definition> ResolveRecordedText(const Catalog& catalog, const Tab
 absl::Status BindDefinition(Binding* binding, const syntax::Tree& tree,
                             const ExpressionPlace& place) {
   if (tree.query != nullptr) return BindWholeQuery(binding, *tree.query).status();
+  if (place.old_and_new) return BindOnOldAndNew(binding, *tree.expression, *place.table).status();
   return BindOnColumns(binding, *tree.expression, place.table, place.type).status();
 }
 

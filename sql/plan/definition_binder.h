@@ -51,6 +51,16 @@ absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog,
 absl::StatusOr<ExpressionPtr> BindDomainCondition(const Catalog& catalog,
                                                   const Definition& condition,
                                                   const ExpressionPtr& value);
+// The WHEN clause of a trigger of `table`. Bound, it reads the old row followed by the new one.
+struct ResolvedCondition {
+  Definition definition;
+  std::vector<syntax::ColumnKey> columns;  // What it reads of OLD and NEW.
+};
+absl::StatusOr<ResolvedCondition> ResolveTriggerCondition(const DefinitionSource& source,
+                                                          const std::string& text,
+                                                          const Table& table);
+absl::StatusOr<ExpressionPtr> BindTriggerCondition(const Catalog& catalog, const Table& table,
+                                                   const Trigger& trigger);
 // Returns the column's default, or else that of its domain. It is empty if there is neither.
 const Definition& DefaultFor(const Catalog& catalog, const Column& column);
 
@@ -58,6 +68,7 @@ const Definition& DefaultFor(const Catalog& catalog, const Column& column);
 struct ExpressionPlace {
   const Table* table = nullptr;
   Type type;
+  bool old_and_new = false;  // It is the WHEN clause of a trigger.
 };
 ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::string& name);
 // Binds a query, or an expression in its place, only to check it.

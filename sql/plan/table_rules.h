@@ -52,7 +52,7 @@ struct TableRules {
   std::vector<IndexRules> indexes = {};        // Parallel to Table::indexes.
   std::vector<BoundReference> parents = {};    // The table's own foreign keys.
   std::vector<BoundReference> children = {};   // The foreign keys that reference the table.
-  std::vector<BoundTrigger> triggers = {};     // Parallel to Table::triggers.
+  std::vector<BoundTrigger> triggers = {};     // All but the disabled ones.
   Type row_type = {};                          // Set if there are triggers.
   // The events for which the table has an AFTER row trigger, or an action that can reach a trigger.
   unsigned ordered_events = 0;

@@ -19,12 +19,14 @@ std::string WithLineBreaks(const std::string& marked) {
   return text;
 }
 
-void ExposeOwnColumns(const Table& owner, print::Printer* printer) {
-  printer->columns[{syntax::kOwnRange, syntax::ColumnKey::kWholeRow}] = {
-      QuoteIdentifier(owner.name), "", printer->level};
+// An empty `name` leaves the columns unqualified.
+void ExposeOwnColumns(const Table& owner, uint32_t range, const std::string& name,
+                      print::Printer* printer) {
+  printer->columns[{range, syntax::ColumnKey::kWholeRow}] = {
+      name.empty() ? QuoteIdentifier(owner.name) : name, "", printer->level};
   for (const Column& column : owner.columns) {
-    printer->columns[{syntax::kOwnRange, column.id.value()}] = {
-        "", owner.kind == Table::Kind::kDomain ? "VALUE" : QuoteIdentifier(column.name),
+    printer->columns[{range, column.id.value()}] = {
+        name, owner.kind == Table::Kind::kDomain ? "VALUE" : QuoteIdentifier(column.name),
         printer->level};
   }
 }
@@ -36,7 +38,12 @@ std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
   print::Printer printer{.options = options, .level = &outermost};
   if (tree.query != nullptr)
     return WithLineBreaks(print::PrintQuery(&printer, *tree.query, {.view = options.owner}));
-  if (options.owner != nullptr) ExposeOwnColumns(*options.owner, &printer);
+  if (options.old_and_new) {
+    ExposeOwnColumns(*options.owner, Trigger::kOldRange, "old", &printer);
+    ExposeOwnColumns(*options.owner, Trigger::kNewRange, "new", &printer);
+  } else if (options.owner != nullptr) {
+    ExposeOwnColumns(*options.owner, syntax::kOwnRange, "", &printer);
+  }
   print::Piece piece = print::Print(&printer, *tree.expression);
   const Type* const target = options.assigned_to;
   if (target != nullptr && !IsDomain(*target) && *target != piece.type) piece.converted = *target;

@@ -18,6 +18,7 @@ struct PrintOptions {
   // The table or domain whose columns an expression reads, or the view that names a query's
   // outputs. May be null.
   const Table* owner = nullptr;
+  bool old_and_new = false;  // The expression is the WHEN clause of one of the owner's triggers.
   FormatOptions format = {};
   // Omits the parentheses that precedence makes redundant.
   bool pretty = false;

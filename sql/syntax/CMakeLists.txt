@@ -10,6 +10,7 @@ add_floor(
     convert_session.cc
     convert_statement.cc
     convert_table.cc
+    convert_trigger.cc
     expression.cc
     nesting.cc
     parse.cc

@@ -97,6 +97,7 @@ absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command,
 
 absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& command, int position,
                                             Conversion* conversion) {
+  if (auto triggers = ToSetTriggers(command)) return *std::move(triggers);
   switch (command.subtype) {
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
       return ToAddColumn(command, conversion);
@@ -139,14 +140,6 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
       return AlterTable::AlterConstraint{written.conname,
                                          {written.deferrable != 0, written.initdeferred != 0}};
     }
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigAll:
-      return AlterTable::SetTriggers{.enabled = true};
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigAll:
-      return AlterTable::SetTriggers{.enabled = false};
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigUser:
-      return AlterTable::SetTriggers{.enabled = true, .all = false};
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigUser:
-      return AlterTable::SetTriggers{.enabled = false, .all = false};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
       return AlterTable::SetOwner{ToRoleName(command.newowner)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:

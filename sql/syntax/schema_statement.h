@@ -12,6 +12,7 @@
 
 #include "sql/syntax/role_statement.h"
 #include "sql/syntax/statement.h"
+#include "sql/syntax/trigger_statement.h"
 
 namespace sql::syntax {
 
@@ -274,10 +275,12 @@ struct AlterTable {
     std::string name;
     Deferrability timing;
   };
-  // ENABLE or DISABLE TRIGGER. The only triggers are those that PostgreSQL has for foreign keys.
+  // ENABLE or DISABLE TRIGGER.
   struct SetTriggers {
-    bool enabled = true;
-    bool all = true;  // False for TRIGGER USER, which leaves foreign keys alone.
+    enum class Mode : uint8_t { kEnable, kDisable, kReplica, kAlways };  // As in Trigger::Enabled.
+    Mode mode = Mode::kEnable;
+    std::string name = {};  // Empty for ALL and USER.
+    bool all = false;       // It includes the foreign keys, for which PostgreSQL has triggers.
   };
   struct RenameConstraint {
     std::string from;
@@ -403,6 +406,7 @@ struct Comment {
     kType,
     kDomain,
     kDomainConstraint,
+    kTrigger,
     kExtension,
     kCollation,
   };
@@ -413,11 +417,11 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node =
-      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
-                   CreateView, CreateSequence, CreateEnum, CreateComposite, CreateDomain,
-                   CreateSchema, CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
-                   AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
+  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
+                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
+                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
+                            CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
+                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
   Node node;
 };
 

@@ -12,6 +12,7 @@ FunctionEntries AdvisoryLockFunctions();
 FunctionEntries LargeObjectFunctions();
 FunctionEntries SizeFunctions();
 FunctionEntries BackendFunctions();
+FunctionEntries TriggerFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();

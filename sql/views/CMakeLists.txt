@@ -8,6 +8,7 @@ add_floor(
     catalog_builtins.cc
     catalog_rows.cc
     empty_views.cc
+    trigger_views.cc
     type_views.cc
     updatable.cc
     view_rows.cc

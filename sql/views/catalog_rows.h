@@ -20,6 +20,7 @@ SystemViews RelationViews();    // pg_class and other views of tables.
 SystemViews TypeViews();        // pg_type, pg_proc and related views.
 SystemViews ServerViews();      // Schemas, databases, tablespaces.
 SystemViews ConstraintViews();  // pg_constraint and its standard counterparts.
+SystemViews TriggerViews();
 SystemViews DependencyViews();  // pg_depend.
 SystemViews StatisticsViews();  // pg_stat_user_tables and its relatives.
 SystemViews InformationSchema();

@@ -106,7 +106,7 @@ const char* ConstraintTypeName(char type) {
 
 void FillTableConstraints(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
-    if (!listed.object.table->is_relation() || listed.type == 'x') continue;
+    if (!listed.object.table->is_relation() || listed.type == 'x' || listed.type == 't') continue;
     AddWithTable(session, listed, *listed.object.table, rows);
     rows->Amend(
         {{"constraint_type", Datum(ConstraintTypeName(listed.type))},
@@ -243,6 +243,14 @@ std::vector<ListedConstraint> ListConstraints(const ViewRows& rows) {
                       .name = check.name,
                       .validated = check.validated,
                       .columns = CheckedColumns(*table, check)});
+    }
+    for (const Trigger& trigger : table->triggers) {
+      if (!trigger.constraint) continue;
+      list.push_back({.object = {.table = table, .trigger = &trigger},
+                      .oid = trigger.oid,
+                      .name = trigger.name,
+                      .type = 't',
+                      .deferral = trigger.deferral});
     }
     for (const ForeignKey& key : table->foreign_keys) {
       list.push_back({.object = {.table = table, .foreign_key = &key},

@@ -1,5 +1,6 @@
 // The dependencies between objects. pg_dump orders its output by them, and ORMs use them to find
 // the sequence of a column.
+#include <algorithm>
 #include <string>
 
 #include "sql/catalog/extensions.h"
@@ -102,10 +103,26 @@ class DependencyRows {
       Add(self, AddressOf(*sequence->owner_table, sequence->owner_column),
           sequence->identity ? kInternal : kAutomatic);
     }
+    for (const Trigger& trigger : object.triggers) AddTrigger(object, trigger);
     if (!object.view) return;
     const ObjectAddress rule{ObjectClass::kRule, self.oid};
     Add(rule, self, kInternal);
     AddUses(rule, object, object.view->query);
+  }
+
+  void AddTrigger(const Table& table, const Trigger& trigger) {
+    const ObjectAddress self{ObjectClass::kTrigger, trigger.oid};
+    Add(self, AddressOf(table), kAutomatic);
+    if (const Object* const function = catalog_.Find(trigger.function))
+      Add(self, AddressOf(*function), kNormal);
+    if (const Object* const from = catalog_.Find(trigger.from_table))
+      Add(self, AddressOf(*from), kAutomatic);
+    for (const Column& column : table.columns) {
+      if (std::ranges::count(trigger.columns, column.id) > 0 ||
+          trigger.condition.Reads(table.id, column.id))
+        Add(self, AddressOf(table.id, column.id), kNormal);
+    }
+    AddUses(self, table, trigger.condition);
   }
 
   void AddIndex(const Table& table, const Index& index) {
@@ -127,6 +144,7 @@ class DependencyRows {
   void AddConstraint(const ListedConstraint& listed) {
     const auto [table, index, check, key, trigger] = listed.object;
     const ObjectAddress self{ObjectClass::kConstraint, listed.oid};
+    if (trigger != nullptr) return Add(self, {ObjectClass::kTrigger, listed.oid}, kInternal);
     if (listed.columns.empty()) Add(self, AddressOf(*table), kAutomatic);
     for (const size_t column : listed.columns)
       if (!table->columns[column].hidden)

@@ -33,12 +33,6 @@ constexpr SystemView kEmptyViews[] = {
     {2611, "pg_catalog", "pg_inherits",
      "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool",
      kAlwaysEmpty},
-    {2620, "pg_catalog", "pg_trigger",
-     "oid oid, tgrelid oid, tgparentid oid, tgname name, tgfoid oid, tgtype int2, "
-     "tgenabled char, tgisinternal bool, tgconstrrelid oid, tgconstrindid oid, "
-     "tgconstraint oid, tgdeferrable bool, tginitdeferred bool, tgnargs int2, "
-     "tgattr int2vector, tgargs bytea, tgqual text, tgoldtable name, tgnewtable name",
-     kAlwaysEmpty},
     {2753, "pg_catalog", "pg_opfamily",
      "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid",
      kAlwaysEmpty},
@@ -148,13 +142,6 @@ constexpr SystemView kEmptyViews[] = {
      kAlwaysEmpty},
     {12029, "pg_catalog", "pg_prepared_xacts",
      "transaction int8, gid text, prepared timestamptz, owner name, database name",
-     kAlwaysEmpty},
-    {12032, "information_schema", "triggers",
-     "trigger_catalog name, trigger_schema name, trigger_name name, event_manipulation text, "
-     "event_object_catalog name, event_object_schema name, event_object_table name, "
-     "action_order int4, action_condition text, action_statement text, action_orientation text, "
-     "action_timing text, action_reference_old_table name, action_reference_new_table name, "
-     "action_reference_old_row name, action_reference_new_row name, created timestamptz",
      kAlwaysEmpty},
     {12058, "pg_catalog", "pg_stat_user_functions",
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "

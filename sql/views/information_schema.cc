@@ -82,9 +82,9 @@ void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
                {"check_option", Datum("NONE")},
                {"is_updatable", takes_writes},
                {"is_insertable_into", takes_writes},
-               {"is_trigger_updatable", Datum("NO")},
-               {"is_trigger_deletable", Datum("NO")},
-               {"is_trigger_insertable_into", Datum("NO")}});
+               {"is_trigger_updatable", YesOrNo(table.HasInsteadTrigger(Trigger::kUpdate))},
+               {"is_trigger_deletable", YesOrNo(table.HasInsteadTrigger(Trigger::kDelete))},
+               {"is_trigger_insertable_into", YesOrNo(table.HasInsteadTrigger(Trigger::kInsert))}});
     if (!table.view) return;
     constexpr const char* kCheckOptions[] = {"NONE", "LOCAL", "CASCADED"};
     rows->Amend(

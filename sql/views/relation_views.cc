@@ -39,7 +39,8 @@ const char* KindCode(const Table& table) {
 
 // PostgreSQL enforces foreign keys with triggers, and psql looks for keys only if there are some.
 bool HasTriggers(const Catalog& catalog, const Table& table) {
-  return !table.foreign_keys.empty() || !catalog.ReferencesTo(table.id).empty();
+  return !table.triggers.empty() || !table.foreign_keys.empty() ||
+         !catalog.ReferencesTo(table.id).empty();
 }
 
 Datum RelationOptions(const Table& table) {

@@ -24,23 +24,38 @@ bool IsUpdatable(const Catalog& catalog, const Table& relation, const Column* co
       syntax::Parse(column == nullptr ? absl::StrCat("DELETE FROM ", name)
                                       : absl::StrCat("UPDATE ", name, " SET ",
                                                      QuoteIdentifier(column->name), " = DEFAULT"));
-  const auto copy = std::make_shared<const Catalog>(catalog, catalog.scope());
-  return write.ok() && PlanStatement(write->front(), copy, {}).ok();
+  if (!write.ok()) return false;
+  CatalogChanges without_triggers;
+  if (!relation.triggers.empty()) {
+    const auto bare = std::make_shared<Table>(relation);
+    bare->triggers.clear();
+    without_triggers[relation.id] = bare;
+  }
+  const absl::StatusOr<PlannedStatement> plan =
+      PlanStatement(write->front(), catalog.With(catalog.version(), without_triggers), {});
+  return plan.ok() && catalog.FindTable(plan->targets.front())->kind == Table::Kind::kStored;
 }
 
 namespace {
 
 Datum UpdatableEvents(const Evaluation& in, Arguments arguments) {
   const Catalog& catalog = in.session->catalog();
-  constexpr int64_t kUpdateAndInsert = 4 | 8, kDelete = 16;
+  constexpr int64_t kUpdate = 4, kInsert = 8, kDelete = 16;
   const Table* const relation =
       catalog.FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
-  if (relation == nullptr || !IsUpdatable(catalog, *relation)) return Datum(int64_t{0});
+  if (relation == nullptr) return Datum(int64_t{0});
+  const auto by_trigger = [&](Trigger::Event event, int64_t bit) {
+    return arguments[1].boolean() && relation->HasInsteadTrigger(event) ? bit : 0;
+  };
+  const int64_t triggered = by_trigger(Trigger::kUpdate, kUpdate) |
+                            by_trigger(Trigger::kInsert, kInsert) |
+                            by_trigger(Trigger::kDelete, kDelete);
+  if (!IsUpdatable(catalog, *relation)) return Datum(triggered);
   const auto is_updatable = [&](const Column& column) {
     return IsUpdatable(catalog, *relation, &column);
   };
-  return Datum(kDelete |
-               (std::ranges::any_of(relation->columns, is_updatable) ? kUpdateAndInsert : 0));
+  return Datum(triggered | kDelete |
+               (std::ranges::any_of(relation->columns, is_updatable) ? kUpdate | kInsert : 0));
 }
 
 Datum ColumnIsUpdatable(const Evaluation& in, Arguments arguments) {
@@ -50,7 +65,10 @@ Datum ColumnIsUpdatable(const Evaluation& in, Arguments arguments) {
   if (relation == nullptr) return Datum(false);
   const auto position =
       relation->FindColumn(ColumnId(static_cast<uint32_t>(arguments[1].integer())));
-  return Datum(position && IsUpdatable(catalog, *relation, &relation->columns[*position]));
+  const bool triggered = arguments[2].boolean() && relation->HasInsteadTrigger(Trigger::kUpdate) &&
+                         relation->HasInsteadTrigger(Trigger::kDelete);
+  return Datum(position &&
+               (triggered || IsUpdatable(catalog, *relation, &relation->columns[*position])));
 }
 
 constexpr FunctionEntry kUpdatableFunctions[] = {

@@ -6,7 +6,7 @@
 
 namespace sql {
 
-// Without a `column`: whether rows can be deleted.
+// Without a `column`: whether rows can be deleted. INSTEAD OF triggers do not count.
 bool IsUpdatable(const Catalog& catalog, const Table& relation, const Column* column = nullptr);
 
 }  // namespace sql

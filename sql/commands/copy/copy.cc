@@ -259,6 +259,7 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   // The planner checks the table before the client is asked for data.
   CO_RETURN_IF_ERROR(PlanCopyFrom(copy, frame->visible_catalog()).status());
   CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(copy, frame->catalog()));
+  const bool has_triggers = !frame->catalog().FindTable(target.table)->triggers.empty();
   if (!frame->catalog().FindTable(target.table)->temporary()) {
     CO_RETURN_IF_ERROR(frame->CheckWritable("COPY FROM"));
   }
@@ -273,7 +274,8 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   CopyReader reader(options, std::move(columns), &frame->format());
   const auto received = std::make_shared<ReceivedCopy>(std::move(target), frame->memory_limits());
   CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &received->rows, &progress));
-  if (received->rows.empty()) co_return co_await sink->Complete("COPY 0");
+  // Statement triggers fire even without rows.
+  if (received->rows.empty() && !has_triggers) co_return co_await sink->Complete("COPY 0");
   BlockStep step{.work = std::bind_front(&InsertReceived, received),
                  .bytes = received->rows.bytes() + received->memory.file_bytes()};
   co_return co_await Transact(frame, std::move(step), /*writes=*/true, sink);

@@ -47,6 +47,7 @@ Task<absl::Status> RunOnCommitClauses(Frame* frame) {
   std::string text = OnCommitStatements(frame->catalog());
   if (text.empty()) co_return absl::OkStatus();
   transaction.RefuseWrites(false);
+  frame->SuppressTriggers();
   co_return co_await RunText(frame, std::move(text), /*sink=*/nullptr);
 }
 

@@ -23,6 +23,7 @@
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/trigger_calls.h"
 #include "sql/plan/planner.h"
 #include "sql/roles/passwords.h"
 #include "sql/syntax/schema_statement.h"
@@ -44,6 +45,11 @@ absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Por
   const auto* const alter = syntax::CommandAs<syntax::AlterTable>(*frame.statement().statement);
   if (alter != nullptr &&
       (alter->kind == syntax::ObjectKind::kType || alter->kind == syntax::ObjectKind::kDomain)) {
+    return absl::OkStatus();
+  }
+  // A running statement keeps the triggers that it began with.
+  if (syntax::CommandAs<syntax::CreateTrigger>(*frame.statement().statement) != nullptr ||
+      syntax::CommandAs<syntax::DropTrigger>(*frame.statement().statement) != nullptr) {
     return absl::OkStatus();
   }
   for (const auto& [id, object] : step.changes) {
@@ -228,6 +234,17 @@ Task<absl::StatusOr<uint64_t>> Populate(Frame* frame, const syntax::Statement* s
   co_return run->rows_changed();
 }
 
+// The triggers may change the catalog, so the step is defined again after them.
+Task<absl::StatusOr<SchemaStep>> FireBeforeTruncate(Frame* frame, SchemaStep step) {
+  frame->transaction()->migration().Discard(step);
+  std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
+  CO_RETURN_IF_ERROR(
+      co_await FireTruncateTriggers(frame, step.edit.truncated, Trigger::Timing::kBefore));
+  CO_ASSIGN_OR_RETURN(step, co_await DefineStep(frame, /*verifier=*/""));
+  step.edit.notices.clear();
+  co_return step;
+}
+
 Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const syntax::Statement* const statement = frame->statement().statement;
@@ -240,8 +257,14 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_ASSIGN_OR_RETURN(verifier,
                         co_await HashPassword(&session.database.world(), *role->password));
   }
-  CO_ASSIGN_OR_RETURN(const SchemaStep step, co_await DefineStep(frame, std::move(verifier)));
+  const auto* const filling = syntax::CommandAs<syntax::CreateTableAs>(*statement);
+  if (filling == nullptr || filling->materialized_view) frame->HideTransitionTables();
+  CO_ASSIGN_OR_RETURN(SchemaStep step, co_await DefineStep(frame, std::move(verifier)));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
+  if (HasTruncateTriggers(*frame, step.edit.truncated, Trigger::Timing::kBefore)) {
+    CO_ASSIGN_OR_RETURN(step, co_await FireBeforeTruncate(frame, std::move(step)));
+    CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
+  }
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
   if (const std::string& feature = step.edit.feature_of_level_2; !feature.empty()) {
     CO_RETURN_IF_ERROR(
@@ -257,6 +280,10 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
       CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await Populate(frame, population->insert.get()));
       if (population->reports_rows) tag = absl::StrCat("SELECT ", rows);
     }
+  }
+  if (HasTruncateTriggers(*frame, step.edit.truncated, Trigger::Timing::kAfter)) {
+    CO_RETURN_IF_ERROR(
+        co_await FireTruncateTriggers(frame, step.edit.truncated, Trigger::Timing::kAfter));
   }
   co_return co_await sink->Complete(std::move(tag));
 }

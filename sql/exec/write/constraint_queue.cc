@@ -256,7 +256,10 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
                        .is_referential_action = true};
   run.working_tables.push_back(work->keys.get());
   const CursorPtr action = OpenPlan(*plan, &run);
-  co_return (co_await action->Next()).status();
+  context_.session->BeginAction(*work->subject.reference->child);
+  const absl::Status status = (co_await action->Next()).status();
+  context_.session->EndAction();
+  co_return status;
 }
 
 Task<absl::Status> ConstraintQueue::Check(Work* work) {

@@ -215,7 +215,7 @@ Task<absl::Status> FireQueuedTrigger(ChangeSet* changes, const Trigger* trigger,
   PendingChecks* const pending = context->rows->pending_checks();
   if (pending != nullptr && pending->IsDeferred({table.id, trigger->name}, trigger->deferral))
     co_return pending->Add({table.id, trigger->oid, call.event, call.old_row, call.new_row});
-  if (!trigger->old_table.empty() || !trigger->new_table.empty()) {
+  if (trigger->has_transition_table()) {
     changes->closed = true;
     call.transition_tables = changes->rows;
   }

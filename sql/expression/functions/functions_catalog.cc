@@ -15,6 +15,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/functions/trigger_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -241,12 +242,20 @@ std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
 std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int64_t oid,
                                                       bool pretty) {
   const CatalogObject object = ObjectOf(in, oid);
-  const bool is_key = object.index != nullptr && object.index->constraint;
+  const bool is_key = (object.index != nullptr && object.index->constraint) ||
+                      (object.trigger != nullptr && object.trigger->constraint);
   if (!is_key && object.check == nullptr && object.foreign_key == nullptr) return std::nullopt;
   return ShownConstraint(DisplayFor(*in.session, pretty), object);
 }
 std::optional<std::string> ConstraintDefinition(const Evaluation& in, int64_t oid) {
   return ConstraintDefinitionPretty(in, oid, /*pretty=*/false);
+}
+
+std::optional<std::string> TriggerDefinition(const Evaluation& in, Arguments arguments) {
+  const CatalogObject object = ObjectOf(in, arguments[0].integer());
+  if (object.trigger == nullptr) return std::nullopt;
+  const bool pretty = arguments.size() > 1 && arguments[1].boolean();
+  return ShownTrigger(DisplayFor(*in.session, pretty), *object.table, *object.trigger);
 }
 
 // The second argument of pg_get_viewdef() and pg_get_ruledef() is `pretty`, or the wrap column of
@@ -404,8 +413,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_viewdef(text, bool) text", Wrap<QueryOfView>, kStable},
     {"pg_get_ruledef(oid) text", Wrap<RuleDefinition>, kStable},
     {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
-    {"pg_get_triggerdef(oid) text", Wrap<Unknown>, kStable},
-    {"pg_get_triggerdef(oid, bool) text", Wrap<Unknown>, kStable},
+    {"pg_get_triggerdef(oid) text", Wrap<TriggerDefinition>, kStable},
+    {"pg_get_triggerdef(oid, bool) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_partkeydef(oid) text", Wrap<Unknown>, kStable},
     {"pg_partition_ancestors(regclass) setof regclass", Wrap<NoRelations>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},

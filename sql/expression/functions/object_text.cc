@@ -113,7 +113,7 @@ std::string ForeignKeyText(const Catalog& catalog, const Table& table, const For
 
 bool IsInPgClass(const CatalogObject& object) {
   return object.table != nullptr && object.table->is_relation() && object.check == nullptr &&
-         object.foreign_key == nullptr;
+         object.foreign_key == nullptr && object.trigger == nullptr;
 }
 
 bool IsOnSearchPath(const Catalog& catalog, const CatalogObject& relation) {
@@ -164,6 +164,7 @@ std::string ShownText(const Display& display, const Table* owner, const Definiti
   format.names = &names;
   return PrintTree(*tree, {.catalog = display.catalog,
                            .owner = owner,
+                           .old_and_new = display.old_and_new,
                            .format = format,
                            .pretty = display.pretty,
                            .wrap_column = display.wrap_column,
@@ -215,6 +216,7 @@ std::string ShownIndex(const Display& display, const Table& table, const Index& 
 
 std::string ShownConstraint(const Display& display, const CatalogObject& constraint) {
   const auto [table, index, check, foreign_key, trigger] = constraint;
+  if (trigger != nullptr) return absl::StrCat("TRIGGER", DeferralClause(trigger->deferral));
   if (foreign_key != nullptr) return ForeignKeyText(*display.catalog, *table, *foreign_key);
   if (check != nullptr) {
     return absl::StrCat("CHECK (", ShownText(display, table, check->condition), ")",

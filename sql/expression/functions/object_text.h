@@ -40,6 +40,7 @@ struct Display {
   FormatOptions format = {};
   bool pretty = false;  // Also omits the schema of an index's table if it is visible.
   int wrap_column = 0;
+  bool old_and_new = false;
 };
 Display DisplayFor(const SessionFacts& session, bool pretty = false);
 
@@ -53,7 +54,7 @@ std::string ShownIndexColumn(const Display& display, const Table& table, size_t 
 // Lists the expressions among the columns of an index.
 std::string ShownIndexExpressions(const Display& display, const Table& table, const Index& index);
 std::string ShownIndex(const Display& display, const Table& table, const Index& index);
-// Requires that `constraint` has an index, a check or a foreign key.
+// Requires that `constraint` has an index, a check, a foreign key or a trigger.
 std::string ShownConstraint(const Display& display, const CatalogObject& constraint);
 std::string ShownViewQuery(const Display& display, const Table& view);
 // The system views hold expressions as plain text. This finds the expression of `table` that has

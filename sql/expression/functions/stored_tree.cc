@@ -126,7 +126,7 @@ class UseCollector final : public syntax::TreeVisitor {
     }
     std::set<TableId> primary_keys;
     for (const Dependency& use : known) {
-      used_.try_emplace(use.object);
+      used_[use.object].insert(use.columns.begin(), use.columns.end());
       if (use.primary_key) primary_keys.insert(use.object);
     }
     std::vector<Dependency> uses;

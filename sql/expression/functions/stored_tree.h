@@ -12,7 +12,7 @@
 namespace sql {
 
 // Encodes a resolved tree, which stays unchanged, and lists what it uses. `table` is the table or
-// domain whose columns an expression reads, or null. `known` adds uses without columns.
+// domain whose columns an expression reads, or null. `known` adds other uses.
 Definition StoreTree(const Catalog& catalog, syntax::Tree* tree, const Table* table,
                      const std::vector<Dependency>& known = {});
 

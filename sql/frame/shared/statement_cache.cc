@@ -41,7 +41,7 @@ class RecordingSizes final : public TableSizes {
 
 bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
   return a.scope().database == b.scope().database && a.scope().date_order == b.scope().date_order &&
-         a.lookup_path() == b.lookup_path();
+         a.lookup_path() == b.lookup_path() && a.scope().transition == b.scope().transition;
 }
 
 }  // namespace

@@ -94,6 +94,11 @@ absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Sele
 
 absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::TableName& name,
                                                 Trigger::Event event, int position) {
+  if (NamesTransitionTable(binding->catalog(), name)) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    absl::StrCat("relation \"", name.name[0],
+                                 "\" cannot be the target of a modifying statement"));
+  }
   ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name, position));
   if (named->kind == Table::Kind::kSystemView) {
     return SqlError(sqlstate::kInsufficientPrivilege,

@@ -75,6 +75,7 @@ class FromBinder {
 
   absl::StatusOr<From> BindWorkingTable(WorkingTable* working, const syntax::TableName& node,
                                         int position);
+  absl::StatusOr<From> BindTransitionTable(const syntax::TableName& node, int position);
   absl::StatusOr<From> BindCommonTable(const CommonTables& with, size_t index, bool repeated,
                                        const syntax::TableName& node, int position);
   absl::StatusOr<From> NameQuery(Query query, const Scope::TableEntry& range,
@@ -127,6 +128,7 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
           return BindCommonTable(*with, i, iterates || outer != with->scope, node, position);
       }
     }
+    if (NamesTransitionTable(binding_.catalog(), node)) return BindTransitionTable(node, position);
   }
   ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node, position));
   if (table->kind == Table::Kind::kView) {
@@ -160,6 +162,21 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
   }
   from.relation = logical::Make(std::move(rows));
   return from;
+}
+
+absl::StatusOr<From> FromBinder::BindTransitionTable(const syntax::TableName& node, int position) {
+  const NameScope::Transition& names = binding_.catalog().scope().transition;
+  logical::WorkingTable rows{.table = binding_.AddWorkingTable(), .columns = {}};
+  binding_.transition_tables().emplace_back(rows.table, node.name[0] == names.new_table);
+  Query query;
+  for (const Column& column : binding_.catalog().FindTable(names.table)->columns) {
+    if (column.hidden) continue;
+    rows.columns.push_back(binding_.Add(column.name, column.type));
+    query.columns.push_back({column.name, binding_.Ref(rows.columns.back())});
+  }
+  query.relation = logical::Make(std::move(rows));
+  return NameQuery(std::move(query), {.name = node.alias.empty() ? node.name[0] : node.alias},
+                   node.column_aliases, {}, position);
 }
 
 absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_t index,
@@ -420,6 +437,12 @@ absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::Tab
                   absl::StrCat("relation \"", std::string(schema), schema.empty() ? "" : ".",
                                name.back(), "\" does not exist"),
                   position);
+}
+
+bool NamesTransitionTable(const Catalog& catalog, const syntax::TableName& written) {
+  const NameScope::Transition& names = catalog.scope().transition;
+  return names.table != TableId() && written.id == 0 && written.name.size() == 1 &&
+         (written.name[0] == names.old_table || written.name[0] == names.new_table);
 }
 
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,

@@ -103,6 +103,7 @@ absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromIt
 // Looks a table up in the catalog. Fails with 42P01 if it does not exist.
 absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::TableName& written,
                                        int position);
+bool NamesTransitionTable(const Catalog& catalog, const syntax::TableName& written);
 // Adds a table to a scope, under its alias if any. Fails with 42P10 on too many column aliases.
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,
                         Attribute first, int position);

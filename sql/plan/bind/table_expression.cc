@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
@@ -57,6 +59,40 @@ absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
            "Give all nodes the same ICU library, and run ALTER COLLATION ... REFRESH VERSION."});
 }
 
+// Whether a referential action that follows the event can fire a trigger.
+bool ActionsReachTrigger(const Catalog& catalog, const Table& table, Trigger::Event event,
+                         std::set<std::pair<TableId, Trigger::Event>>* seen) {
+  using Action = ForeignKey::Action;
+  for (const auto& [child, key] : catalog.ReferencesTo(table.id)) {
+    const Action action = event == Trigger::kDelete ? key->on_delete : key->on_update;
+    const Trigger::Event next = action == Action::kCascade ? event : Trigger::kUpdate;
+    if (action <= Action::kRestrict || !seen->emplace(child->id, next).second) continue;
+    if (std::ranges::any_of(child->triggers,
+                            [next](const Trigger& each) { return each.Has(next); }) ||
+        ActionsReachTrigger(catalog, *child, next, seen))
+      return true;
+  }
+  return false;
+}
+
+absl::Status BindTriggers(const Catalog& catalog, const Table& table, TableRules* rules) {
+  for (const Trigger& trigger : table.triggers) {
+    if (trigger.enabled == Trigger::Enabled::kNever) continue;
+    BoundTrigger& bound = rules->triggers.emplace_back(BoundTrigger{&trigger});
+    if (!trigger.condition.empty()) {
+      ASSIGN_OR_RETURN(bound.condition, BindTriggerCondition(catalog, table, trigger));
+    }
+    if (trigger.for_each_row && trigger.timing == Trigger::Timing::kAfter)
+      rules->ordered_events |= trigger.events;
+  }
+  if (!rules->triggers.empty()) rules->row_type = TypeDefinedBy(table);
+  for (const Trigger::Event event : {Trigger::kUpdate, Trigger::kDelete}) {
+    std::set<std::pair<TableId, Trigger::Event>> seen;
+    if (ActionsReachTrigger(catalog, table, event, &seen)) rules->ordered_events |= event;
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table) {
   TableRules rules{.table = &table};
   for (const Check& check : table.checks) {
@@ -81,6 +117,7 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
     if (!from.key->referenced_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
   }
+  RETURN_IF_ERROR(BindTriggers(catalog, table, &rules));
   std::ranges::sort(rules.children, {}, [](const BoundReference& reference) {
     return std::tuple(reference.definition->rank, reference.child->id,
                       reference.definition - reference.child->foreign_keys.data());
