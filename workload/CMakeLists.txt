@@ -13,6 +13,7 @@ add_floor(
     registers.cc
     row_values.cc
     sql_appends.cc
+    sql_audit.cc
     sql_bank.cc
     sql_constraints.cc
     sql_isolation.cc

@@ -41,6 +41,7 @@ Scenario SqlConstraintsScenario();
 Scenario SqlLevelsScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
+void RunSqlAuditScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlUpgradeScenario();

@@ -111,6 +111,8 @@ std::vector<Scenario> SqlScenarios() {
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,
        {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
+      {"sql-audit", "audit triggers record each committed change once, and nothing else",
+       RunSqlAuditScenario},
       {"sql-coordinate",
        "sequences and advisory locks: no value twice, one holder at a time",
        RunSqlCoordinateScenario,

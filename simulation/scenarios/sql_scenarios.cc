@@ -25,6 +25,9 @@
 // Each is visible whole or not at all, and no build misses a write (SC-BUILD, SC-CLAIM). Faults
 // are aimed at their commits, which become slow or end unknown. In the end nothing is left over.
 //
+// sql-audit: row, statement and deferred triggers record each committed change exactly once
+// (TX-TRIGGERS).
+//
 // sql-coordinate: sequences yield no value twice, and an advisory lock has one holder, also when
 // its node is cut off for longer than its lease.
 #include <functional>
@@ -47,6 +50,7 @@
 #include "sql/coordination/advisory_locks.h"
 #include "workload/checker/history_builder.h"
 #include "workload/sql_appends.h"
+#include "workload/sql_audit.h"
 #include "workload/sql_bank.h"
 #include "workload/sql_coordination.h"
 #include "workload/sql_meddler.h"
@@ -304,6 +308,22 @@ void RunSqlMigrateScenario(Universe* universe) {
   Live(universe, &cluster, &migrations);
   universe->Note(migrations.figures().writes);
   universe->Note(migrations.figures().changes);
+}
+
+void RunSqlAuditScenario(Universe* universe) {
+  ServerCluster cluster(universe);
+  SessionConnector connector(universe);
+  Random& random = universe->random();
+  workload::SqlAudit audit(random.Fork(), &connector,
+                           {.rows = OneOf<int>(&random, {3, 8}),
+                            .writers = static_cast<int>(random.Uniform(2, 4)),
+                            .patience = kPatience});
+  cluster.Open();
+  cluster.Begin(audit.Open());
+  cluster.DemandEnd("the triggers cannot be made although nothing has happened");
+  cluster.Begin(audit.Work());
+  Live(universe, &cluster, &audit);
+  universe->Note(audit.committed());
 }
 
 void RunSqlCoordinateScenario(Universe* universe) {
