@@ -15,6 +15,8 @@ add_floor(
     rights.cc
     rights_records.cc
     definition_records.cc
+    partition_map.cc
+    partition_records.cc
     removals.cc
     routine.cc
     routine_records.cc

@@ -80,8 +80,12 @@ void Catalog::ResolvePath() {
 
 // --- The whole cluster ---
 
-const ObjectSet& Catalog::objects() const {
+void Catalog::NoteUseOfAll() const {
   if (uses_ != nullptr) uses_->NoteList();
+}
+
+const ObjectSet& Catalog::objects() const {
+  NoteUseOfAll();
   return objects_;
 }
 
@@ -159,11 +163,39 @@ std::vector<Catalog::Reference> Catalog::ReferencesTo(TableId table) const {
   for (const Table* user : objects_.Listed<Table>(ObjectSet::List::UsersOf(table))) {
     for (const ForeignKey& key : user->foreign_keys) {
       if (key.referenced_table != table) continue;
-      if (uses_ != nullptr) uses_->NoteId(user->id);
+      if (uses_ != nullptr && key.parent.empty()) uses_->NoteId(user->id);
       references.push_back({user, &key});
     }
   }
   return references;
+}
+
+std::vector<Catalog::Reference> Catalog::ReferencesToRowsOf(const Table& table) const {
+  std::vector<Reference> references;
+  for (const Table* level = &table; level != nullptr; level = ParentOf(*level)) {
+    for (const Reference& reference : ReferencesTo(level->id)) {
+      if (reference.key->parent.empty()) references.push_back(reference);
+    }
+  }
+  return references;
+}
+
+std::vector<const Table*> Catalog::PartitionsOf(const Table& table) const {
+  if (!table.partitioning) return {};
+  if (uses_ != nullptr) uses_->NoteId(table.id);
+  std::vector<const Table*> users = objects_.Listed<Table>(ObjectSet::List::UsersOf(table.id));
+  std::erase_if(users, [&table](const Table* user) {
+    return !user->partition || user->partition->parent != table.id;
+  });
+  return users;
+}
+
+std::vector<const Table*> Catalog::TreeOf(const Table& table) const {
+  std::vector<const Table*> tree = {&table};
+  for (size_t next = 0; next < tree.size(); ++next) {
+    for (const Table* partition : PartitionsOf(*tree[next])) tree.push_back(partition);
+  }
+  return tree;
 }
 
 const Table* Catalog::FindOwnedSequence(TableId table, ColumnId column) const {

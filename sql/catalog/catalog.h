@@ -61,6 +61,11 @@ class Catalog {
   static std::shared_ptr<const Catalog> Recording(std::shared_ptr<const Catalog> original,
                                                   std::shared_ptr<CatalogUses> uses);
 
+  // The same catalog, without the record of lookups.
+  const Catalog& unrecorded() const { return original_ ? *original_ : *this; }
+  // Records that the result of a computation holds only in this version.
+  void NoteUseOfAll() const;
+
   // The versions from here on are drafts: they have a transaction's uncommitted changes.
   static constexpr uint64_t kFirstDraft = uint64_t{1} << 63;
   uint64_t version() const { return version_; }
@@ -102,6 +107,19 @@ class Catalog {
   };
   // The foreign keys that reference a table, including its own.
   std::vector<Reference> ReferencesTo(TableId table) const;
+  // The foreign keys that a change of the table's rows may violate: those to the table and to its
+  // ancestors, without the copies that partitions have.
+  std::vector<Reference> ReferencesToRowsOf(const Table& table) const;
+
+  // A change of a partition gives all its ancestors new revisions (SC-PARTITION). So these two
+  // record only a use of `table`.
+  std::vector<const Table*> PartitionsOf(const Table& table) const;
+  // Returns `table` and the partitions at all levels below it. Parents precede their partitions.
+  std::vector<const Table*> TreeOf(const Table& table) const;
+  // Returns null unless the table is a partition.
+  const Table* ParentOf(const Table& table) const {
+    return table.partition ? FindTable(table.partition->parent) : nullptr;
+  }
   const Table* FindOwnedSequence(TableId table, ColumnId column) const;
 
   // --- The scope's database ---

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
+#include "sql/catalog/partition_records.h"
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
 #include "sql/catalog/trigger_records.h"
@@ -56,6 +57,7 @@ void Encode(const ForeignKey& key, proto::ForeignKey* out) {
   out->set_referencing_side_disabled(!key.referencing_side_enabled);
   out->set_referenced_side_disabled(!key.referenced_side_enabled);
   out->set_rank(key.rank);
+  out->set_parent(key.parent);
 }
 
 void Encode(const SequenceDefinition& sequence, proto::Sequence* out) {
@@ -146,6 +148,8 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   if (IsStoredResolved(index.predicate)) Encode(index.predicate, out->mutable_predicate());
   out->set_deferral(static_cast<uint32_t>(index.deferral));
   out->set_oid(index.oid);
+  out->set_parent(index.parent);
+  out->set_invalid(index.invalid);
 }
 
 void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
@@ -197,6 +201,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
       security.enabled || security.forced || !security.policies.empty()) {
     Encode(security, out->mutable_row_security());
   }
+  EncodePartitioning(table, out);
 }
 
 void EncodeRecord(const Object& object, proto::Table* out) {
@@ -259,7 +264,8 @@ absl::StatusOr<ForeignKey> Decode(const proto::ForeignKey& in) {
                  .oid = in.oid(),
                  .referencing_side_enabled = !in.referencing_side_disabled(),
                  .referenced_side_enabled = !in.referenced_side_disabled(),
-                 .rank = in.rank()};
+                 .rank = in.rank(),
+                 .parent = in.parent()};
   if (key.columns.size() != key.referenced_columns.size()) return Garbage("an invalid foreign key");
   ASSIGN_OR_RETURN(key.on_update, DecodeEnum(in.on_update(), ForeignKey::Action::kSetDefault));
   ASSIGN_OR_RETURN(key.on_delete, DecodeEnum(in.on_delete(), ForeignKey::Action::kSetDefault));
@@ -375,6 +381,8 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .nulls_not_distinct = in.nulls_not_distinct()};
   ASSIGN_OR_RETURN(index.method, DecodeEnum(in.method(), IndexMethod::kBrin));
   if (index.inverted && index.method == IndexMethod::kBtree) index.method = IndexMethod::kGin;
+  index.parent = in.parent();
+  index.invalid = in.invalid();
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));
@@ -449,6 +457,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   table.row_security = Decode(in.row_security());
   for (const proto::Trigger& each : in.triggers()) table.triggers.push_back(DecodeTrigger(each));
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
+  RETURN_IF_ERROR(DecodePartitioning(in, &table));
   return table;
 }
 

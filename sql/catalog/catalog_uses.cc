@@ -14,9 +14,9 @@ void AddImpliedUses(const Catalog& catalog, const Table& table, std::set<ObjectI
   for (const ObjectId id : table.UsedObjects()) {
     if (catalog.FindRoutine(id) != nullptr) ids->insert(id);
     const Table* const used = catalog.FindTable(id);
-    if (used == nullptr || (used->kind == Object::Kind::kStored && table.interleave_in != id)) {
-      continue;
-    }
+    const bool is_parent =
+        table.interleave_in == id || (table.partition && table.partition->parent == id);
+    if (used == nullptr || (used->kind == Object::Kind::kStored && !is_parent)) continue;
     if (ids->insert(id).second) AddImpliedUses(catalog, *used, ids);
   }
 }
@@ -28,7 +28,7 @@ std::vector<const Table*> TablesJoinedByKeys(const Catalog& catalog, const Table
   for (const ForeignKey& key : table.foreign_keys) {
     tables.push_back(catalog.FindTable(key.referenced_table));
   }
-  for (const Catalog::Reference& reference : catalog.ReferencesTo(table.id)) {
+  for (const Catalog::Reference& reference : catalog.ReferencesToRowsOf(table)) {
     tables.push_back(reference.table);
   }
   return tables;
@@ -37,7 +37,7 @@ std::vector<const Table*> TablesJoinedByKeys(const Catalog& catalog, const Table
 }  // namespace
 
 void CatalogUses::NoteId(ObjectId id) {
-  if (!closed_ && std::ranges::count(ids_, id) == 0) ids_.push_back(id);
+  if (!closed_ && !listed_ && std::ranges::count(ids_, id) == 0) ids_.push_back(id);
 }
 
 void CatalogUses::NoteMissing(const ObjectName& name, size_t overloads) {

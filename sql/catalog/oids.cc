@@ -99,6 +99,13 @@ ObjectId RoleWithOid(const Catalog& catalog, uint32_t oid, const std::string& us
   return NameOfRole(catalog, oid, user) != nullptr ? IdOfRole(oid) : ObjectId();
 }
 
+CatalogObject PartitionedParentOf(const Catalog& catalog, const CatalogObject& relation) {
+  const Table* const parent = catalog.ParentOf(*relation.table);
+  if (parent == nullptr || relation.index == nullptr) return {parent};
+  const Index* const index = parent->FindIndex(relation.index->parent);
+  return index != nullptr ? CatalogObject{parent, index} : CatalogObject();
+}
+
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid) {
   if (const Table* const table = catalog.FindTable(TableId(oid))) return {.table = table};
   const uint32_t number = oid % kIdsPerPart;

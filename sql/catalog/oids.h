@@ -45,6 +45,8 @@ struct CatalogObject {
   const Trigger* trigger = nullptr;
 };
 CatalogObject FindObject(const Catalog& catalog, uint32_t oid);
+// Returns the table of which a table is a partition, or the index to which an index is attached.
+CatalogObject PartitionedParentOf(const Catalog& catalog, const CatalogObject& relation);
 
 // The oids of the system catalogs that list objects: pg_description.classoid.
 enum class ObjectClass : uint16_t {

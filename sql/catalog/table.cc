@@ -79,12 +79,20 @@ std::vector<size_t> Table::PositionsOf(const std::vector<ColumnId>& ids) const {
   return positions;
 }
 
+std::vector<size_t> Table::IdentifyingColumns() const {
+  if (partitioning) return PositionsOf({partitioning->row_key});
+  std::vector<size_t> positions;
+  positions.reserve(primary().columns.size());
+  for (const IndexColumn& key : primary().columns) positions.push_back(key.column);
+  return positions;
+}
+
 const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
   const auto listed = [this, &ids](const IndexColumn& key) {
     return std::ranges::count(ids, columns[key.column].id) > 0;
   };
   for (const Index& index : indexes) {
-    if (!index.unique || index.partial()) continue;
+    if (!index.unique || index.partial() || index.invalid) continue;
     if (index.columns.size() == ids.size() && std::ranges::all_of(index.columns, listed)) {
       return &index;
     }
@@ -95,6 +103,7 @@ const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
 std::vector<ObjectId> Table::UsedObjects() const {
   std::set<ObjectId> ids;
   if (interleave_in) ids.insert(*interleave_in);
+  if (partition) ids.insert(partition->parent);
   if (sequence && sequence->owner_table) ids.insert(*sequence->owner_table);
   for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
   for (const Trigger& trigger : triggers) {

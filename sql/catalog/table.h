@@ -15,6 +15,7 @@
 #include "runtime/strong_id.h"
 #include "sql/catalog/definition.h"
 #include "sql/catalog/object.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/trigger.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
@@ -97,6 +98,8 @@ struct Index {
   std::vector<RepeatedColumn> repeated = {};
   IndexMethod method = IndexMethod::kBtree;
   bool nulls_not_distinct = false;
+  std::string parent = {};  // In a partition, the index of the parent to which it is attached.
+  bool invalid = false;     // In a partitioned table: some partition has no valid index attached.
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -139,6 +142,9 @@ struct ForeignKey {
   bool referenced_side_enabled = true;
   // Above that of each older key to the same table. Their actions run in this order.
   uint32_t rank = 0;
+  // In a partition, the parent's key of which this is a copy. A copy checks the partition's rows.
+  // The actions and checks for changes of the referenced table belong to the original.
+  std::string parent = {};
 };
 
 // The parameters of a sequence. Its current value is stored outside the catalog.
@@ -209,6 +215,8 @@ struct TableStorage {
   OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
   // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.
   uint64_t build_claim = 0;
+  std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
+  std::optional<PartitionBound> partition = {};   // Set for a partition.
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:
@@ -247,6 +255,8 @@ struct Table : Object, TableStorage {
   bool HasInsteadTrigger(Trigger::Event event) const;
   // Returns the positions of columns. CHECKs that they exist.
   std::vector<size_t> PositionsOf(const std::vector<ColumnId>& ids) const;
+  // Returns the positions of the columns that tell the rows apart.
+  std::vector<size_t> IdentifyingColumns() const;
   // Returns the first full unique index on exactly these columns, in any order, or null.
   // The referenced columns of a foreign key always have one.
   const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;

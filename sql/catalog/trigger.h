@@ -40,6 +40,7 @@ struct Trigger {
   std::string old_table = {};
   std::string new_table = {};
   Enabled enabled = Enabled::kOrigin;
+  bool inherited = false;  // In a partition: it is a copy of the parent's trigger of this name.
 
   // A constraint trigger is also a constraint, with the same name and OID.
   bool constraint = false;

@@ -43,7 +43,8 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
                       query.Plan(frame->visible_catalog(), &frame->session().database.sizes(),
                                  frame->transaction()->isolation()));
   const StepNote no_estimate = [](const Plan&) { return std::string(); };
-  result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate);
+  result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate,
+                          {.parameters = &query.parameters, .session = frame});
   co_return absl::OkStatus();
 }
 
@@ -59,11 +60,12 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
   }
   CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
   result->execution = runtime::Now() - begun;
-  result->lines = Explain(run->plan(), [&](const Plan& step) {
+  const StepNote actual = [&](const Plan& step) {
     const StepFigures& figures = run->figures().at(step.step);
     if (!explain.timing) return absl::StrCat(" (actual rows=", figures.rows, ")");
     return absl::StrCat(" (actual rows=", figures.rows, " time=", Milliseconds(figures.time), ")");
-  });
+  };
+  result->lines = Explain(run->plan(), actual, {.parameters = &query.parameters, .session = frame});
   co_return absl::OkStatus();
 }
 

@@ -13,8 +13,10 @@ add_floor(
     drop.cc
     edit_schema.cc
     editor.cc
-    indexes.cc index_methods.cc
-         
+    index_methods.cc
+    indexes.cc
+    inherited_parts.cc
+    partitions.cc
     named_objects.cc
     names.cc
     namespaces.cc

@@ -14,8 +14,10 @@
 #include "sql/define/errors.h"
 #include "sql/define/index_methods.h"
 #include "sql/define/indexes.h"
+#include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/partitions.h"
 #include "sql/define/storage_hints.h"
 
 namespace sql::define {
@@ -120,8 +122,10 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
 }
 
 absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
+  if (const auto* const attach = std::get_if<AlterTable::AttachPartition>(&written.actions.front()))
+    return AttachIndex(written.table.back(), attach->partition, table, editor);
   const auto* const rename = std::get_if<AlterTable::RenameTable>(&written.actions.front());
-  if (rename == nullptr) return NotSupported("ALTER INDEX other than RENAME");
+  if (rename == nullptr) return NotSupported("ALTER INDEX other than RENAME and ATTACH PARTITION");
   return RenameIndex(written.table.back(), rename->to, table, editor);
 }
 
@@ -143,14 +147,21 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
     passes.emplace(PassOf(action), &action);
   }
   for (const auto& [pass, action] : passes) {
-    RETURN_IF_ERROR(
-        std::visit([&](const auto& each) { return Apply(each, table, editor); }, *action));
+    const auto apply = [&](Table* target) {
+      return std::visit([&](const auto& each) { return Apply(each, target, editor); }, *action);
+    };
+    RETURN_IF_ERROR(table->partitioning || table->partition
+                        ? AlterInTree(*action, written.only, table, editor, apply)
+                        : apply(table));
   }
   // Placement is not atomic with other actions, so an error would leave the statement half done.
   if (editor->result().placement && passes.size() > 1) {
     return NotSupported("placing a table together with other changes", written.position);
   }
-  return passes.contains(Pass::kSetType) ? CheckNewTypes(*editor, table) : absl::OkStatus();
+  if (!passes.contains(Pass::kSetType)) return absl::OkStatus();
+  for (const Table* each : TreeOf(*editor, *table))
+    RETURN_IF_ERROR(CheckNewTypes(*editor, editor->Edit(each->id)));
+  return absl::OkStatus();
 }
 
 }  // namespace sql::define

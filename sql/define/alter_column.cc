@@ -48,30 +48,6 @@ absl::Status RequireIdentity(const Table& table, const Column& column) {
   return ColumnError(sqlstate::kNotInPrerequisiteState, table, column, "is not an identity column");
 }
 
-// Decides what the existing rows hold in a new column. A value that is the same for all of them is
-// kept in the catalog, so no row is touched.
-absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
-  const Definition& initial = DefaultFor(editor->catalog(), *column);
-  if (!initial.empty() || column->generated()) RETURN_IF_ERROR(RefuseStoredValues(*editor, *table));
-  if (column->generated()) {
-    RewriteRows(table, editor);
-    return DefineGeneration(*editor, *table, column);
-  }
-  ASSIGN_OR_RETURN(const ExpressionPtr value,
-                   BindTableExpression(editor->catalog(), initial, nullptr, column->type));
-  if (VolatilityOf(*value) != Volatility::kVolatile && !Waits(*value)) {
-    absl::StatusOr<Datum> constant = Evaluate(*value, {.session = &editor->session()});
-    if (constant.ok()) {
-      column->missing = *std::move(constant);
-      return absl::OkStatus();
-    }
-    // The violation of a domain's constraint is an error only if the table has rows.
-    if (!HasDomainChecks(column->type)) return Relocated(constant.status(), -1);
-  }
-  RewriteRows(table, editor).new_values[column->id] = initial;
-  return absl::OkStatus();
-}
-
 // Whether every stored value of one type is also, unchanged, a value of the other.
 bool KeepsValues(const Type& old_type, const Type& new_type) {
   if (old_type == new_type) return true;
@@ -162,6 +138,28 @@ absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
 }
 
 }  // namespace
+
+absl::Status FillNewColumn(Column* column, Table* table, Editor* editor) {
+  const Definition& initial = DefaultFor(editor->catalog(), *column);
+  if (!initial.empty() || column->generated()) RETURN_IF_ERROR(RefuseStoredValues(*editor, *table));
+  if (column->generated()) {
+    RewriteRows(table, editor);
+    return DefineGeneration(*editor, *table, column);
+  }
+  ASSIGN_OR_RETURN(const ExpressionPtr value,
+                   BindTableExpression(editor->catalog(), initial, nullptr, column->type));
+  if (VolatilityOf(*value) != Volatility::kVolatile && !Waits(*value)) {
+    absl::StatusOr<Datum> constant = Evaluate(*value, {.session = &editor->session()});
+    if (constant.ok()) {
+      column->missing = *std::move(constant);
+      return absl::OkStatus();
+    }
+    // The violation of a domain's constraint is an error only if the table has rows.
+    if (!HasDomainChecks(column->type)) return Relocated(constant.status(), -1);
+  }
+  RewriteRows(table, editor).new_values[column->id] = initial;
+  return absl::OkStatus();
+}
 
 absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* editor) {
   if (const std::optional<size_t> taken = table->FindColumn(action.column.name)) {

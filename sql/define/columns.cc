@@ -186,6 +186,8 @@ void EraseUnusedHiddenColumns(Table* table) {
     const auto uses = [i](const Index& index) {
       return std::ranges::count(index.columns, i, &IndexColumn::column) > 0;
     };
+    // The hidden columns of a partition key end with the row key, and precede those of indexes.
+    if (table->partitioning && table->columns[i].id <= table->partitioning->row_key) break;
     if (table->columns[i].hidden && std::ranges::none_of(table->indexes, uses)) {
       EraseColumn(i, table);
     }

@@ -42,6 +42,10 @@ absl::Status Apply(const syntax::Refresh& written, Editor* editor);
 
 // --- Actions on columns (alter_column.cc) ---
 
+// Decides what the existing rows hold in a new column. A value that is the same for all of them is
+// kept in the catalog, so no row is touched.
+absl::Status FillNewColumn(Column* column, Table* table, Editor* editor);
+
 absl::Status Apply(const AlterTable::AddColumn& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::DropColumn& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetType& action, Table* table, Editor* editor);
@@ -74,6 +78,8 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
 
 // --- Actions for one kind of object ---
 
+absl::Status Apply(const AlterTable::AttachPartition& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::DetachPartition& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor);

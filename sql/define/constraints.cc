@@ -23,6 +23,10 @@ namespace {
 using syntax::Constraint;
 
 absl::Status AddCheck(const Editor& editor, const Constraint& written, Table* table) {
+  if (written.no_inherit && table->partitioning) {
+    return Error(sqlstate::kInvalidTableDefinition,
+                 "cannot add NO INHERIT constraint to partitioned table ", Quoted(table->name));
+  }
   ASSIGN_OR_RETURN(StoredExpression stored,
                    StoreExpression(editor, written.check_text, table, kBooleanType));
   const std::vector<const Column*> inputs = ColumnsIn(*table, stored.definition);

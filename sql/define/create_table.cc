@@ -13,7 +13,9 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
+#include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
+#include "sql/define/partitions.h"
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
@@ -35,7 +37,12 @@ struct StorageOptions {
 };
 
 absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StorageParameter>& written,
-                                           Editor* editor) {
+                                           const Table& table, Editor* editor) {
+  if (table.partitioning && !written.empty()) {
+    return SqlError({.sqlstate = sqlstate::kInvalidParameter,
+                     .message = "unrecognized parameter " + Quoted(written.front().name),
+                     .hint = "A partitioned table stores no rows. Set it on the partitions."});
+  }
   StorageOptions options;
   for (const syntax::StorageParameter& parameter : written) {
     ASSIGN_OR_RETURN(const bool places, ReadPlacement(parameter, &options.placement));
@@ -57,6 +64,8 @@ absl::Status Interleave(const Editor& editor, const StorageOptions& options, Tab
     name.insert(name.begin(), table->schema);
   }
   ASSIGN_OR_RETURN(const Table* const parent, Require(editor, ObjectKind::kTable, name));
+  if (table->partition || parent->partition || parent->partitioning)
+    return NotSupported("interleaving a partition");
   const std::vector<IndexColumn>& own = table->primary().columns;
   const std::vector<IndexColumn>& theirs = parent->primary().columns;
   bool fits = parent != table && parent->temporary() == table->temporary() &&
@@ -106,7 +115,7 @@ absl::StatusOr<Table*> BeginTable(const syntax::CreateTable& written, Editor* ed
 
 // Applies the storage parameters, which need the primary key.
 absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Editor* editor) {
-  ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(written.storage, editor));
+  ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(written.storage, *table, editor));
   if (written.unlogged) editor->Notice("UNLOGGED has no effect: every table is replicated");
   if (!options.split_at.empty() && !HasPrimaryKey(*table)) {
     return Error(sqlstate::kInvalidTableDefinition, "only a table with a primary key can be split");
@@ -259,6 +268,8 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
     }
     return absl::OkStatus();
   };
+  const Table* const parent = ParentOf(*editor, *table);
+  if (parent != nullptr) RETURN_IF_ERROR(InheritPrimaryKey(*parent, table, editor));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kPrimaryKey));
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyPrimaryKey());
   if (table->indexes.empty()) RETURN_IF_ERROR(UseRowIds(table, editor));
@@ -267,6 +278,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyIndexesAndChecks());
   RETURN_IF_ERROR(add_all(Constraint::Kind::kCheck));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kForeignKey));
+  if (parent != nullptr) RETURN_IF_ERROR(InheritConstraints(*parent, table, editor));
   // An empty table satisfies even the constraints that are declared NOT VALID.
   for (Check& check : table->checks) check.validated = true;
   for (ForeignKey& key : table->foreign_keys) key.validated = true;
@@ -279,7 +291,10 @@ absl::Status Apply(const syntax::CreateTable& written, Editor* editor) {
   ASSIGN_OR_RETURN(Table* const table, BeginTable(written, editor));
   if (table == nullptr) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<TableCopier> copiers, ResolveLikes(written, table, editor));
-  RETURN_IF_ERROR(DefineColumns(written, copiers, table, editor));
+  RETURN_IF_ERROR(written.partition_of.empty() ? DefineColumns(written, copiers, table, editor)
+                                               : BeginPartition(written, table, editor));
+  if (written.partition_by)
+    RETURN_IF_ERROR(DefinePartitionKey(*written.partition_by, table, editor));
   RETURN_IF_ERROR(DefineConstraints(written, copiers, table, editor));
   return FinishTable(written, table, editor);
 }
@@ -305,7 +320,7 @@ absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
 
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor) {
   if (table->kind == Table::Kind::kView) return SetViewOptions(*editor, action.storage, table);
-  ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(action.storage, editor));
+  ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(action.storage, *table, editor));
   if (!options.interleave_in.empty() || !options.split_at.empty()) {
     return NotSupported("changing interleave_in or split_at");
   }

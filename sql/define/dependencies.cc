@@ -10,6 +10,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
+#include "sql/define/partitions.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/types/type_definition.h"
 
@@ -36,6 +37,7 @@ namespace {
 Part DroppablePart(const Table& object, const Part& part) {
   if (part.kind != Part::Kind::kColumn) return part;
   const size_t column = *object.FindColumn(part.name);
+  if (IsInPartitionKey(object, object.columns[column])) return {Part::Kind::kObject, object.id};
   for (const Index& index : object.indexes) {
     if (object.columns[column].hidden && HasKeyColumn(index, column)) {
       return {Part::Kind::kIndex, object.id, index.name};
@@ -69,8 +71,9 @@ void AddObjectDependents(const Table& object, const Table& other, std::vector<De
   if (other.id == object.id) return;
   if (owned && other.sequence->owner_table == object.id) found->push_back({whole, true});
   if (other.interleave_in == object.id) found->push_back({whole});
+  if (other.partition && other.partition->parent == object.id) found->push_back({whole, true});
   for (const ForeignKey& key : other.foreign_keys) {
-    if (key.referenced_table != object.id) continue;
+    if (key.referenced_table != object.id || !key.parent.empty()) continue;
     found->push_back({{Part::Kind::kForeignKey, other.id, key.name}});
   }
   for (const Column& column : other.columns) {
@@ -116,12 +119,39 @@ std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table
 void AddIndexDependents(const Table& table, const Index* index, const Table& other,
                         std::vector<Dependent>* found) {
   for (const ForeignKey& key : other.foreign_keys) {
-    if (key.referenced_table == table.id && table.FindUniqueKey(key.referenced_columns) == index) {
+    if (key.referenced_table == table.id && key.parent.empty() &&
+        table.FindUniqueKey(key.referenced_columns) == index) {
       found->push_back({{Part::Kind::kForeignKey, other.id, key.name}});
     }
   }
   if (index == &table.primary())
     AddUsingParts(other, table.id, [](const Dependency& use) { return use.primary_key; }, found);
+}
+
+// Returns the copies that the table's partitions have of one of its parts.
+std::vector<Dependent> CopiesOf(const Editor& editor, const Table& table, const Part& part) {
+  std::vector<Dependent> found;
+  for (const Table* partition : PartitionsOf(editor, table)) {
+    const auto add_copies = [&](const auto& parts) {
+      for (const auto& copy : parts) {
+        if (copy.parent == part.name)
+          found.push_back({{part.kind, partition->id, copy.name}, true});
+      }
+    };
+    if (part.kind == Part::Kind::kIndex) add_copies(partition->indexes);
+    if (part.kind == Part::Kind::kForeignKey) add_copies(partition->foreign_keys);
+    if (part.kind == Part::Kind::kCheck || part.kind == Part::Kind::kColumn)
+      found.push_back({DroppablePart(*partition, {part.kind, partition->id, part.name}), true});
+  }
+  return found;
+}
+
+// A foreign key to a partitioned table also depends on each of its partitions.
+void AddKeysToAncestors(const Editor& editor, const Table& table, std::vector<Dependent>* found) {
+  const Table* const parent = ParentOf(editor, table);
+  if (parent == nullptr) return;
+  for (const auto& [user, key] : editor.original().ReferencesToRowsOf(*parent))
+    found->push_back({{Part::Kind::kForeignKey, user->id, key->name}});
 }
 
 std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& schema) {
@@ -194,10 +224,12 @@ std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
   if (!Table::HasKind(head.kind)) return {};
   const Table& object = *head.As<Table>();
+  std::vector<Dependent> found = CopiesOf(editor, object, part);
   if (part.kind == Part::Kind::kColumn) {
-    return ColumnDependents(editor, object, *object.FindColumn(part.name));
+    for (Dependent& dependent : ColumnDependents(editor, object, *object.FindColumn(part.name)))
+      found.push_back(std::move(dependent));
   }
-  std::vector<Dependent> found;
+  if (part.kind == Part::Kind::kObject) AddKeysToAncestors(editor, object, &found);
   if (part.kind != Part::Kind::kObject && part.kind != Part::Kind::kIndex) return found;
   for (const Table* other : editor.UsersOf(object.id)) {
     if (part.kind == Part::Kind::kObject) {

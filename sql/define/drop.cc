@@ -15,6 +15,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/partitions.h"
 #include "sql/define/sequences.h"
 
 namespace sql::define {
@@ -130,7 +131,11 @@ absl::Status RefuseInternal(const Editor& editor, const CatalogObject& found) {
   const Table& object = *found.table;
   std::string what;
   Part owner{Part::Kind::kObject, object.id};
-  if (found.index != nullptr && (found.index->constraint || found.index == &object.primary())) {
+  if (found.index != nullptr && !found.index->parent.empty()) {
+    what = "index " + found.index->name;
+    owner = {Part::Kind::kIndex, object.partition->parent, found.index->parent};
+  } else if (found.index != nullptr &&
+             (found.index->constraint || found.index == &object.primary())) {
     what = "index " + found.index->name;
     if (found.index->constraint) owner = {Part::Kind::kIndex, object.id, found.index->name};
   } else if (object.sequence && object.sequence->identity) {
@@ -158,7 +163,7 @@ absl::Status MissingForDrop(const absl::Status& error, ObjectKind kind, const st
 absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<TableId>* tables,
                                   Editor* editor) {
   std::vector<const Table*> children = InterleavedIn(*editor, table.id);
-  for (const Catalog::Reference& reference : editor->original().ReferencesTo(table.id)) {
+  for (const Catalog::Reference& reference : editor->original().ReferencesToRowsOf(table)) {
     children.push_back(reference.table);
   }
   for (const Table* child : children) {
@@ -176,8 +181,11 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<
            .hint = absl::StrCat("Truncate table ", Quoted(child->name),
                                 " at the same time, or use TRUNCATE ... CASCADE.")});
     }
-    editor->Notice(absl::StrCat("truncate cascades to table ", Quoted(child->name)));
-    tables->push_back(child->id);
+    for (const Table* each : TreeOf(*editor, *child)) {
+      if (std::ranges::count(*tables, each->id) > 0) continue;
+      editor->Notice(absl::StrCat("truncate cascades to table ", Quoted(each->name)));
+      tables->push_back(each->id);
+    }
   }
   return absl::OkStatus();
 }
@@ -232,9 +240,16 @@ absl::Status Apply(const syntax::Drop& written, Editor* editor) {
 
 absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
   std::vector<TableId> tables;
-  for (const syntax::Name& name : written.tables) {
-    ASSIGN_OR_RETURN(const Table* const table, Require(*editor, ObjectKind::kTable, name));
-    tables.push_back(table->id);
+  for (size_t i = 0; i < written.tables.size(); ++i) {
+    ASSIGN_OR_RETURN(const Table* const table,
+                     Require(*editor, ObjectKind::kTable, written.tables[i]));
+    if (table->partitioning && i < written.only.size() && written.only[i]) {
+      return SqlError({.sqlstate = sqlstate::kWrongObjectType,
+                       .message = "cannot truncate only a partitioned table",
+                       .hint = "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the "
+                               "partitions directly."});
+    }
+    for (const Table* each : TreeOf(*editor, *table)) tables.push_back(each->id);
   }
   for (size_t next = 0; next < tables.size();) {
     Table* const table = editor->Edit(tables[next++]);

@@ -15,6 +15,7 @@
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/partitions.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -93,6 +94,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
+  RETURN_IF_ERROR(define::UpdateBounds(&editor));
   RETURN_IF_ERROR(define::CheckDependentDefinitions(&editor));
   RETURN_IF_ERROR(define::RecordDefinitions(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));

@@ -44,6 +44,11 @@ struct RowWork {
   std::vector<ColumnId> not_null = {};
   std::vector<std::string> checks = {};
   std::vector<std::string> foreign_keys = {};
+  // If set, the foreign keys are validated because this partition leaves the referenced table.
+  std::string detached = {};
+  // Why the rows of a partition must be checked against its bound and those of its ancestors.
+  enum class Bound : uint8_t { kValid, kAttached, kNarrowed };
+  Bound bound = Bound::kValid;
   // The new constraints of domains, which no value of a column may make false.
   struct Condition {
     ColumnId column;

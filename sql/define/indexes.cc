@@ -15,7 +15,9 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/index_methods.h"
+#include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
+#include "sql/define/partitions.h"
 #include "sql/define/storage_hints.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -86,6 +88,7 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
   }
   RETURN_IF_ERROR(CheckMethodAllows(index));
   RETURN_IF_ERROR(ChooseClasses(*editor, *table, &index));
+  RETURN_IF_ERROR(CheckCoversPartitionKey(*table, index, primary));
   if (index.name.empty()) index.name = MakeIndexName(*editor, *table, index, primary);
   RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, index.name));
   if (index.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, index.name));
@@ -130,26 +133,6 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::strin
     return RequireColumn(*table, FindColumnByNumber(*table, plain->column)->name);
   RETURN_IF_ERROR(AppendColumn(std::move(column), table));
   return table->columns.size() - 1;
-}
-
-// A collation with another order than the column's makes it an expression.
-absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnOrder& written,
-                                     Table* table) {
-  const bool plain = written.expression_text.empty();
-  ASSIGN_OR_RETURN(const size_t column,
-                   plain ? RequireColumn(*table, written.column)
-                         : AddIndexExpression(editor, written.expression_text, table));
-  if (written.collation.empty()) return column;
-  const Type type = table->columns[column].type;
-  ASSIGN_OR_RETURN(const CollationPtr collation,
-                   CollationOfColumn(editor, written.collation, type));
-  if (collation == type.collation) return column;
-  if (table->columns[column].hidden) EraseColumn(column, table);
-  const std::string text = plain ? QuoteIdentifier(written.column) : written.expression_text;
-  const std::string name = absl::StrJoin(
-      written.collation, ".",
-      [](std::string* out, const std::string& part) { *out += QuoteIdentifier(part); });
-  return AddIndexExpression(editor, absl::StrCat("(", text, ") COLLATE ", name), table);
 }
 
 absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
@@ -259,6 +242,26 @@ absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Col
   return absl::OkStatus();
 }
 
+// A collation with another order than the column's makes it an expression.
+absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnOrder& written,
+                                     Table* table) {
+  const bool plain = written.expression_text.empty();
+  ASSIGN_OR_RETURN(const size_t column,
+                   plain ? RequireColumn(*table, written.column)
+                         : AddIndexExpression(editor, written.expression_text, table));
+  if (written.collation.empty()) return column;
+  const Type type = table->columns[column].type;
+  ASSIGN_OR_RETURN(const CollationPtr collation,
+                   CollationOfColumn(editor, written.collation, type));
+  if (collation == type.collation) return column;
+  if (table->columns[column].hidden) EraseColumn(column, table);
+  const std::string text = plain ? QuoteIdentifier(written.column) : written.expression_text;
+  const std::string name = absl::StrJoin(
+      written.collation, ".",
+      [](std::string* out, const std::string& part) { *out += QuoteIdentifier(part); });
+  return AddIndexExpression(editor, absl::StrCat("(", text, ") COLLATE ", name), table);
+}
+
 absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index) {
   if (!index->partial()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, index->predicate));
@@ -297,6 +300,13 @@ absl::Status AddExclusion(const syntax::Constraint& written, Table* table, Edito
 }
 
 absl::Status UseRowIds(Table* table, Editor* editor) {
+  if (table->partitioning) {
+    return SetPrimaryIndex({.id = TakeIndexId(table),
+                            .name = MakeName(*editor, *table, {}, kRowIdColumn),
+                            .unique = true,
+                            .columns = {{table->IdentifyingColumns().front()}}},
+                           table, editor);
+  }
   if (table->FindColumn(kRowIdColumn)) {
     return Error(sqlstate::kDuplicateColumn, "column name ", Quoted(kRowIdColumn),
                  " is reserved in a table without a primary key");
@@ -320,6 +330,8 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.id = {};
   copy.name.clear();
   copy.oid = 0;
+  copy.parent.clear();
+  copy.invalid = false;
   ASSIGN_OR_RETURN(std::string predicate, ExpressionText(*editor, source, index.predicate));
   copy.predicate = {.text = std::move(predicate)};
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &copy));
@@ -332,8 +344,9 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   for (size_t& column : copy.include) {
     ASSIGN_OR_RETURN(column, RequireColumn(*table, source.columns[column].name));
   }
-  RETURN_IF_ERROR(AddIndex(std::move(copy), &index == &source.primary(), table, editor));
-  return table->indexes.back().name;
+  const bool primary = &index == &source.primary();
+  RETURN_IF_ERROR(AddIndex(std::move(copy), primary, table, editor));
+  return (primary ? table->primary() : table->indexes.back()).name;
 }
 
 absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
@@ -355,7 +368,8 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   index.unique = written.unique;
   index.nulls_not_distinct = written.nulls_not_distinct;
   index.predicate = {.text = written.predicate_text};
-  return AddWrittenIndex(std::move(index), written, written.columns, table, editor);
+  RETURN_IF_ERROR(AddWrittenIndex(std::move(index), written, written.columns, table, editor));
+  return PassOnIndex(table->indexes.back().name, written.only, table, editor);
 }
 
 void RenewIndexes(Table* table) {

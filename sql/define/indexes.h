@@ -18,6 +18,9 @@ bool HasPrimaryKey(const Table& table);
 absl::Status CheckKeyType(const Type& type);
 // Checks the expression of an index column, and gives the column its type.
 absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Column* column);
+// Returns the position of a key's column. For an expression, it adds a hidden one.
+absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnOrder& written,
+                                     Table* table);
 // Checks the predicate of a partial index, and brings it into its stored form.
 absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index);
 

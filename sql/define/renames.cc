@@ -10,6 +10,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
+#include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
 #include "sql/define/sequences.h"
 #include "sql/define/triggers.h"
@@ -104,6 +105,7 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
   }
   MoveComment(CommentOn::kIndex, from, to, table);
   RenameIn(&table->indexes, from, to);
+  RenameOriginal(*table, /*is_index=*/true, from, to, editor);
   return absl::OkStatus();
 }
 
@@ -121,6 +123,7 @@ absl::Status Apply(const AlterTable::RenameConstraint& action, Table* table, Edi
     return RenameIndex(action.from, action.to, table, editor);
   }
   MoveComment(CommentOn::kConstraint, action.from, action.to, table);
+  RenameOriginal(*table, /*is_index=*/false, action.from, action.to, editor);
   return absl::OkStatus();
 }
 

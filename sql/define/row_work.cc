@@ -111,7 +111,8 @@ absl::Status DeriveDomainWork(const Table& old, const Table& domain, Editor* edi
 
 bool IsEmpty(const RowWork& work) {
   return !work.rewrite && work.fill.empty() && work.not_null.empty() && work.checks.empty() &&
-         work.foreign_keys.empty() && work.conditions.empty();
+         work.foreign_keys.empty() && work.conditions.empty() &&
+         work.bound == RowWork::Bound::kValid;
 }
 
 }  // namespace
@@ -138,8 +139,8 @@ absl::StatusOr<std::vector<RowWork>> DeriveRowWork(Editor* editor) {
   }
   for (auto& [table, work] : editor->work()) {
     if (IsEmpty(work)) continue;
-    editor->Edit(table);  // Work on a table's rows counts as a change of the table.
-    all.push_back(std::move(work));
+    // Work on a table's rows counts as a change of the table.
+    if (!editor->Edit(table)->partitioning) all.push_back(std::move(work));
   }
   // A foreign key is validated against the rewritten rows of its parent.
   std::ranges::partition(all, &RowWork::rewrite);

@@ -2,6 +2,7 @@ add_floor(
   sql/exec
   SOURCES aggregate_calls.cc execute.cc function_scan.cc groups.cc joined_rows.cc kept_rows.cc
           key_table.cc lock_rows.cc projection.cc recursion.cc row_access.cc row_order.cc
+          partition_rows.cc
           row_steps.cc sort.cc subquery.cc
           group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
           group/frame_finder.cc group/window.cc
@@ -9,6 +10,7 @@ add_floor(
           join/nested_loop.cc join/partitioned_join.cc
           scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc scan/long_scan.cc
           scan/parallel_scan.cc scan/program_coding.cc scan/scan.cc scan/scan_hints.cc
+          scan/partition_reader.cc
           scan/scan_passes.cc scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
           spill/sort_rows.cc
@@ -16,6 +18,7 @@ add_floor(
          
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
           write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
+          write/partition_changer.cc
           write/table_triggers.cc write/table_writer.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map

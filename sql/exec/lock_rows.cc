@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/partition_rows.h"
 #include "sql/exec/step.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
@@ -19,6 +20,40 @@ namespace sql {
 using runtime::Task;
 
 namespace {
+
+// Encodes and decodes whole rows of a table, which may be partitioned.
+class LockedRowCodec {
+ public:
+  LockedRowCodec(const Catalog* catalog, const Table* table, const PartitionTree* tree)
+      : table_(*table), tree_(tree), codec_(*catalog, *table, table->primary()) {
+    if (tree != nullptr) partitions_.emplace(catalog, tree);
+  }
+
+  absl::StatusOr<StoredRow> Encode(const Row& row) {
+    if (!partitions_) return codec_.Encode(row);
+    ASSIGN_OR_RETURN(const Row stored, partitions_->AsStored(row));
+    return partitions_->CodecOf(tree_->SourceOf(row)).Encode(stored);
+  }
+
+  // Decodes another version of the row `old`.
+  absl::StatusOr<std::optional<Row>> Decode(const txn::Key& key, const std::string& value,
+                                            Row old) {
+    const size_t leaf = partitions_ ? tree_->SourceOf(old) : 0;
+    std::vector<size_t> all((partitions_ ? *tree_->leaves()[leaf].table : table_).columns.size());
+    std::iota(all.begin(), all.end(), 0);
+    if (!partitions_) return codec_.Decode(key, value, all);
+    ASSIGN_OR_RETURN(std::optional<Row> stored, partitions_->CodecOf(leaf).Decode(key, value, all));
+    if (!stored) return stored;
+    partitions_->TakeValues(leaf, *std::move(stored), &old);
+    return old;
+  }
+
+ private:
+  const Table& table_;
+  const PartitionTree* const tree_;
+  const IndexCodec codec_;
+  std::optional<PartitionRows> partitions_;
+};
 
 class LockRowsCursor final : public Cursor {
  public:
@@ -40,9 +75,11 @@ class LockRowsCursor final : public Cursor {
       rest_ = SplitBatch(&rows_, std::clamp<size_t>(wanted_, 1, rows_.size()));
       states_.assign(rows_.size(), State::kUnchanged);
       ptrdiff_t first = 0;
-      for (const Table* const table : plan_.tables) {
-        CO_RETURN_IF_ERROR(co_await Lock(table, first));
-        first += std::ssize(table->columns);
+      for (size_t i = 0; i < plan_.tables.size(); ++i) {
+        const PartitionTree* const tree =
+            i < plan_.partitions.size() ? plan_.partitions[i] : nullptr;
+        CO_RETURN_IF_ERROR(co_await Lock(plan_.tables[i], tree, first));
+        first += std::ssize(plan_.tables[i]->columns);
       }
       CO_ASSIGN_OR_RETURN(Batch kept, co_await TakeQualifying());
       wanted_ -= std::min(wanted_, kept.size());
@@ -72,15 +109,20 @@ class LockRowsCursor final : public Cursor {
 
   // Locks each row's part in `table`, which starts at `first`, and replaces it with its newest
   // version.
-  Task<absl::Status> Lock(const Table* table, ptrdiff_t first) {
-    const IndexCodec codec(*context_.catalog, *table, table->primary());
+  Task<absl::Status> Lock(const Table* table, const PartitionTree* tree, ptrdiff_t first) {
+    LockedRowCodec codec(context_.catalog, table, tree);
+    const auto own_part = [&](size_t position) {
+      const auto begin = rows_[position].begin() + first;
+      return Row(begin, begin + std::ssize(table->columns));
+    };
     std::vector<Seen> seen;
     for (size_t i = 0; i < rows_.size(); ++i) {
       if (states_[i] == State::kDropped) continue;
-      const auto begin = rows_[i].begin() + first;
-      const Row own(begin, begin + std::ssize(table->columns));
+      const Row own = own_part(i);
       const bool missing_in_outer_join = own[table->primary().columns[0].column].is_null();
-      if (!missing_in_outer_join) seen.push_back({i, codec.Encode(own)});
+      if (missing_in_outer_join) continue;
+      CO_ASSIGN_OR_RETURN(StoredRow stored, codec.Encode(own));
+      seen.push_back({i, std::move(stored)});
     }
     if (!seen.empty() && plan_.wait != LockRowsPlan::Wait::kWait) {
       CO_RETURN_IF_ERROR(co_await KeepFree(table, &seen));
@@ -91,18 +133,16 @@ class LockRowsCursor final : public Cursor {
     }
     CO_ASSIGN_OR_RETURN(const txn::Values values,
                         co_await context_.rows->Get(KeysOf(seen), plan_.lock));
-    std::vector<size_t> all(table->columns.size());
-    std::iota(all.begin(), all.end(), 0);
     for (size_t i = 0; i < seen.size(); ++i) {
       const auto& [position, stored] = seen[i];
       const std::optional<std::string>& value = values[i];
       if (value && (plan_.lock == RowLock::kExistence || *value == stored.value)) continue;
       std::optional<Row> newest;
       if (value) {
-        CO_ASSIGN_OR_RETURN(newest, codec.Decode(stored.key, *value, all));
+        CO_ASSIGN_OR_RETURN(newest, codec.Decode(stored.key, *value, own_part(position)));
       }
       // The stored bytes may predate a change of the table's columns, so encode the row again.
-      if (newest && codec.Encode(*newest).value == stored.value) continue;
+      if (newest && codec.Encode(*newest).value_or(StoredRow()) == stored) continue;
       states_[position] = newest && plan_.recheck != nullptr ? State::kChanged : State::kDropped;
       if (newest) std::ranges::move(*newest, rows_[position].begin() + first);
     }

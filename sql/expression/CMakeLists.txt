@@ -21,7 +21,8 @@ add_floor(
           functions/functions_window.cc functions/identifier.cc
           functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
           functions/object_text.cc
-    functions/trigger_text.cc functions/operators_comparison.cc functions/operators_number.cc
+          functions/functions_partition.cc functions/partition_text.cc functions/trigger_text.cc
+          functions/operators_comparison.cc functions/operators_number.cc
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
           functions/stored_tree.cc
           json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc

@@ -56,6 +56,7 @@ std::vector<FunctionTable> CoreTables() {
       {"Arrays", ArrayFunctions()},
       {"Session and server", SystemFunctions()},
       {"Catalog", CatalogFunctions()},
+      {"Catalog", PartitionFunctions()},
       {"Privileges", PrivilegeFunctions()},
       {"Session and server", RowIdFunctions()},
       {"Comparisons", ComparisonFunctions()},

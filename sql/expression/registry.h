@@ -65,6 +65,7 @@ FunctionEntries NumberTextFunctions();
 FunctionEntries ArrayFunctions();
 FunctionEntries SystemFunctions();
 FunctionEntries CatalogFunctions();
+FunctionEntries PartitionFunctions();
 FunctionEntries PrivilegeFunctions();
 FunctionEntries UnicodeFunctions();
 FunctionEntries RowIdFunctions();

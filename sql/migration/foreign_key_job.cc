@@ -1,9 +1,12 @@
 // The RowJob that validates a foreign key.
+#include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/write/foreign_key_check.h"
 #include "sql/migration/row_job.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
@@ -13,22 +16,35 @@ namespace {
 
 class ForeignKeyJob final : public RowJob {
  public:
-  ForeignKeyJob(const Table* table, const ForeignKey* key, const RowJobContext& context)
+  ForeignKeyJob(const Table* table, const ForeignKey* key, std::string detached,
+                const RowJobContext& context)
       : context_(context),
         table_(*table),
         key_(*key),
-        referenced_(*context.after->FindTable(key->referenced_table)),
-        rows_(*context.after, table_),
-        referenced_rows_(*context.after, referenced_) {}
+        detached_(std::move(detached)),
+        referenced_(context.after->TreeOf(*context.after->FindTable(key->referenced_table))),
+        rows_(*context.after, table_) {
+    std::erase_if(referenced_, [](const Table* each) { return each->partitioning.has_value(); });
+  }
 
   const RowJobContext& context() const override { return context_; }
-  std::vector<const Table*> inputs() const override { return {&table_, &referenced_}; }
+  std::vector<const Table*> inputs() const override {
+    std::vector<const Table*> tables = referenced_;
+    tables.insert(tables.begin(), &table_);
+    return tables;
+  }
   txn::KeyRange range() const override { return rows_.range(); }
 
   Task<absl::StatusOr<Entries>> Add(RowAccess* source, std::vector<txn::ScannedRow> rows) override {
     CO_ASSIGN_OR_RETURN(const std::vector<Row> added, rows_.DecodeAll(rows));
-    CO_RETURN_IF_ERROR(co_await ValidateReferences(ContextOn(source), &table_, &key_, &added));
-    co_return Entries();
+    const absl::Status valid =
+        co_await ValidateReferences(ContextOn(source), &table_, &key_, &added);
+    if (valid.ok()) co_return Entries();
+    if (detached_.empty() || !HasState(valid, sqlstate::kForeignKeyViolation)) co_return valid;
+    ErrorReport report = ReportOf(valid);
+    report.message = absl::StrCat("removing partition \"", detached_,
+                                  "\" violates foreign key constraint \"", key_.name, "\"");
+    co_return SqlError(std::move(report));
   }
 
   Task<absl::Status> Store(RowAccess*, const Entries*) const override {
@@ -38,8 +54,13 @@ class ForeignKeyJob final : public RowJob {
   // A change of a referenced row can break a reference that was found valid before.
   Task<absl::StatusOr<std::vector<txn::Key>>> Retract(RowAccess* source,
                                                       std::vector<txn::ScannedRow> rows) override {
-    CO_ASSIGN_OR_RETURN(const std::vector<Row> gone, referenced_rows_.DecodeAll(rows));
-    CO_RETURN_IF_ERROR(co_await ValidateVanishedParents(ContextOn(source), &table_, &key_, &gone));
+    for (const Table* parent : referenced_) {
+      CO_ASSIGN_OR_RETURN(const std::vector<Row> gone,
+                          TableRows(*context_.after, *parent).DecodeAll(rows));
+      if (gone.empty()) continue;
+      CO_RETURN_IF_ERROR(
+          co_await ValidateVanishedParents(ContextOn(source), &table_, &key_, parent, &gone));
+    }
     co_return std::vector<txn::Key>();
   }
 
@@ -51,16 +72,16 @@ class ForeignKeyJob final : public RowJob {
   const RowJobContext context_;
   const Table& table_;
   const ForeignKey& key_;
-  const Table& referenced_;
+  const std::string detached_;
+  std::vector<const Table*> referenced_;  // The referenced table, or its leaves.
   const TableRows rows_;
-  const TableRows referenced_rows_;
 };
 
 }  // namespace
 
 std::unique_ptr<RowJob> MakeForeignKeyJob(const Table* table, const ForeignKey* key,
-                                          const RowJobContext& context) {
-  return std::make_unique<ForeignKeyJob>(table, key, context);
+                                          std::string detached, const RowJobContext& context) {
+  return std::make_unique<ForeignKeyJob>(table, key, std::move(detached), context);
 }
 
 }  // namespace sql

@@ -24,7 +24,22 @@ bool IsSameReference(const ForeignKey& a, const ForeignKey& b) {
   return a.oid == b.oid && a.columns == b.columns && a.referenced_table == b.referenced_table &&
          a.referenced_columns == b.referenced_columns && a.on_update == b.on_update &&
          a.on_delete == b.on_delete && a.deferral == b.deferral && a.validated == b.validated &&
-         a.referenced_side_enabled == b.referenced_side_enabled;
+         a.referenced_side_enabled == b.referenced_side_enabled && a.parent == b.parent;
+}
+
+// SC-PARTITION: the users of a partitioned table depend on it alone.
+void AddAncestors(const Catalog& catalog, const Table* table, std::set<TableId>* affected) {
+  while (table != nullptr && (table = catalog.ParentOf(*table)) != nullptr)
+    affected->insert(table->id);
+}
+
+void AddReferenced(const Catalog& catalog, const ForeignKey& key, std::set<TableId>* affected) {
+  const Table* const referenced = catalog.FindTable(key.referenced_table);
+  if (referenced == nullptr) return;  // The statement creates it.
+  affected->insert(referenced->id);
+  AddAncestors(catalog, referenced, affected);
+  if (!key.parent.empty()) return;
+  for (const Table* partition : catalog.TreeOf(*referenced)) affected->insert(partition->id);
 }
 
 // `old` or `table` is null if the table is created or dropped.
@@ -36,12 +51,13 @@ void AddAffected(const Catalog& before, const Table* old, const Table* table,
           any.interleave_in ? before.FindTable(*any.interleave_in) : nullptr) {
     affected->insert(RootOf(before, *parent).id);
   }
+  for (const Table* version : {old, table}) AddAncestors(before, version, affected);
   if (table == nullptr) return;
   // A transaction that deleted a referenced row did not know of the new key, so it must not commit.
   for (const ForeignKey& key : table->foreign_keys) {
     if (old == nullptr ||
         std::ranges::none_of(old->foreign_keys, std::bind_front(IsSameReference, std::cref(key)))) {
-      affected->insert(key.referenced_table);
+      AddReferenced(before, key, affected);
     }
   }
 }
@@ -204,7 +220,7 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
     if (job != nullptr) CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
     for (const ForeignKey& key : table->foreign_keys) {
       if (std::ranges::count(work.foreign_keys, key.name) == 0) continue;
-      references.push_back(MakeForeignKeyJob(table, &key, *context));
+      references.push_back(MakeForeignKeyJob(table, &key, work.detached, *context));
     }
   }
   // Foreign keys come last, because their validation reads the indexes of both tables.

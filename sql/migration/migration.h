@@ -24,7 +24,8 @@ struct SchemaStep {
   std::shared_ptr<const Catalog> before;
   SchemaEdit edit;
   CatalogChanges changes;
-  // Unchanged tables whose users are affected: a foreign key's target, an interleaved table's root.
+  // Unchanged tables whose users are affected: a foreign key's target, an interleaved table's root,
+  // a partition's ancestors.
   std::set<TableId> affected = {};
   std::vector<TableId> new_ids = {};
 };

@@ -73,9 +73,9 @@ class RowJob {
 // Does all of `work` but its foreign keys. Returns null if nothing is left to do.
 absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,
                                                      const RowJobContext& context);
-// Validates a foreign key of a table in `context.after`.
+// Validates a foreign key of a table in `context.after`. `detached` is that of RowWork.
 std::unique_ptr<RowJob> MakeForeignKeyJob(const Table* table, const ForeignKey* key,
-                                          const RowJobContext& context);
+                                          std::string detached, const RowJobContext& context);
 
 // Decodes the whole rows of one table.
 class TableRows {

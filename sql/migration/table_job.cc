@@ -14,6 +14,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/rows/inverted_codec.h"
 #include "sql/types/internal_error.h"
 #include "storage/coding.h"
@@ -72,6 +73,7 @@ class TableJob final : public RowJob {
   Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
   Evaluation On(const Row* row) const { return {.row = row, .session = context_.session.get()}; }
   absl::Status CheckNotNull(const Row& row) const;
+  absl::Status CheckBound(const Row& row) const;
   absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
   Task<absl::Status> CheckExclusions(RowAccess* target, const Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
@@ -91,6 +93,8 @@ class TableJob final : public RowJob {
   std::vector<Computed> generated_;                   // On the new row.
   std::vector<size_t> not_null_;
   std::vector<Condition> conditions_;
+  std::optional<PartitionConstraint> bound_;
+  bool is_narrowed_default_ = false;
   std::vector<Output> outputs_;
   txn::Key ledger_;  // The ledger's prefix, or empty if there is no ledger.
 };
@@ -116,6 +120,10 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
 }
 
 absl::Status TableJob::BindConstraints(const RowWork& work) {
+  if (work.bound != RowWork::Bound::kValid) {
+    ASSIGN_OR_RETURN(bound_, PartitionConstraint::Make(*context_.after, table_));
+    is_narrowed_default_ = work.bound == RowWork::Bound::kNarrowed;
+  }
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (std::ranges::count(work.not_null, table_.columns[i].id) > 0) not_null_.push_back(i);
   }
@@ -170,6 +178,7 @@ Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn:
       CO_ASSIGN_OR_RETURN(row, co_await Rewrite(&*row));
     }
     CO_RETURN_IF_ERROR(CheckNotNull(*row));
+    if (bound_) CO_RETURN_IF_ERROR(Guarded([&] { return CheckBound(*row); }));
     for (const Condition& condition : conditions_) {
       Evaluator check(*condition.expression, On(&*row));
       if (!check.Run()) co_await check.Finish();
@@ -208,6 +217,17 @@ absl::Status TableJob::CheckNotNull(const Row& row) const {
     return SqlError(std::move(violation));
   }
   return absl::OkStatus();
+}
+
+absl::Status TableJob::CheckBound(const Row& row) const {
+  ASSIGN_OR_RETURN(const bool holds, bound_->Holds(row));
+  if (holds) return absl::OkStatus();
+  return SqlError(Violation(
+      sqlstate::kCheckViolation,
+      is_narrowed_default_ ? absl::StrCat("updated partition constraint for default partition \"",
+                                          table_.name, "\" would be violated by some row")
+                           : absl::StrCat("partition constraint of relation \"", table_.name,
+                                          "\" is violated by some row")));
 }
 
 absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* entries) const {
@@ -357,7 +377,7 @@ absl::Status TableJob::Duplicate(const Entry& entry) const {
 absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,
                                                      const RowJobContext& context) {
   if (!work.rewrite && work.fill.empty() && work.not_null.empty() && work.checks.empty() &&
-      work.conditions.empty()) {
+      work.conditions.empty() && work.bound == RowWork::Bound::kValid) {
     return nullptr;
   }
   auto job = std::make_unique<TableJob>(work, context);

@@ -3,6 +3,8 @@ add_floor(
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
           estimates.cc explain.cc key_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
+          partition_pruning.cc
+          partition_tree.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
           bind/from_binder.cc bind/function_table.cc bind/grouping.cc bind/query_binder.cc
           bind/record_binder.cc bind/recursion_binder.cc bind/resolution.cc
@@ -12,6 +14,7 @@ add_floor(
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
           optimize/join_planner.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
+          optimize/partition_scan.cc
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression

@@ -10,8 +10,10 @@
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/system_view.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -47,12 +49,20 @@ Attribute Binding::AddTable(const Table& table) {
   return first;
 }
 
-TableColumns Binding::ColumnsOf(const Table& table, Attribute first) const {
+TableColumns Binding::ColumnsOf(const Table& table, Attribute first, bool only) const {
   TableColumns columns{.table = &table, .first = first, .rows = EstimateRows(table, sizes_)};
   if (std::ranges::any_of(table.indexes, &Index::partial) ||
       std::ranges::any_of(table.columns, &Column::is_index_expression)) {
     columns.rules = RulesOf(catalog_, table).value_or(nullptr);
   }
+  if (!table.partitioning || only) return columns;
+  const absl::StatusOr<const PartitionTree*> tree = PartitionTreeOf(catalog_, table);
+  if (!tree.ok()) {
+    if (!runtime::Interrupted()) BrokenInvariant("the key of a partitioned table does not bind");
+    return columns;
+  }
+  columns.partitions = *tree;
+  columns.rows = EstimateRows(**tree, sizes_);
   return columns;
 }
 

@@ -63,8 +63,9 @@ class Binding {
   }
   // Adds consecutive attributes for the table's columns and returns the first.
   Attribute AddTable(const Table& table);
-  // Describes a table that was added. `first` is the result of AddTable().
-  TableColumns ColumnsOf(const Table& table, Attribute first) const;
+  // Describes a table that was added. `first` is the result of AddTable(). With `only`, a scan
+  // leaves out its partitions.
+  TableColumns ColumnsOf(const Table& table, Attribute first, bool only = false) const;
 
   void Define(Attribute attribute, ExpressionPtr value) {
     attributes_[attribute].definition = std::move(value);
@@ -93,6 +94,7 @@ class Binding {
 
   // Plan steps and variables are numbered across all queries of the statement.
   size_t AddStep() { return steps_++; }
+  size_t AddSteps(size_t count) { return (steps_ += count) - count; }
   size_t steps() const { return steps_; }
   size_t AddVariable() { return variables_++; }
   size_t variables() const { return variables_; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/expression/function.h"
+#include "sql/plan/partition_tree.h"
 
 namespace sql {
 namespace {
@@ -61,6 +62,17 @@ double EstimateRows(const Table& table, TableSizes* sizes) {
   if (table.kind != Table::Kind::kStored) return kViewRows;
   if (sizes == nullptr) return kNotCounted;
   return std::max(kLeast, sizes->RowsOf(table.id).value_or(kNotCounted));
+}
+
+double EstimateRows(const PartitionTree& partitions, TableSizes* sizes) {
+  constexpr size_t kSamplesMax = 8;
+  const std::vector<PartitionTree::Leaf>& leaves = partitions.leaves();
+  const size_t samples = std::min(kSamplesMax, leaves.size());
+  if (samples == 0) return 1;
+  double rows = 0;
+  for (size_t i = 0; i < samples; ++i)
+    rows += EstimateRows(*leaves[i * leaves.size() / samples].table, sizes);
+  return rows * static_cast<double>(leaves.size()) / static_cast<double>(samples);
 }
 
 double RowsOf(const logical::Relation& relation) {

@@ -13,6 +13,7 @@ namespace sql {
 // table is assumed to be tiny, because it may grow and a full scan in a transaction locks all of
 // it.
 double EstimateRows(const Table& table, TableSizes* sizes);
+double EstimateRows(const PartitionTree& partitions, TableSizes* sizes);
 // Estimates a relation's rows, well enough to distinguish one row, a few and many.
 double RowsOf(const logical::Relation& relation);
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/system_view.h"
 
@@ -42,8 +43,9 @@ const char* NameOf(JoinKind kind) {
 // Writes one step: its title, its details, then the steps below it.
 class Explainer {
  public:
-  Explainer(const Catalog* catalog, std::vector<std::string>* lines, const StepNote& note)
-      : catalog_(*catalog), lines_(*lines), note_(note) {}
+  Explainer(const Catalog* catalog, std::vector<std::string>* lines, const StepNote& note,
+            const Evaluation* in)
+      : catalog_(*catalog), lines_(*lines), note_(note), in_(*in) {}
 
   void Add(const PlanPtr& plan, std::string_view role = {}) {
     const size_t indent = indent_;
@@ -311,7 +313,24 @@ class Explainer {
     return absl::StrJoin(terms, " and ");
   }
 
+  void AddPartitions(const ScanPlan& plan) {
+    const PartitionScan& partitions = *plan.partitions;
+    const std::vector<size_t> leaves = partitions.Leaves(in_);
+    const std::vector<std::vector<size_t>> chains = partitions.Chains(leaves);
+    Title(absl::StrCat(chains.size() > 1 ? "Merge " : "", "Append on ", NameOf(*plan.table)));
+    AddArguments(plan.keys);
+    Detail("Partitions", absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
+    for (const std::vector<size_t>& chain : chains) {
+      for (const size_t leaf : chain) {
+        const absl::StatusOr<const LeafScan*> scan = partitions.PlanOf(plan, leaf);
+        if (!scan.ok()) return Detail("Error", std::string(scan.status().message()));
+        Add((*scan)->plan);
+      }
+    }
+  }
+
   void AddScan(const ScanPlan& plan) {
+    if (plan.partitions != nullptr) return AddPartitions(plan);
     const bool all = plan.spans.empty() && plan.index == &plan.table->primary();
     Title(all ? absl::StrCat("Seq Scan on ", NameOf(*plan.table))
               : absl::StrCat("Index Scan using ", plan.index->name, " on ", NameOf(*plan.table)));
@@ -364,6 +383,7 @@ class Explainer {
   const Catalog& catalog_;
   std::vector<std::string>& lines_;
   const StepNote& note_;
+  const Evaluation& in_;
   std::set<size_t> shown_;  // The materialized queries that have been written.
   std::set<size_t> subplans_shown_;
   std::vector<const SubqueryExpression*> subplans_;  // The open steps still have to write these.
@@ -374,9 +394,10 @@ class Explainer {
 
 }  // namespace
 
-std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note) {
+std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note,
+                                 const Evaluation& in) {
   std::vector<std::string> lines;
-  Explainer explainer(statement.catalog.get(), &lines, note);
+  Explainer explainer(statement.catalog.get(), &lines, note, &in);
   explainer.Add(statement.plan);
   for (const CommonTablePlan& change : statement.changes) explainer.AddOnce(change);
   return lines;

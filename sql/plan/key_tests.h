@@ -16,6 +16,8 @@
 
 namespace sql {
 
+class PartitionTree;  // Defined in partition_tree.h.
+
 // Tests that a column equals one of `values`, or compares it with a bound. The values are known
 // before the table is read.
 struct KeyTest {
@@ -33,8 +35,9 @@ struct KeyTest {
 struct TableColumns {
   const Table* table = nullptr;
   Attribute first = 0;
-  double rows = 0;                    // The table's estimated row count.
-  const TableRules* rules = nullptr;  // Set if the table has partial or expression indexes.
+  double rows = 0;                            // The table's estimated row count.
+  const TableRules* rules = nullptr;          // Set if the table has partial or expression indexes.
+  const PartitionTree* partitions = nullptr;  // Set for a partitioned table, except with ONLY.
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();

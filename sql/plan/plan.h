@@ -29,7 +29,9 @@
 namespace sql {
 
 struct Plan;
-struct TableRules;  // Defined in table_rules.h.
+struct TableRules;    // Defined in table_rules.h.
+class PartitionScan;  // Defined in optimize/partition_scan.h.
+class PartitionTree;  // Defined in partition_tree.h.
 using PlanPtr = std::shared_ptr<const Plan>;
 
 struct SortKey {
@@ -118,6 +120,8 @@ struct ScanPlan {
   std::shared_ptr<const HashedScan> hashed = {};
   // The keys that may wait. The scan computes them first, and `spans` read them as variables.
   std::vector<SubqueryArgument> keys = {};
+  // Set for a partitioned table. Each partition has its own index, spans and filter.
+  std::shared_ptr<const PartitionScan> partitions = {};
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second
@@ -186,6 +190,7 @@ struct LockRowsPlan {
   // are evaluated on the input row with the new versions of its table rows.
   PlanPtr recheck = {};
   std::vector<SubqueryArgument> arguments = {};
+  std::vector<const PartitionTree*> partitions = {};  // For each of `tables`. May be null.
 };
 
 // Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.

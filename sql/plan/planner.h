@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
+#include "sql/expression/evaluate.h"
 #include "sql/plan/plan.h"
 #include "sql/plan/planned_statement.h"
 #include "sql/plan/table_sizes.h"
@@ -39,7 +40,9 @@ absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
 // Returns the text that EXPLAIN appends to a step's title.
 using StepNote = std::function<std::string(const Plan& step)>;
 // Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.
-std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr);
+// It lists the partitions that remain after pruning with the parameters and the session of `in`.
+std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr,
+                                 const Evaluation& in = {});
 
 }  // namespace sql
 

@@ -6,6 +6,7 @@
 #define SQL_PLAN_TABLE_RULES_H_
 
 #include <cstddef>
+#include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,6 +14,9 @@
 #include "sql/plan/attribute.h"
 
 namespace sql {
+
+class PartitionConstraint;  // These two are defined in partition_tree.h.
+class PartitionTree;
 
 struct ComputedColumn {
   size_t column = 0;
@@ -38,6 +42,7 @@ struct BoundReference {
   std::vector<size_t> parent_columns = {};
   // Computes the key from a row of the child. A value that the parent's type lacks becomes null.
   std::vector<ExpressionPtr> child_key = {};
+  const PartitionTree* parent_partitions = nullptr;  // Set if the parent is partitioned.
 };
 
 struct BoundTrigger {
@@ -58,6 +63,10 @@ struct TableRules {
   unsigned ordered_events = 0;
   // An error if a write would need an index that has keys of another version of ICU.
   absl::Status writable = {};
+  std::shared_ptr<const PartitionConstraint> bound = {};  // Set for a partition.
+  // Set for a partitioned table. Its rows obey the rules of their leaves, which include these.
+  const PartitionTree* partitions = nullptr;
+  bool partition_checks_wait = false;  // One of the checks that only a partition has may wait.
 
   const IndexRules& Of(const Index& index) const {
     return indexes[static_cast<size_t>(&index - table->indexes.data())];

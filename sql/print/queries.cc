@@ -294,7 +294,7 @@ std::string QueryPrinter::FromItem(const syntax::FromItem& item) {
   const Range& range = ranges_.Of(item);
   std::string text;
   if (const Table* const relation = RelationOf(*options_.catalog, item)) {
-    text = RelationName(*relation);
+    text = (std::get<syntax::TableName>(item.node).only ? "ONLY " : "") + RelationName(*relation);
   } else if (const auto* const with = std::get_if<syntax::TableName>(&item.node)) {
     text = QuoteIdentifier(with->name.back());
   } else if (const auto* const subquery = std::get_if<syntax::SubqueryTable>(&item.node)) {

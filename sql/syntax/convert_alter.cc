@@ -60,6 +60,22 @@ absl::StatusOr<AlterTable::Action> ToSetIdentity(const PgQuery__AlterTableCmd& c
   return set;
 }
 
+absl::StatusOr<AlterTable::Action> ToPartitionAction(const PgQuery__AlterTableCmd& command,
+                                                     Conversion* conversion) {
+  const PgQuery__PartitionCmd& written = *command.def->partition_cmd;
+  Name partition = ToName(*written.name, conversion);
+  if (command.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition) {
+    return AlterTable::DetachPartition{
+        std::move(partition), written.concurrent != 0,
+        command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize};
+  }
+  AlterTable::AttachPartition attach{std::move(partition)};
+  if (written.bound != nullptr) {
+    ASSIGN_OR_RETURN(attach.bound, ToPartitionValues(*written.bound, conversion));
+  }
+  return attach;
+}
+
 absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command, int position,
                                           Conversion* conversion) {
   using Hint = AlterTable::Hint;
@@ -175,6 +191,7 @@ class AlterReader {
     if (relation != nullptr) {
       alter_.table = ToName(*relation, conversion_);
       alter_.position = conversion_->At(relation->location);
+      alter_.only = relation->inh == 0 && alter_.kind == ObjectKind::kTable;
     } else if (object != nullptr) {
       ASSIGN_OR_RETURN(alter_.table, ToObjectName(*object, conversion_));
     }
@@ -190,7 +207,11 @@ class AlterReader {
   absl::Status Read(const PgQuery__AlterTableStmt& written) {
     RETURN_IF_ERROR(ReadTarget(written.objtype, written.relation));
     for (const PgQuery__Node* node : List(written.n_cmds, written.cmds)) {
-      RETURN_IF_ERROR(Add(ToAction(*node->alter_table_cmd, alter_.position, conversion_)));
+      const PgQuery__AlterTableCmd& command = *node->alter_table_cmd;
+      const bool on_partition =
+          command.def != nullptr && command.def->node_case == PG_QUERY__NODE__NODE_PARTITION_CMD;
+      RETURN_IF_ERROR(Add(on_partition ? ToPartitionAction(command, conversion_)
+                                       : ToAction(command, alter_.position, conversion_)));
     }
     return absl::OkStatus();
   }

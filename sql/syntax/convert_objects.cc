@@ -31,6 +31,7 @@ absl::StatusOr<Truncate> ToTruncate(const PgQuery__TruncateStmt& written, Conver
   for (const PgQuery__Node* node : List(written.n_relations, written.relations)) {
     if (truncate.tables.empty()) truncate.position = conversion->At(node->range_var->location);
     truncate.tables.push_back(ToName(*node->range_var, conversion));
+    truncate.only.push_back(node->range_var->inh == 0);
   }
   return truncate;
 }

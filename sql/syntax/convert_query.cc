@@ -387,7 +387,8 @@ TableName ToTableName(const PgQuery__RangeVar& table, Conversion* conversion) {
   Alias alias = ToAlias(table.alias);
   return {.name = ToName(table, conversion),
           .alias = std::move(alias.name),
-          .column_aliases = std::move(alias.columns)};
+          .column_aliases = std::move(alias.columns),
+          .only = table.inh == 0};
 }
 
 }  // namespace sql::syntax

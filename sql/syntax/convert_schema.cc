@@ -1,4 +1,5 @@
 // Converts CREATE TABLE, CREATE INDEX and DROP. Columns and constraints are in convert_table.cc.
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -9,16 +10,39 @@
 namespace sql::syntax {
 namespace {
 
-// Rejects unsupported kinds of table, such as partitioned and inheriting tables.
+// Rejects unsupported kinds of table, such as inheriting tables.
 absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
-  if (written.partspec != nullptr || written.partbound != nullptr) {
-    return NotSupported("a partitioned table", position);
-  }
-  if (written.n_inh_relations > 0) return NotSupported("INHERITS", position);
+  if (written.n_inh_relations > 0 && written.partbound == nullptr)
+    return NotSupported("INHERITS", position);
   if (written.of_typename != nullptr) return NotSupported("CREATE TABLE ... OF", position);
   if (*written.tablespacename != '\0') return NotSupported("TABLESPACE", position);
   if (*written.access_method != '\0') return NotSupported("a table's access method", position);
   return absl::OkStatus();
+}
+
+absl::StatusOr<PartitionKey> ToPartitionKey(const PgQuery__PartitionSpec& written,
+                                            Conversion* conversion) {
+  PartitionKey key;
+  const std::string strategy = absl::AsciiStrToLower(written.strategy);
+  if (strategy == "range" || strategy == "hash") {
+    key.strategy = strategy == "hash" ? PartitionStrategy::kHash : PartitionStrategy::kRange;
+  } else if (strategy != "list") {
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("unrecognized partitioning strategy \"", strategy, "\""));
+  }
+  for (const PgQuery__Node* node : List(written.n_part_params, written.part_params)) {
+    const PgQuery__PartitionElem& part = *node->partition_elem;
+    PgQuery__IndexElem column;
+    pg_query__index_elem__init(&column);
+    column.name = part.name;
+    column.expr = part.expr;
+    column.n_collation = part.n_collation;
+    column.collation = part.collation;
+    column.n_opclass = part.n_opclass;
+    column.opclass = part.opclass;
+    ASSIGN_OR_RETURN(key.columns.emplace_back(), ToIndexColumn(column, conversion));
+  }
+  return key;
 }
 
 absl::Status CheckIncluded(const PgQuery__IndexElem& written, int position) {
@@ -52,6 +76,26 @@ LikeClause ToLikeClause(const PgQuery__TableLikeClause& written, size_t before_c
 
 }  // namespace
 
+absl::StatusOr<PartitionValues> ToPartitionValues(const PgQuery__PartitionBoundSpec& written,
+                                                  Conversion* conversion) {
+  PartitionValues bound{.modulus = written.modulus,
+                        .remainder = written.remainder,
+                        .position = conversion->At(written.location)};
+  if (written.is_default) return bound;
+  bound.strategy = *written.strategy == 'l'   ? PartitionStrategy::kList
+                   : *written.strategy == 'r' ? PartitionStrategy::kRange
+                                              : PartitionStrategy::kHash;
+  for (const auto& [nodes, texts] :
+       {std::pair(List(written.n_listdatums, written.listdatums), &bound.listed),
+        std::pair(List(written.n_lowerdatums, written.lowerdatums), &bound.from),
+        std::pair(List(written.n_upperdatums, written.upperdatums), &bound.to)}) {
+    for (PgQuery__Node* node : nodes) {
+      ASSIGN_OR_RETURN(texts->emplace_back(), ToExpressionText(node, conversion));
+    }
+  }
+  return bound;
+}
+
 CreateTable ToNewTable(const PgQuery__RangeVar& name, PgQuery__OnCommitAction on_commit,
                        Conversion* conversion) {
   return {.table = ToName(name, conversion),
@@ -67,6 +111,13 @@ absl::StatusOr<CreateTable> ToCreateTable(const PgQuery__CreateStmt& written,
   CreateTable table = ToNewTable(*written.relation, written.oncommit, conversion);
   table.if_not_exists = written.if_not_exists != 0;
   RETURN_IF_ERROR(RefuseKinds(written, table.position));
+  if (written.partspec != nullptr) {
+    ASSIGN_OR_RETURN(table.partition_by, ToPartitionKey(*written.partspec, conversion));
+  }
+  if (written.partbound != nullptr) {
+    table.partition_of = ToName(*written.inh_relations[0]->range_var, conversion);
+    ASSIGN_OR_RETURN(table.bound, ToPartitionValues(*written.partbound, conversion));
+  }
   for (const PgQuery__Node* node : List(written.n_table_elts, written.table_elts)) {
     if (node->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
       ASSIGN_OR_RETURN(table.columns.emplace_back(),
@@ -93,6 +144,7 @@ absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
                     .method = written.access_method,
                     .if_not_exists = written.if_not_exists != 0,
                     .position = conversion->At(written.relation->location)};
+  index.only = written.relation->inh == 0;
   ASSIGN_OR_RETURN(index.predicate_text, ToExpressionText(written.where_clause, conversion));
   if (*written.table_space != '\0') return NotSupported("TABLESPACE", index.position);
   for (const PgQuery__Node* node : List(written.n_index_params, written.index_params)) {

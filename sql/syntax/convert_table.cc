@@ -217,7 +217,9 @@ absl::StatusOr<ColumnDefinition> ToColumnDefinition(const PgQuery__ColumnDef& wr
                                                     Conversion* conversion) {
   ColumnDefinition column{
       .name = written.colname, .type = {}, .position = conversion->At(written.location)};
-  ASSIGN_OR_RETURN(column.type, ToTypeName(*written.type_name, conversion));
+  if (written.type_name != nullptr) {  // The columns of PARTITION OF have none.
+    ASSIGN_OR_RETURN(column.type, ToTypeName(*written.type_name, conversion));
+  }
   RETURN_IF_ERROR(ReadColumnOptions(written, &column));
   Constraint* preceding = nullptr;
   for (const PgQuery__Node* node : List(written.n_constraints, written.constraints)) {

@@ -61,6 +61,8 @@ absl::StatusOr<ColumnOrder> ToIndexColumn(const PgQuery__IndexElem& written,
 // `column` names the column of a column constraint, and is empty for a table constraint.
 absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                                         const std::string& column, Conversion* conversion);
+absl::StatusOr<PartitionValues> ToPartitionValues(const PgQuery__PartitionBoundSpec& written,
+                                                  Conversion* conversion);
 // Converts the storage parameters of `WITH (name = value, ...)`.
 absl::StatusOr<std::vector<StorageParameter>> ToStorage(PgNodes options, Conversion* conversion);
 

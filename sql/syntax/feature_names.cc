@@ -43,9 +43,6 @@ constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] 
     {PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_GenericOptions, "TABLE ... OPTIONS"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_AttachPartition, "TABLE ... ATTACH PARTITION"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartition, "TABLE ... DETACH PARTITION"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DetachPartitionFinalize, "TABLE ... DETACH PARTITION"},
 };
 
 }  // namespace

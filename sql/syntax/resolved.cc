@@ -55,7 +55,7 @@ auto Members(RowOf& n) { return std::tie(n.elements, n.field_ids); }
 auto Members(Subscript& n) { return std::tie(n.array, n.index, n.lower, n.slice, n.continues); }
 auto Members(Field& n) { return std::tie(n.row, n.name, n.id); }
 auto Members(DefaultValue&) { return std::tie(); }
-auto Members(TableName& n) { return std::tie(n.name, n.alias, n.column_aliases, n.id); }
+auto Members(TableName& n) { return std::tie(n.name, n.alias, n.column_aliases, n.id, n.only); }
 auto Members(SubqueryTable& n) { return std::tie(n.select, n.lateral, n.alias, n.column_aliases); }
 auto Members(FunctionTable& n) {
   return std::tie(n.call, n.lateral, n.with_ordinality, n.alias, n.column_aliases, n.column_types);

@@ -123,6 +123,25 @@ struct LikeClause {
   bool indexes = false;
 };
 
+enum class PartitionStrategy : uint8_t { kList, kRange, kHash };
+
+// PARTITION BY.
+struct PartitionKey {
+  PartitionStrategy strategy = PartitionStrategy::kList;
+  std::vector<ColumnOrder> columns = {};
+};
+
+// FOR VALUES or DEFAULT. The values are the texts of expressions.
+struct PartitionValues {
+  std::optional<PartitionStrategy> strategy = {};  // Unset for DEFAULT.
+  std::vector<std::string> listed = {};
+  std::vector<std::string> from = {};  // These two may have "minvalue" and "maxvalue".
+  std::vector<std::string> to = {};
+  int modulus = 0;
+  int remainder = 0;
+  int position = -1;
+};
+
 // --- Statements ---
 
 struct CreateTable {
@@ -136,6 +155,10 @@ struct CreateTable {
   bool temporary = false;
   OnCommit on_commit = OnCommit::kUnspecified;
   std::vector<LikeClause> likes = {};
+  std::optional<PartitionKey> partition_by = {};
+  // If set, `columns` have no types. They add defaults and constraints to those of the parent.
+  Name partition_of = {};
+  PartitionValues bound = {};
   int position = -1;
 };
 
@@ -347,16 +370,27 @@ struct AlterTable {
     std::string value = {};
     std::vector<StorageParameter> parameters = {};
   };
-  using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
-                              DropConstraint, RenameColumn, RenameTable, SetStorage, SetType,
-                              ValidateConstraint, AlterConstraint, RenameConstraint, SetSchema,
-                              SetOwner, AddIdentity, SetIdentity, DropIdentity, DropExpression,
-                              SequenceOptions, AddLabel, RenameLabel, SetTriggers, Hint>;
+  struct AttachPartition {
+    Name partition;
+    std::optional<PartitionValues> bound = {};  // Unset for an index.
+  };
+  struct DetachPartition {
+    Name partition;
+    bool concurrently = false;
+    bool finalize = false;
+  };
+  using Action =
+      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
+                   RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
+                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, AddIdentity, SetIdentity,
+                   DropIdentity, DropExpression, SequenceOptions, AttachPartition, DetachPartition,
+                   AddLabel, RenameLabel, SetTriggers, Hint>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;
   bool if_exists = false;
   std::vector<Action> actions = {};
+  bool only = false;  // ONLY leaves the partitions alone.
   int position = -1;
 };
 
@@ -372,6 +406,7 @@ struct CreateIndex {
   bool if_not_exists = false;
   std::vector<StorageParameter> storage = {};
   int position = -1;
+  bool only = false;  // ON ONLY leaves the partitions alone.
 };
 
 struct Drop {
@@ -389,6 +424,7 @@ struct Truncate {
   bool restart_identity = false;
   bool cascade = false;
   int position = -1;
+  std::vector<bool> only = {};  // Parallel to `tables`.
 };
 
 struct Comment {

@@ -22,7 +22,8 @@ struct TableName {
   Name name;
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
-  uint64_t id = 0;  // In a resolved tree, it replaces the name, except for a WITH query.
+  uint64_t id = 0;    // In a resolved tree, it replaces the name, except for a WITH query.
+  bool only = false;  // ONLY leaves out the partitions.
 };
 
 struct SubqueryTable {

@@ -16,6 +16,7 @@ add_floor(
     constraint_views.cc
     dependency_views.cc
           statistics_views.cc
+          partition_views.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/expression sql/plan sql/exec
          sql/roles
   PACKAGES absl::span absl::strings)

@@ -79,8 +79,8 @@ const Builtins& CatalogBuiltins() {
       ExtendBuiltins({.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
                      {{"Catalog", UpdatableFunctions()}},
                      {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(),
-                      TriggerViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
-                      RoleViews(), CommentViews(), EmptyViews()}));
+                      TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(),
+                      InformationSchema(), RoleViews(), CommentViews(), EmptyViews()}));
   return *builtins;
 }
 

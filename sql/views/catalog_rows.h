@@ -24,6 +24,7 @@ SystemViews TriggerViews();
 SystemViews DependencyViews();  // pg_depend.
 SystemViews StatisticsViews();  // pg_stat_user_tables and its relatives.
 SystemViews InformationSchema();
+SystemViews PartitionViews();
 SystemViews RoleViews();
 SystemViews CommentViews();
 SystemViews EmptyViews();

@@ -46,6 +46,27 @@ void AmendWithReference(const SessionFacts& session, const Table& table, const F
       {{"confdelsetcols", AttributeNumbers(table, table.PositionsOf(key.on_delete_columns))}});
 }
 
+// Describes a partition's copy of a constraint of its parent.
+void AmendWithOriginal(const Catalog& catalog, const ListedConstraint& listed, ViewRows* rows) {
+  const auto [table, index, check, key, trigger] = listed.object;
+  const Table& parent = *catalog.ParentOf(*table);
+  uint32_t original = 0;
+  if (key != nullptr && !key->parent.empty()) {
+    original = std::ranges::find(parent.foreign_keys, key->parent, &ForeignKey::name)->oid;
+  } else if (index != nullptr && !index->parent.empty()) {
+    const Index& attached = *parent.FindIndex(index->parent);
+    if (!attached.constraint) return;
+    original = OidOf(parent, attached);
+  } else if (check == nullptr ||
+             std::ranges::count(parent.checks, check->name, &Check::name) == 0) {
+    return;
+  }
+  rows->Amend({{"conparentid", Number(original)},
+               {"conislocal", Datum(false)},
+               {"coninhcount", Number(1)},
+               {"connoinherit", Datum(false)}});
+}
+
 void FillConstraint(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const auto [table, index, check, foreign_key, trigger] = listed.object;
@@ -70,6 +91,7 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
                                                       check->condition))
                                      : Datum()}});
     if (foreign_key != nullptr) AmendWithReference(session, *table, *foreign_key, rows);
+    if (table->partition) AmendWithOriginal(session.catalog(), listed, rows);
   }
 }
 

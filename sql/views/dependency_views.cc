@@ -78,6 +78,7 @@ class DependencyRows {
   void AddObject(const Table& object) {
     const ObjectAddress self = AddressOf(object);
     AddSchemaOf(object);
+    if (object.partition) Add(self, AddressOf(*catalog_.ParentOf(object)), kAutomatic);
     if (DefinesType(object)) {
       const ObjectAddress type{ObjectClass::kType, self.oid};
       Add({ObjectClass::kType, OidOfArrayType(object)}, type, kInternal);

@@ -30,9 +30,6 @@ constexpr SystemView kEmptyViews[] = {
      "oid oid, conname name, connamespace oid, conowner oid, conforencoding int4, "
      "contoencoding int4, conproc regproc, condefault bool",
      kAlwaysEmpty},
-    {2611, "pg_catalog", "pg_inherits",
-     "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool",
-     kAlwaysEmpty},
     {2753, "pg_catalog", "pg_opfamily",
      "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid",
      kAlwaysEmpty},
@@ -42,10 +39,6 @@ constexpr SystemView kEmptyViews[] = {
     {3256, "pg_catalog", "pg_policy",
      "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles oid[], "
      "polqual text, polwithcheck text",
-     kAlwaysEmpty},
-    {3350, "pg_catalog", "pg_partitioned_table",
-     "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, "
-     "partclass oidvector, partcollation oidvector, partexprs text",
      kAlwaysEmpty},
     {3381, "pg_catalog", "pg_statistic_ext",
      "oid oid, stxrelid oid, stxname name, stxnamespace oid, stxowner oid, stxstattarget int4, "

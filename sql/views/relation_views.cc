@@ -8,6 +8,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/functions/partition_text.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/collation.h"
@@ -34,13 +35,14 @@ const char* KindCode(const Table& table) {
   if (IsView(table)) return "v";
   if (table.sequence) return "S";
   if (table.is_type()) return "c";
+  if (table.partitioning) return "p";
   return table.view ? "m" : "r";
 }
 
 // PostgreSQL enforces foreign keys with triggers, and psql looks for keys only if there are some.
 bool HasTriggers(const Catalog& catalog, const Table& table) {
   return !table.triggers.empty() || !table.foreign_keys.empty() ||
-         !catalog.ReferencesTo(table.id).empty();
+         !catalog.ReferencesToRowsOf(table).empty();
 }
 
 Datum RelationOptions(const Table& table) {
@@ -62,8 +64,8 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"reltype", Number(DefinesType(table) ? OidOf(table) : 0)},
                {"relowner", OwnerOidOf(session, table)},
                {"relacl", PrivilegesOf(session, table)},
-               {"relam", Number(has_rows ? kHeap : 0)},
-               {"relfilenode", Number(has_rows ? OidOf(table) : 0)},
+               {"relam", Number(has_rows && !table.partitioning ? kHeap : 0)},
+               {"relfilenode", Number(has_rows && !table.partitioning ? OidOf(table) : 0)},
                {"reltuples", Datum(kNotCounted)},
                {"relhasindex", Datum(!table.indexes.empty())},
                {"relpersistence", Datum(table.temporary() ? "t" : "p")},
@@ -74,7 +76,11 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relhastriggers", Datum(HasTriggers(session.catalog(), table))},
                {"relispopulated", Datum(!table.view || table.view->populated)},
                {"relreplident", Datum(has_rows ? "d" : "n")},
+               {"relhassubclass", Datum(!session.catalog().PartitionsOf(table).empty())},
+               {"relispartition", Datum(table.partition.has_value())},
                {"reloptions", RelationOptions(table)}});
+    if (table.partition && rows->Wants("relpartbound"))
+      rows->Amend({{"relpartbound", Text(ShownBound(DisplayFor(session), *table.partition))}});
   });
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     rows->Add(
@@ -83,9 +89,11 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relnamespace", SchemaOidOf(session, table)},
          {"relowner", OwnerOidOf(session, table)},
          {"relam", Number(AccessMethodOf(index.method).oid)},
-         {"relfilenode", Number(OidOf(table, index))},
+         {"relfilenode", Number(table.partitioning ? 0 : OidOf(table, index))},
          {"relpersistence", Datum(table.temporary() ? "t" : "p")},
-         {"relkind", Datum("i")},
+         {"relkind", Datum(table.partitioning ? "I" : "i")},
+         {"relhassubclass", Datum(!session.catalog().PartitionsOf(table).empty())},
+         {"relispartition", Datum(!index.parent.empty())},
          {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size() +
                                                   index.repeated.size()))},
          {"relispopulated", Datum(true)},
@@ -152,6 +160,7 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
       }
       AddAttribute(session.catalog(), OidOf(table), NumberOf(column), column, /*of_table=*/true,
                    rows);
+      if (table.partition) rows->Amend({{"attislocal", Datum(false)}, {"attinhcount", Number(1)}});
     }
   });
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
@@ -201,7 +210,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
                {"indisexclusion", Datum(index.excludes())},
                {"indisprimary", Datum(IsPrimary(table, index))},
                {"indimmediate", Datum(!index.deferrable())},
-               {"indisvalid", Datum(true)},
+               {"indisvalid", Datum(!index.invalid)},
                {"indisready", Datum(true)},
                {"indislive", Datum(true)},
                {"indkey", AttributeNumbers(table, keys)},
@@ -216,7 +225,7 @@ void FillIndex(const SessionFacts& session, ViewRows* rows) {
 
 void FillTables(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(*rows, [&](const Table& table) {
-    if (*KindCode(table) != 'r') return;
+    if (*KindCode(table) != 'r' && !table.partitioning) return;
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
                {"tableowner", OwnerNameOf(session, table)},

@@ -71,6 +71,8 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
       CO_RETURN_IF_ERROR(co_await TakeTableLock({used.object, lock.mode}, catalog, transaction));
     }
   }
+  for (const Table* partition : catalog->PartitionsOf(table))
+    CO_RETURN_IF_ERROR(co_await TakeTableLock({partition->id, lock.mode}, catalog, transaction));
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));

@@ -2,11 +2,14 @@
 // keys are read in one call, and adjacent ranges are merged into one scan.
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/scan/index_reader.h"
+#include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
@@ -20,7 +23,8 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kScansAtOnce = 32;
-constexpr size_t kScansWhileSpilling = 4;  // Each may return a megabyte.
+constexpr size_t kGroupLookupsMax = 64 * kBatchRows;  // A row may be looked up in all partitions.
+constexpr size_t kScansWhileSpilling = 4;             // Each may return a megabyte.
 
 // The right rows found for a group of left rows. They can spill, so their keys are not kept.
 // Instead, the bounds of all lookups divide the keys into numbered segments.
@@ -88,8 +92,8 @@ class LookupJoinCursor final : public Cursor {
   LookupJoinCursor(const LookupJoinPlan* plan, ExecutionContext* context)
       : left_(OpenPlan(*plan->left, context)),
         left_width_(plan->left->output.size()),
+        right_(plan->right),
         context_(*context),
-        reader_(&plan->right, context),
         found_(context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right.columns.size(), context) {}
@@ -122,17 +126,32 @@ class LookupJoinCursor final : public Cursor {
     size_t joined = 0;  // The number of rows of the first run that are done.
   };
 
+  // The right table or one of its partitions, and what the current group must read there.
+  struct Source {
+    Source(const ScanPlan* scan, ExecutionContext* context) : reader(scan, context) {}
+
+    IndexReader reader;
+    std::optional<LeafRows> conversion;
+    std::vector<txn::Key> keys;
+    std::vector<txn::KeyRange> ranges;
+  };
+
   Task<absl::Status> NextGroup();
+  absl::Status ChooseGroup();
+  absl::Status AddLookups(size_t left);
+  absl::Status AddLookups(size_t left, Source* source);
   void ResetFound();
-  Task<absl::Status> LookUpPoints();
-  Task<absl::Status> LookUpRanges();
-  Task<absl::Status> AddRemaining();
+  Task<absl::Status> LookUpPoints(Source* source);
+  Task<absl::Status> LookUpRanges(Source* source);
+  absl::Status AddFound(const Source& source, IndexReader::Found found);
+  Task<absl::Status> AddRemaining(Source* source);
   absl::Status Join(Batch* batch);
 
   const CursorPtr left_;
   const size_t left_width_;
-  const ExecutionContext& context_;
-  IndexReader reader_;
+  const ScanPlan& right_;
+  ExecutionContext& context_;
+  std::map<size_t, Source> sources_;  // By leaf.
   FoundRows found_;
   JoinedRows joined_;
   BatchMeter meter_;
@@ -153,12 +172,16 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
     CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
     next_left_ = 0;
   }
-  group_end_ = std::min(left_rows_.size(), next_left_ + group_rows_);
   lookups_.clear();
   next_lookup_ = 0;
-  found_.Reset({});
+  CO_RETURN_IF_ERROR(Guarded([&] { return ChooseGroup(); }));
+  ResetFound();
   if (next_left_ == group_end_) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(co_await (reader_.spans().are_points() ? LookUpPoints() : LookUpRanges()));
+  for (auto& entry : sources_) {
+    Source& source = entry.second;
+    if (!source.keys.empty()) CO_RETURN_IF_ERROR(co_await LookUpPoints(&source));
+    if (!source.ranges.empty()) CO_RETURN_IF_ERROR(co_await LookUpRanges(&source));
+  }
   found_.Sort();
   for (Lookup& lookup : lookups_) lookup.runs = found_.RunsIn(lookup.range);
   // Adapt the group size so that a group's matches fill only a few batches.
@@ -180,41 +203,65 @@ void LookupJoinCursor::ResetFound() {
   found_.Reset(std::move(bounds));
 }
 
-Task<absl::Status> LookupJoinCursor::LookUpPoints() {
-  std::vector<txn::Key> keys;
-  for (size_t left = next_left_; left < group_end_; ++left) {
-    const size_t before = keys.size();
-    CO_RETURN_IF_ERROR(Guarded(
-        [&] { return reader_.spans().AddPoints(On(&context_, &left_rows_[left]), &keys); }));
-    std::sort(keys.begin() + static_cast<ptrdiff_t>(before), keys.end());
-    keys.erase(std::unique(keys.begin() + static_cast<ptrdiff_t>(before), keys.end()), keys.end());
-    for (size_t i = before; i < keys.size(); ++i) {
-      lookups_.push_back({.left = left, .range = {keys[i], storage::KeyAfter(keys[i])}});
+absl::Status LookupJoinCursor::ChooseGroup() {
+  const size_t end = std::min(left_rows_.size(), next_left_ + group_rows_);
+  for (group_end_ = next_left_; group_end_ < end && lookups_.size() < kGroupLookupsMax;)
+    RETURN_IF_ERROR(AddLookups(group_end_++));
+  return absl::OkStatus();
+}
+
+absl::Status LookupJoinCursor::AddLookups(size_t left) {
+  if (right_.partitions == nullptr)
+    return AddLookups(left, &sources_.try_emplace(0, &right_, &context_).first->second);
+  Row joined(right_.table->columns.size());
+  joined.insert(joined.end(), left_rows_[left].begin(), left_rows_[left].end());
+  for (const size_t leaf : right_.partitions->Leaves(On(&context_, &joined))) {
+    auto source = sources_.find(leaf);
+    if (source == sources_.end()) {
+      ASSIGN_OR_RETURN(const LeafScan* const scan, right_.partitions->PlanOf(right_, leaf));
+      source = sources_.try_emplace(leaf, &std::get<ScanPlan>(scan->plan->node), &context_).first;
+      source->second.conversion.emplace(&right_, scan, context_.catalog);
     }
+    RETURN_IF_ERROR(AddLookups(left, &source->second));
   }
-  ResetFound();
+  return absl::OkStatus();
+}
+
+absl::Status LookupJoinCursor::AddLookups(size_t left, Source* source) {
+  const KeySpans& spans = source->reader.spans();
+  const Evaluation in = On(&context_, &left_rows_[left]);
+  if (spans.are_points()) {
+    std::vector<txn::Key>& keys = source->keys;
+    const ptrdiff_t before = std::ssize(keys);
+    RETURN_IF_ERROR(spans.AddPoints(in, &keys));
+    std::sort(keys.begin() + before, keys.end());
+    keys.erase(std::unique(keys.begin() + before, keys.end()), keys.end());
+    for (auto key = keys.begin() + before; key != keys.end(); ++key)
+      lookups_.push_back({.left = left, .range = {*key, storage::KeyAfter(*key)}});
+    return absl::OkStatus();
+  }
+  std::vector<txn::KeyRange> ranges;
+  RETURN_IF_ERROR(spans.AddRanges(in, &ranges));
+  Unite(&ranges);
+  for (txn::KeyRange& range : ranges) {
+    source->ranges.push_back(range);
+    lookups_.push_back({.left = left, .range = std::move(range)});
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
+  std::vector<txn::Key> keys = std::exchange(source->keys, {});
   std::sort(keys.begin(), keys.end());
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  if (keys.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(std::move(keys)));
-  CO_RETURN_IF_ERROR(found_.Add(std::move(found)));
-  if (reader_.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining());
+  CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await source->reader.Get(std::move(keys)));
+  CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
+  if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> LookupJoinCursor::LookUpRanges() {
-  std::vector<txn::KeyRange> all;
-  for (size_t left = next_left_; left < group_end_; ++left) {
-    std::vector<txn::KeyRange> ranges;
-    CO_RETURN_IF_ERROR(Guarded(
-        [&] { return reader_.spans().AddRanges(On(&context_, &left_rows_[left]), &ranges); }));
-    Unite(&ranges);
-    for (txn::KeyRange& range : ranges) {
-      all.push_back(range);
-      lookups_.push_back({.left = left, .range = std::move(range)});
-    }
-  }
-  ResetFound();
+Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
+  std::vector<txn::KeyRange> all = std::exchange(source->ranges, {});
   Unite(&all);
   // Use the ranges as a stack, onto which their unread parts are pushed back.
   std::reverse(all.begin(), all.end());
@@ -226,18 +273,23 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges() {
                                     std::make_move_iterator(all.end()));
     all.erase(first, all.end());
     CO_ASSIGN_OR_RETURN(IndexReader::Page page,
-                        co_await reader_.Scan(std::move(some), false, kBatchRows));
+                        co_await source->reader.Scan(std::move(some), false, kBatchRows));
     std::move(page.rest.begin(), page.rest.end(), std::back_inserter(all));
-    CO_RETURN_IF_ERROR(found_.Add(std::move(page.found)));
-    if (reader_.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining());
+    CO_RETURN_IF_ERROR(AddFound(*source, std::move(page.found)));
+    if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> LookupJoinCursor::AddRemaining() {
-  while (reader_.has_more()) {
-    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
-    CO_RETURN_IF_ERROR(found_.Add(std::move(found)));
+absl::Status LookupJoinCursor::AddFound(const Source& source, IndexReader::Found found) {
+  if (source.conversion) source.conversion->Convert(&found.rows);
+  return found_.Add(std::move(found));
+}
+
+Task<absl::Status> LookupJoinCursor::AddRemaining(Source* source) {
+  while (source->reader.has_more()) {
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await source->reader.More());
+    CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
   }
   co_return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -71,6 +72,7 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
       covers_(codec_.Covers(plan->columns)),
       entry_fetch_(*plan->table, *plan->index),
       row_fetch_(*plan->table, plan->table->primary()) {
+  if (plan_.partitions != nullptr) BrokenInvariant("a partitioned table is read as if it had rows");
   if (plan_.filter_at_shards) filter_at_shards_ = ScanProgram::Make(plan_, *context);
   if (covers_) {
     filters_entries_ = plan_.filter != nullptr;

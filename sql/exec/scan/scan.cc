@@ -8,6 +8,7 @@
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/scan/long_scan.h"
+#include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -147,6 +148,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
 }  // namespace
 
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
+  if (node.partitions != nullptr) return OpenPartitionScan(node, context);
   if (node.index->inverted) return OpenInvertedScan(node, context);
   return std::make_unique<ScanCursor>(&node, context);
 }

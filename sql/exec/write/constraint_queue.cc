@@ -40,7 +40,7 @@ bool KeepsExactly(const std::vector<size_t>& columns, const Row& before, const R
 
 std::string EncodedPrimaryKey(const Table& table, const Row& row) {
   std::string key;
-  for (const IndexColumn& part : table.primary().columns) AppendDatum(row[part.column], &key);
+  for (const size_t column : table.IdentifyingColumns()) AppendDatum(row[column], &key);
   return key;
 }
 
@@ -57,7 +57,12 @@ absl::Status ConstraintQueue::AddToSet(const Subject& subject, Row key) {
   std::vector<Work>& list = is_action ? actions_ : checks_;
   const size_t source = is_action ? source_ : 0;
   for (size_t i = list.size(); i-- > 0 && list[i].source == source;) {
-    if (list[i].subject == subject) return list[i].keys->Add(std::move(key));
+    // The partitions of a referenced table share one action, so that keys may shift between them.
+    const Subject& other = list[i].subject;
+    const bool same = is_action ? other.kind == subject.kind &&
+                                      other.reference->definition == subject.reference->definition
+                                : other == subject;
+    if (same) return list[i].keys->Add(std::move(key));
   }
   if (is_action && !acted_) {
     const auto children = std::ranges::find_if(checks_, [&](const Work& check) {
@@ -105,17 +110,20 @@ ChangeSet& ConstraintQueue::ChangesOf(const TableRules& rules, Trigger::Event ev
   return *change_sets_.emplace_back(std::make_unique<ChangeSet>(ChangeSet{&rules, event}));
 }
 
-absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, const Row* after) {
+absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, const Row* after,
+                                   const Row* moved_to) {
   keeps_order_ |= (rules.ordered_events & EventOf(before, after)) != 0;
   const Table& table = *rules.table;
   const bool ignores_keys = context_.session->ignores_foreign_keys();
   for (const BoundReference& reference : rules.children) {
+    const bool follows = moved_to != nullptr && reference.definition->referenced_table != table.id;
+    const Row* const changed = follows ? moved_to : after;
     if (!ignores_keys && before != nullptr &&
-        !KeepsExactly(reference.parent_columns, *before, after))
-      RETURN_IF_ERROR(NoteParent(reference, *before, after));
+        !KeepsExactly(reference.parent_columns, *before, changed))
+      RETURN_IF_ERROR(NoteParent(reference, *before, changed));
   }
   if (after == nullptr) return absl::OkStatus();
-  if (running_ < round_.size() && before != nullptr) RETURN_IF_ERROR(NoteMove(*before, *after));
+  RETURN_IF_ERROR(NoteMove(table, before, after));
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
@@ -136,9 +144,8 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
 std::vector<txn::Lock> ConstraintQueue::TakeParentLocks() {
   std::vector<txn::Lock> locks;
   for (auto& [reference, key] : std::exchange(parents_, {})) {
-    const IndexCodec codec(*context_.catalog, *reference->parent, *reference->parent_index);
-    locks.push_back(
-        {txn::PointRange(ParentEntryOf(codec, *reference, key)), txn::LockMode::kExistence});
+    if (std::optional<txn::Key> entry = ParentEntries(context_.catalog, reference).Of(key))
+      locks.push_back({txn::PointRange(*std::move(entry)), txn::LockMode::kExistence});
   }
   return locks;
 }
@@ -162,20 +169,22 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
   return Add({Kind::kNoAction, &reference}, ValuesAt(before, reference.parent_columns));
 }
 
-absl::Status ConstraintQueue::NoteMove(const Row& before, const Row& after) {
+absl::Status ConstraintQueue::NoteMove(const Table& table, const Row* before, const Row* after) {
+  if (running_ >= round_.size() || before == nullptr || after == nullptr) return absl::OkStatus();
   const BoundReference& running = *round_[running_].subject.reference;
   const Table& child = *running.child;
+  if (child.id != table.id) return absl::OkStatus();
   for (size_t i = running_ + 1; i < round_.size(); ++i) {
     Work& later = round_[i];
     const BoundReference& reference = *later.subject.reference;
     if (reference.child->id != child.id) continue;
-    if (!later.moved.empty() && later.moved.contains(EncodedPrimaryKey(child, before))) {
-      later.moved_from.push_back(EncodedPrimaryKey(child, before));
+    if (!later.moved.empty() && later.moved.contains(EncodedPrimaryKey(child, *before))) {
+      later.moved_from.push_back(EncodedPrimaryKey(child, *before));
     } else if (reference.definition == running.definition ||
-               Keeps(child, reference.child_columns, &before, &after)) {
+               Keeps(child, reference.child_columns, before, after)) {
       continue;
     }
-    const std::string& key = later.moved_to.emplace_back(EncodedPrimaryKey(child, after));
+    const std::string& key = later.moved_to.emplace_back(EncodedPrimaryKey(child, *after));
     RETURN_IF_ERROR(memory_.Take(2 * sizeof(std::string) + key.size()));
   }
   return absl::OkStatus();

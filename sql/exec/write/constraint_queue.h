@@ -45,8 +45,12 @@ class ConstraintQueue {
   explicit ConstraintQueue(ExecutionContext* context)
       : context_(*context), statement_rows_(context->rows), memory_(context->memory) {}
 
-  // `before` is null for an insert, and `after` for a delete.
-  absl::Status Note(const TableRules& rules, const Row* before, const Row* after);
+  // `before` is null for an insert, and `after` for a delete. `moved_to` is that of
+  // TableWriter::Change.
+  absl::Status Note(const TableRules& rules, const Row* before, const Row* after,
+                    const Row* moved_to);
+  // The part of Note() that follows the running action's updates. A partitioned table calls it too.
+  absl::Status NoteMove(const Table& table, const Row* before, const Row* after);
   // Notes a new entry (exclusion_check.h) in the index of an exclusion constraint.
   absl::Status NoteEntry(const Table& table, const Index& index, Row entry) {
     return Add({.kind = Kind::kUnique, .table = &table, .index = &index}, std::move(entry));
@@ -99,7 +103,6 @@ class ConstraintQueue {
   absl::Status AddToList(const Subject& subject, Row values);
   runtime::Task<absl::Status> RunList();
   absl::Status NoteParent(const BoundReference& reference, const Row& before, const Row* after);
-  absl::Status NoteMove(const Row& before, const Row& after);
   runtime::Task<absl::Status> Act(const Work* work);
   void FinishAction();
   runtime::Task<absl::Status> Check(Work* work);

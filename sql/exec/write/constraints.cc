@@ -5,6 +5,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -49,7 +50,19 @@ absl::Status RowConstraints::Check(const Row& row) const {
   }
   for (size_t i = 0; i < rules_.checks.size() && !waits_; ++i)
     RETURN_IF_ERROR(Judge(i, Evaluate(*rules_.checks[i], On(&context_, &row)), row));
-  return absl::OkStatus();
+  return CheckBound(row);
+}
+
+absl::Status RowConstraints::CheckBound(const Row& row) const {
+  if (rules_.bound == nullptr) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool holds, rules_.bound->Holds(row));
+  if (holds) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kCheckViolation,
+                   .message = absl::StrCat("new row for relation \"", table_.name,
+                                           "\" violates partition constraint"),
+                   .detail = FailingRow(row),
+                   .table = table_.name,
+                   .schema = table_.schema});
 }
 
 runtime::Task<absl::Status> RowConstraints::Finish(const Row* row) const {

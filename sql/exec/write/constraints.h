@@ -25,6 +25,8 @@ class RowConstraints {
 
   // Computes the generated columns of a new row, then fails with 23502 (NOT NULL) or 23514 (CHECK).
   absl::Status Apply(Row* row) const;
+  // The part of Apply() that tests the bound of a partition.
+  absl::Status CheckBound(const Row& row) const;
   // Whether a CHECK may wait. Apply() then leaves all CHECKs to Finish().
   bool waits() const { return waits_; }
   runtime::Task<absl::Status> Finish(const Row* row) const;

@@ -15,6 +15,7 @@
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/plan/bind/table_expression.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
@@ -95,25 +96,41 @@ absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, c
                         "MATCH FULL does not allow mixing of null and nonnull key values.");
 }
 
-txn::Key ParentEntryOf(const IndexCodec& codec, const BoundReference& reference, const Row& key) {
-  Row parent(reference.parent->columns.size());
-  for (size_t i = 0; i < key.size(); ++i) parent[reference.parent_columns[i]] = key[i];
-  return codec.KeyOf(parent);
+std::optional<txn::Key> ParentEntries::Of(const Row& key) {
+  Row parent(reference_.parent->columns.size());
+  for (size_t i = 0; i < key.size(); ++i) parent[reference_.parent_columns[i]] = key[i];
+  const PartitionTree* const tree = reference_.parent_partitions;
+  if (tree == nullptr) {
+    if (!codec_) codec_.emplace(catalog_, *reference_.parent, *reference_.parent_index);
+    return codec_->KeyOf(parent);
+  }
+  // A unique key has the partition keys of all levels, and these are plain columns.
+  const std::optional<size_t> leaf = tree->Find(parent).value_or(std::nullopt);
+  const Index* const index = leaf ? tree->IndexOf(*reference_.parent_index, *leaf) : nullptr;
+  if (index == nullptr) return std::nullopt;
+  const auto& [table, columns] = tree->leaves()[*leaf];
+  if (std::exchange(leaf_, leaf) != leaf) codec_.emplace(catalog_, *table, *index);
+  Row stored(table->columns.size());
+  for (size_t i = 0; i < key.size(); ++i) stored[columns[reference_.parent_columns[i]]] = key[i];
+  return codec_->KeyOf(stored);
 }
 
 Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundReference* reference,
                                               Batch keys) {
-  const IndexCodec codec(*context.catalog, *reference->parent, *reference->parent_index);
+  ParentEntries parents(context.catalog, reference);
   absl::flat_hash_set<txn::Key> seen;
   Batch missing;
   for (size_t next = 0; next < keys.size();) {
     std::vector<txn::Key> entries;
     Batch asked;
     for (Row& key : TakeBatch(&keys, &next)) {
-      txn::Key entry = ParentEntryOf(codec, *reference, key);
-      if (!seen.insert(entry).second) continue;
-      entries.push_back(std::move(entry));
-      asked.push_back(std::move(key));
+      std::optional<txn::Key> entry = parents.Of(key);
+      if (!entry) {
+        missing.push_back(std::move(key));
+      } else if (seen.insert(*entry).second) {
+        entries.push_back(*std::move(entry));
+        asked.push_back(std::move(key));
+      }
     }
     if (entries.empty()) continue;
     CO_ASSIGN_OR_RETURN(const std::vector<bool> exist,
@@ -191,9 +208,10 @@ Task<absl::Status> ValidateReferences(CheckContext context, const Table* child,
 }
 
 Task<absl::Status> ValidateVanishedParents(CheckContext context, const Table* child,
-                                           const ForeignKey* key, const Batch* rows) {
+                                           const ForeignKey* key, const Table* parent,
+                                           const Batch* rows) {
   CO_ASSIGN_OR_RETURN(const BoundReference reference,
-                      BindReference(*context.catalog, *child, *key));
+                      BindReference(*context.catalog, *child, *key, parent));
   Batch keys;
   for (const Row& row : *rows) {
     Row values = ValuesAt(row, reference.parent_columns);

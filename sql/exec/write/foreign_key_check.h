@@ -15,6 +15,7 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/plan/table_rules.h"
+#include "sql/rows/row_codec.h"
 
 namespace sql {
 
@@ -31,16 +32,28 @@ struct CheckContext {
 // The table whose change put a foreign key in doubt. It decides the text of the error.
 enum class ChangedSide : uint8_t { kChild, kParent };
 
-class IndexCodec;  // Defined in sql/rows/row_codec.h.
+// Finds where the parents of a foreign key have their entries in the referenced index.
+class ParentEntries {
+ public:
+  // Both arguments must outlive this object.
+  ParentEntries(const Catalog* catalog, const BoundReference* reference)
+      : catalog_(*catalog), reference_(*reference) {}
 
-// Returns the key under which the parent of `key` is stored. `codec` is for the referenced index.
-txn::Key ParentEntryOf(const IndexCodec& codec, const BoundReference& reference, const Row& key);
+  // Returns nullopt if the referenced table has no partition for the key.
+  std::optional<txn::Key> Of(const Row& key);
+
+ private:
+  const Catalog& catalog_;
+  const BoundReference& reference_;
+  std::optional<size_t> leaf_;  // The partition that `codec_` is for.
+  std::optional<IndexCodec> codec_;
+};
 
 // Returns the key of a child row, or nullopt if its nulls exempt it. Fails with 23503 if MATCH FULL
 // forbids them.
 absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, const Row& row,
                                               const SessionFacts* session);
-// Returns a subset of `keys`, without duplicates.
+// Returns a subset of `keys`. It may omit duplicates.
 runtime::Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context,
                                                        const BoundReference* reference, Batch keys);
 // Passes those of `keys` that have a child to `found`, until it fails. Needs `context.memory`.
@@ -62,9 +75,11 @@ runtime::Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const 
 // Fails with 23503 if one of the child's `rows` has no parent.
 runtime::Task<absl::Status> ValidateReferences(CheckContext context, const Table* child,
                                                const ForeignKey* key, const Batch* rows);
-// Fails with 23503 if one of the parent's former `rows` has left a child behind.
+// Fails with 23503 if one of the former `rows` of `parent` has left a child behind. `parent` is the
+// referenced table or one of its partitions.
 runtime::Task<absl::Status> ValidateVanishedParents(CheckContext context, const Table* child,
-                                                    const ForeignKey* key, const Batch* rows);
+                                                    const ForeignKey* key, const Table* parent,
+                                                    const Batch* rows);
 
 }  // namespace sql
 

@@ -105,8 +105,7 @@ class InsertCursor final : public Cursor {
   Task<absl::Status> WriteEach(Batch* rows) {
     const bool locks_conflicts =
         !on_conflict_ || updates() || context_.rows->isolation() == Isolation::kSerializable;
-    if (locks_conflicts && rows->size() > 1)
-      CO_RETURN_IF_ERROR(co_await changer_.writer().ReadAhead(rows));
+    if (locks_conflicts && rows->size() > 1) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(rows));
     for (Row& row : std::exchange(*rows, {})) {
       Batch one;
       one.push_back(std::move(row));

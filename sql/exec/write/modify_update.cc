@@ -101,7 +101,7 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
       CO_ASSIGN_OR_RETURN(Batch old, co_await Assign(&rows, &rest));
       CO_RETURN_IF_ERROR(CheckUnchanged(changer_.needs_old_rows() ? old : rows));
       const bool last = rest.empty() && !has_more();
-      if (row_by_row || !changer_.writer().moves_unique_keys() || (last && new_rows_.empty())) {
+      if (row_by_row || !changer_.moves_unique_keys() || (last && new_rows_.empty())) {
         CO_RETURN_IF_ERROR(co_await Write(&old, &rows, Pass::kBoth));
         CO_RETURN_IF_ERROR(Report(std::move(rows)));
         continue;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/exec/write/partition_changer.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -31,6 +32,11 @@ bool IsColumn(const ExpressionPtr& expression, size_t slot) {
 
 }  // namespace
 
+struct OnConflict::Leaf {
+  InsertPlan plan;
+  std::optional<OnConflict> clause = {};
+};
+
 OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context)
     : table_(*plan->table),
       rules_(*plan->rules),
@@ -38,7 +44,10 @@ OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionCon
       changer_(*changer),
       context_(*context),
       writer_(changer->writer()),
-      memory_(context) {}
+      memory_(context),
+      keeps_order_(!plan->returning.empty()) {}
+
+OnConflict::~OnConflict() = default;
 
 bool OnConflict::ExcludesRows() const {
   return conflict_.index != nullptr ? conflict_.index->excludes()
@@ -62,7 +71,73 @@ bool OnConflict::MovesArbiter() const {
   });
 }
 
-Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
+absl::StatusOr<OnConflict*> OnConflict::ForLeaf(size_t leaf) {
+  if (const auto known = leaves_.find(leaf); known != leaves_.end()) return &*known->second->clause;
+  const PartitionTree& tree = changer_.partitions()->tree();
+  const auto& [table, columns] = tree.leaves()[leaf];
+  ASSIGN_OR_RETURN(RowChanger* const changer, changer_.partitions()->ChangerOf(leaf));
+  InsertPlan::Conflict conflict = conflict_;
+  if (conflict.index != nullptr) {
+    conflict.index = tree.IndexOf(*conflict_.index, leaf);
+    if (conflict.index == nullptr)
+      return SqlError(sqlstate::kInvalidColumnReference, "a partition lacks the arbiter index");
+  }
+  conflict.update.assign(updates() ? table->columns.size() : 0, nullptr);
+  for (size_t& column : conflict.columns) {
+    conflict.update[columns[column]] = tree.OnLeaf(conflict_.update[column], leaf, /*rows=*/2);
+    column = columns[column];
+  }
+  conflict.condition = tree.OnLeaf(conflict.condition, leaf, /*rows=*/2);
+  for (ViewCondition& view : conflict.views)
+    view.condition = tree.OnLeaf(view.condition, leaf, /*rows=*/2);
+  Leaf& added = *(leaves_[leaf] = std::make_unique<Leaf>());
+  added.plan = {.table = table, .rules = &changer->rules(), .conflict = std::move(conflict)};
+  OnConflict& clause = added.clause.emplace(&added.plan, changer, &context_);
+  clause.root_ = &changer_;
+  clause.leaf_ = leaf;
+  return &clause;
+}
+
+Task<absl::Status> OnConflict::WriteToLeaves(std::vector<Row>* rows) {
+  PartitionChanger& partitions = *changer_.partitions();
+  const auto leaf_of = [&partitions](const Row& row) { return partitions.tree().SourceOf(row); };
+  if (!keeps_order_ && partitions.tree().triggered_events() == 0) {
+    std::multimap<size_t, Row> by_leaf;
+    for (Row& row : std::exchange(*rows, {})) by_leaf.emplace(leaf_of(row), std::move(row));
+    for (auto& [leaf, row] : by_leaf) rows->push_back(std::move(row));
+  } else if (!std::ranges::is_sorted(*rows, {}, leaf_of) &&
+             (updates() || context_.rows->isolation() == Isolation::kSerializable)) {
+    CO_RETURN_IF_ERROR(co_await partitions.ReadAhead(rows));
+  }
+  const Batch proposed = std::exchange(*rows, {});
+  for (size_t next = 0; next < proposed.size();) {
+    const size_t leaf = leaf_of(proposed[next]);
+    CO_ASSIGN_OR_RETURN(OnConflict* const clause, ForLeaf(leaf));
+    const size_t end = clause->GoesRowByRow() ? next + 1 : proposed.size();
+    Batch run;
+    for (; next < end && leaf_of(proposed[next]) == leaf; ++next) {
+      CO_ASSIGN_OR_RETURN(run.emplace_back(), partitions.rows().AsStored(proposed[next]));
+    }
+    CO_RETURN_IF_ERROR(co_await clause->WriteToTable(&run));
+    for (Row& row : run)
+      partitions.rows().Take(leaf, std::move(row), &rows->emplace_back(table_.columns.size()));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status OnConflict::Capture(const std::vector<TableWriter::Change>& changes) const {
+  const PartitionRows& rows = root_->partitions()->rows();
+  Row before(root_->rules().table->columns.size());
+  Row after = before;
+  for (const TableWriter::Change& change : changes) {
+    if (change.before != nullptr) rows.TakeValues(leaf_, *change.before, &before);
+    rows.TakeValues(leaf_, *change.after, &after);
+    RETURN_IF_ERROR(root_->triggers()->Capture(change.before ? &before : nullptr, &after));
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::Status> OnConflict::WriteToTable(std::vector<Row>* rows) {
   const Isolation isolation = context_.rows->isolation();
   if (!rows->empty() && ExcludesRows()) {
     CO_ASSIGN_OR_RETURN(const bool excluded,
@@ -106,6 +181,7 @@ Task<absl::Status> OnConflict::Write(std::vector<Row>* rows) {
   }
   std::vector<TableWriter::Change> changes;
   for (size_t i = 0; i < rows->size(); ++i) changes.push_back({replaced[i], &(*rows)[i]});
+  if (root_ != nullptr && root_->triggers() != nullptr) CO_RETURN_IF_ERROR(Capture(changes));
   co_return co_await changer_.Write(std::move(changes));
 }
 
@@ -160,6 +236,13 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing
     Evaluator value(*conflict_.update[i], On(&context_, &both));
     if (!value.Run()) co_await value.Finish();
     CO_ASSIGN_OR_RETURN(updated[i], value.TakeValue());
+  }
+  if (root_ != nullptr && !rules_.bound->Holds(updated).value_or(true)) {
+    co_return SqlError(
+        {.sqlstate = sqlstate::kFeatureNotSupported,
+         .message = "invalid ON UPDATE specification",
+         .detail =
+             "The result tuple would appear in a different partition than the original tuple."});
   }
   if (changer_.waits(Trigger::kUpdate)) {
     CO_ASSIGN_OR_RETURN(const bool kept, co_await changer_.Prepare(existing, &updated));

@@ -3,6 +3,8 @@
 #define SQL_EXEC_WRITE_ON_CONFLICT_H_
 
 #include <cstddef>
+#include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -21,6 +23,7 @@ class OnConflict {
  public:
   // `plan` must have a conflict clause. All arguments must outlive this object.
   OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context);
+  ~OnConflict();
 
   bool updates() const { return !conflict_.update.empty(); }
   // Whether each row must be written before the next one's conflict can be found. Write() must then
@@ -29,7 +32,9 @@ class OnConflict {
 
   // Writes `rows`, which the changer has prepared, and replaces them with the rows actually
   // inserted or updated. Fails with 21000 if the command would affect a row twice.
-  runtime::Task<absl::Status> Write(std::vector<Row>* rows);
+  runtime::Task<absl::Status> Write(std::vector<Row>* rows) {
+    return changer_.partitions() != nullptr ? WriteToLeaves(rows) : WriteToTable(rows);
+  }
 
  private:
   // A batch, divided into inserts and updates.
@@ -40,6 +45,14 @@ class OnConflict {
     std::vector<txn::Key> conflicts;   // The same for all conflicts, also those of DO NOTHING.
     std::vector<bool> is_insert;       // One flag per row that is not skipped, in input order.
   };
+  // For a partitioned table: the same clause for one leaf.
+  struct Leaf;
+  absl::StatusOr<OnConflict*> ForLeaf(size_t leaf);
+  runtime::Task<absl::Status> WriteToLeaves(std::vector<Row>* rows);
+  runtime::Task<absl::Status> WriteToTable(std::vector<Row>* rows);
+  // Adds a leaf's changes to the transition tables of the partitioned table.
+  absl::Status Capture(const std::vector<TableWriter::Change>& changes) const;
+
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
   // WHERE clause or a trigger rejects the update.
   runtime::Task<absl::StatusOr<std::optional<Row>>> Updated(const Row* existing, Row refused);
@@ -62,6 +75,11 @@ class OnConflict {
   // The keys of the rows that this command has written. Used only for DO UPDATE.
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;
+  const bool keeps_order_;  // The rows are returned.
+  std::map<size_t, std::unique_ptr<Leaf>> leaves_;
+  // For a leaf: the changer of the partitioned table, and the leaf's number there.
+  const RowChanger* root_ = nullptr;
+  size_t leaf_ = 0;
 };
 
 }  // namespace sql

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/write/constraint_queue.h"
+#include "sql/exec/write/partition_changer.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -19,9 +20,30 @@ RowChanger::RowChanger(const TableRules* rules, const std::vector<size_t>* assig
       triggers_(rules->triggers.empty()
                     ? nullptr
                     : std::make_unique<TableTriggers>(rules, assigned, context)),
+      partitions_(rules->partitions == nullptr
+                      ? nullptr
+                      : std::make_unique<PartitionChanger>(rules, assigned, context)),
       constraints_(rules, context),
       // A trigger may change any column.
       writer_(rules, Precede(Trigger::kUpdate) ? nullptr : assigned, context) {}
+
+RowChanger::~RowChanger() = default;
+
+bool RowChanger::Precede(Trigger::Event event) const {
+  return partitions_ ? partitions_->Precede(event) : triggers_ && triggers_->Precede(event);
+}
+
+txn::Key RowChanger::KeyOf(const Row& row) const {
+  return partitions_ ? row[partitions_->tree().row_key_column()].text() : writer_.KeyOf(row);
+}
+
+Task<absl::Status> RowChanger::ReadAhead(const Batch* rows) {
+  return partitions_ ? partitions_->ReadAhead(rows) : writer_.ReadAhead(rows);
+}
+
+absl::Status RowChanger::PrepareAtOnce(Row* after) const {
+  return partitions_ ? partitions_->PrepareAtOnce(after) : constraints_.Apply(after);
+}
 
 bool RowChanger::goes_row_by_row(Trigger::Event event) const {
   if (Precede(event) || (triggers_ != nullptr && triggers_->conditions_wait())) return true;
@@ -37,6 +59,7 @@ bool RowChanger::goes_row_by_row(Trigger::Event event) const {
 
 Task<absl::StatusOr<bool>> RowChanger::FireBefore(const Row* before, Row* after) {
   if (!Precede(EventOf(before, after))) co_return true;
+  if (partitions_) co_return co_await partitions_->FireBefore(before, after);
   // PostgreSQL locks the row for the trigger, and calls that an update.
   if (before != nullptr) CO_RETURN_IF_ERROR(CheckUnchanged(*before, Trigger::kUpdate));
   co_return co_await triggers_->FireBefore(before, after);
@@ -45,6 +68,13 @@ Task<absl::StatusOr<bool>> RowChanger::FireBefore(const Row* before, Row* after)
 Task<absl::StatusOr<bool>> RowChanger::Prepare(const Row* before, Row* after) {
   CO_ASSIGN_OR_RETURN(const bool kept, co_await FireBefore(before, after));
   if (!kept || after == nullptr) co_return kept;
+  if (partitions_ || constraints_.waits()) co_return co_await Check(before, after);
+  CO_RETURN_IF_ERROR(constraints_.Apply(after));
+  co_return true;
+}
+
+Task<absl::StatusOr<bool>> RowChanger::Check(const Row* before, Row* after) {
+  if (partitions_) co_return co_await partitions_->Route(before, after);
   CO_RETURN_IF_ERROR(constraints_.Apply(after));
   if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(after));
   co_return true;
@@ -55,8 +85,7 @@ absl::Status RowChanger::SkipWritten(Batch* rows) const {
     std::erase_if(*rows, [&](const Row& row) { return context_.constraints->Skips(row); });
   if (!context_.has_several_writers || is_view()) return absl::OkStatus();
   for (Row& row : std::exchange(*rows, {})) {
-    ASSIGN_OR_RETURN(const bool written,
-                     context_.rows->IsWrittenAfterReadPoint(writer_.KeyOf(row)));
+    ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(KeyOf(row)));
     if (!written) rows->push_back(std::move(row));
   }
   return absl::OkStatus();
@@ -64,8 +93,7 @@ absl::Status RowChanger::SkipWritten(Batch* rows) const {
 
 absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event) const {
   if (!context_.rows->has_read_point() || is_view()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool written,
-                   context_.rows->IsWrittenAfterReadPoint(writer_.KeyOf(before)));
+  ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(KeyOf(before)));
   if (!written) return absl::OkStatus();
   return SqlError(
       {.sqlstate = sqlstate::kTriggeredDataChange,
@@ -77,9 +105,20 @@ absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event)
 }
 
 Task<absl::Status> RowChanger::Write(std::vector<Change> changes, Pass pass) {
+  if (partitions_ && triggers_ == nullptr) return partitions_->Write(std::move(changes), pass);
+  if (partitions_) return CaptureAndRoute(std::move(changes), pass);
   if (triggers_ != nullptr && pass != Pass::kRemovals)
     return WriteAndQueue(std::move(changes), pass);
   return writer_.Write(std::move(changes), pass, /*notes=*/pass != Pass::kRemovals);
+}
+
+// The leaves fire the row triggers, but the transition tables are those of the named table.
+Task<absl::Status> RowChanger::CaptureAndRoute(std::vector<Change> changes, Pass pass) {
+  for (const Change& change : changes) {
+    if (pass != Pass::kRemovals)
+      CO_RETURN_IF_ERROR(triggers_->Capture(change.before, change.after));
+  }
+  co_return co_await partitions_->Write(std::move(changes), pass);
 }
 
 // If the rows are queued first, the writer's read also locks the rows that they reference.
@@ -87,7 +126,8 @@ Task<absl::Status> RowChanger::WriteAndQueue(std::vector<Change> changes, Pass p
   const bool writes_first = triggers_->conditions_wait();
   if (writes_first) CO_RETURN_IF_ERROR(co_await writer_.Write(changes, pass, /*notes=*/false));
   for (const Change& change : changes)
-    CO_RETURN_IF_ERROR(co_await triggers_->QueueAfter(change.before, change.after));
+    CO_RETURN_IF_ERROR(
+        co_await triggers_->QueueAfter(change.before, change.after, change.moved_to));
   if (writes_first) co_return absl::OkStatus();
   co_return co_await writer_.Write(std::move(changes), pass, /*notes=*/false);
 }

@@ -3,6 +3,7 @@
 //   1. Prepare(): BEFORE row triggers, generated columns, NOT NULL and CHECK.
 //   2. Write():   the row and its index entries. Foreign keys and AFTER row triggers are queued.
 //
+// A partitioned table passes each row on to the RowChanger of its leaf (partition_changer.h).
 // A view takes only the first step, in which its INSTEAD OF triggers fire. In all calls, `before`
 // is null for an insert and `after` for a delete. A row may have more values than the table.
 #ifndef SQL_EXEC_WRITE_ROW_CHANGER_H_
@@ -21,6 +22,8 @@
 
 namespace sql {
 
+class PartitionChanger;
+
 class RowChanger {
  public:
   using Change = TableWriter::Change;
@@ -31,21 +34,31 @@ class RowChanger {
   RowChanger(const TableRules* rules, const std::vector<size_t>* assigned,
              ExecutionContext* context);
 
+  ~RowChanger();
+
+  const TableRules& rules() const { return rules_; }
+  PartitionChanger* partitions() const { return partitions_.get(); }  // May be null.
   // Null if the table has none. The caller fires the statement triggers.
   TableTriggers* triggers() const { return triggers_.get(); }
   TableWriter& writer() { return writer_; }
   // Whether each row must be written before the next one is prepared.
   bool goes_row_by_row(Trigger::Event event) const;
   // Whether an update must pass the old row as `before`. Otherwise it may pass the new row.
-  bool needs_old_rows() const { return writer_.needs_old_rows() || triggers_ != nullptr; }
+  bool needs_old_rows() const { return writer_.needs_old_rows() || triggers_ || partitions_; }
+  // See TableWriter for these two.
+  bool moves_unique_keys() const { return writer_.moves_unique_keys() || partitions_; }
+  runtime::Task<absl::Status> ReadAhead(const Batch* rows);
 
   // Returns false if a trigger skips the row. It may change `after`.
   runtime::Task<absl::StatusOr<bool>> Prepare(const Row* before, Row* after);
   // Unless this holds, PrepareAtOnce() does the same without a coroutine.
-  bool waits(Trigger::Event event) const { return constraints_.waits() || Precede(event); }
-  absl::Status PrepareAtOnce(Row* after) const { return constraints_.Apply(after); }
-  // The first part of Prepare().
+  bool waits(Trigger::Event event) const {
+    return constraints_.waits() || rules_.partition_checks_wait || Precede(event);
+  }
+  absl::Status PrepareAtOnce(Row* after) const;
+  // The two parts of Prepare().
   runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
+  runtime::Task<absl::StatusOr<bool>> Check(const Row* before, Row* after);
 
   // Drops the rows that another part of the statement has changed, so each changes only once.
   absl::Status SkipWritten(Batch* rows) const;
@@ -56,13 +69,16 @@ class RowChanger {
   runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass = Pass::kBoth);
 
  private:
-  bool Precede(Trigger::Event event) const { return triggers_ && triggers_->Precede(event); }
+  bool Precede(Trigger::Event event) const;
+  txn::Key KeyOf(const Row& row) const;
   bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
+  runtime::Task<absl::Status> CaptureAndRoute(std::vector<Change> changes, Pass pass);
   runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
 
   const TableRules& rules_;
   ExecutionContext& context_;
   const std::unique_ptr<TableTriggers> triggers_;
+  const std::unique_ptr<PartitionChanger> partitions_;
   const RowConstraints constraints_;
   TableWriter writer_;
 };

@@ -164,7 +164,8 @@ Task<absl::StatusOr<bool>> TableTriggers::FireBefore(const Row* before, Row* aft
   co_return true;
 }
 
-Task<absl::Status> TableTriggers::QueueAfter(const Row* before, const Row* after) {
+Task<absl::Status> TableTriggers::QueueAfter(const Row* before, const Row* after,
+                                             const Row* moved_to) {
   const Trigger::Event event = EventOf(before, after);
   ConstraintQueue& queue = *context_.constraints;
   bool noted = false;
@@ -176,14 +177,14 @@ Task<absl::Status> TableTriggers::QueueAfter(const Row* before, const Row* after
     CO_ASSIGN_OR_RETURN(const bool holds, co_await Holds(bound, before, after));
     if (!holds) continue;
     if (trigger.name > kForeignKeyTriggers && !std::exchange(noted, true))
-      CO_RETURN_IF_ERROR(queue.Note(rules_, before, after));
+      CO_RETURN_IF_ERROR(queue.Note(rules_, before, after, moved_to));
     Row values;
     AppendVisible(table_, before, &values);
     AppendVisible(table_, after, &values);
     CO_RETURN_IF_ERROR(
         queue.AddTrigger(&queue.ChangesOf(rules_, event), &trigger, std::move(values)));
   }
-  if (!noted) CO_RETURN_IF_ERROR(queue.Note(rules_, before, after));
+  if (!noted) CO_RETURN_IF_ERROR(queue.Note(rules_, before, after, moved_to));
   co_return Capture(before, after);
 }
 

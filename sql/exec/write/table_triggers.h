@@ -57,7 +57,7 @@ class TableTriggers {
   // skips the row.
   runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
   // Queues the AFTER row triggers and the row's constraints, and calls Capture().
-  runtime::Task<absl::Status> QueueAfter(const Row* before, const Row* after);
+  runtime::Task<absl::Status> QueueAfter(const Row* before, const Row* after, const Row* moved_to);
   // Adds the rows to the transition tables, if BeginStatement() has found a trigger with one.
   absl::Status Capture(const Row* before, const Row* after);
 

@@ -119,7 +119,9 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
     for (const Change& change : changes) {
       for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
-      if (notes) RETURN_IF_ERROR(context_.constraints->Note(rules_, change.before, change.after));
+      if (notes)
+        RETURN_IF_ERROR(
+            context_.constraints->Note(rules_, change.before, change.after, change.moved_to));
     }
     return absl::OkStatus();
   }));
@@ -193,9 +195,10 @@ Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, P
     if (repeatable && entry.is_checked && pass != Pass::kRemovals)
       unchanged->push_back(entry.added->key);
     if (pass == Pass::kAdditions || entry.part->index->inverted) continue;
-    if (repeatable && action && entry.part->primary)
+    if (repeatable && action && entry.part->primary && entry.change->before != nullptr)
       unchanged->push_back(KeyOf(*entry.change->before));
-    const bool locked_by_delete = entry.part->primary && entry.change->after == nullptr && !action;
+    const bool locked_by_delete = entry.part->primary && entry.change->after == nullptr &&
+                                  entry.change->moved_to == nullptr && !action;
     if (entry.removed && !locked_by_delete) removed.push_back(*entry.removed);
   }
   if (removed.empty()) co_return absl::OkStatus();

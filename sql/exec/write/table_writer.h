@@ -34,6 +34,8 @@ class TableWriter {
   struct Change {
     const Row* before = nullptr;  // Null for an insert.
     const Row* after = nullptr;   // Null for a delete.
+    // For the delete of a row that moves to another partition: its new values.
+    const Row* moved_to = nullptr;
   };
   // Whether an update must pass the old row as Change::before. Otherwise it may pass the new row.
   bool needs_old_rows() const { return needs_old_rows_; }

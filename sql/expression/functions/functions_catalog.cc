@@ -324,9 +324,6 @@ std::string ExpressionTextPretty(const Evaluation& in, const std::string& expres
 
 Datum Unknown(Arguments) { return Datum(); }
 
-// There are no partitioned tables, so the list of partitions is empty.
-Array NoRelations(int64_t) { return {}; }
-
 // --- Comments ---
 
 Datum CommentOf(const Evaluation& in, ObjectClass kind, int64_t oid, int64_t column = 0) {
@@ -415,8 +412,6 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
     {"pg_get_triggerdef(oid) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_triggerdef(oid, bool) text", Wrap<TriggerDefinition>, kStable},
-    {"pg_get_partkeydef(oid) text", Wrap<Unknown>, kStable},
-    {"pg_partition_ancestors(regclass) setof regclass", Wrap<NoRelations>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
     {"pg_get_function_arguments(oid) text", Wrap<FunctionArguments>, kStable},
     {"pg_get_function_identity_arguments(oid) text", Wrap<FunctionArguments>, kStable},

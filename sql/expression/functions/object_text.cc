@@ -207,7 +207,8 @@ std::string ShownIndexExpressions(const Display& display, const Table& table, co
 
 std::string ShownIndex(const Display& display, const Table& table, const Index& index) {
   return absl::StrCat(
-      "CREATE ", index.is_key() ? "UNIQUE " : "", "INDEX ", QuoteIdentifier(index.name), " ON ",
+      "CREATE ", index.is_key() ? "UNIQUE " : "", "INDEX ", QuoteIdentifier(index.name),
+      table.partitioning && !display.pretty ? " ON ONLY " : " ON ",
       display.pretty ? ShownName(*display.catalog, CatalogObject{.table = &table})
                      : NameWithSchema(table),
       UsingClause(display, table, index, /*with_operators=*/false), NullsClause(index),

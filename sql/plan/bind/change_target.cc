@@ -13,6 +13,7 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/bind/table_expression.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -55,19 +56,42 @@ absl::Status FailCheckOption(const Function&, Arguments arguments, const Evaluat
        .detail = absl::StrCat("Failing row contains (", absl::StrJoin(values, ", "), ").")});
 }
 
-// Adds the tables that a write to `written` reads or changes through foreign keys.
-void AddRelatedTables(const Catalog& catalog, const Table& written, std::set<TableId>* related) {
+void AddTraitsOfTriggers(const TableRules& rules, Binding* binding) {
+  for (const BoundTrigger& trigger : rules.triggers) {
+    // The statement's other calls decide whether it goes row by row.
+    if (trigger.condition != nullptr)
+      binding->resolver().AddTraits(TraitsOf(*trigger.condition) & ~unsigned{kWritesRows});
+  }
+}
+
+// Adds the tables that a write to `written` reads or changes through foreign keys, and the traits
+// of the checks that it runs in partitions.
+absl::Status AddRelatedTables(const Table& written, Binding* binding) {
+  const Catalog& catalog = binding->catalog();
   std::set<TableId> changed;
   for (std::vector<const Table*> open = {&written}; !open.empty();) {
     const Table& table = *open.back();
     open.pop_back();
-    for (const ForeignKey& key : table.foreign_keys) related->insert(key.referenced_table);
-    for (const auto& [child, key] : catalog.ReferencesTo(table.id)) {
-      related->insert(child->id);
+    for (const ForeignKey& key : table.foreign_keys)
+      binding->relations().insert(key.referenced_table);
+    for (const auto& [child, key] : catalog.ReferencesToRowsOf(table)) {
+      binding->relations().insert(child->id);
       const bool acts = std::max(key->on_delete, key->on_update) > ForeignKey::Action::kRestrict;
       if (acts && changed.insert(child->id).second) open.push_back(child);
     }
+    if (!table.partitioning) continue;
+    catalog.NoteUseOfAll();  // The rules of each leaf are bound when a row first reaches it.
+    ASSIGN_OR_RETURN(const PartitionTree* const tree, PartitionTreeOf(catalog, table));
+    for (const Table* partition : tree->with_own_rules()) {
+      if (!changed.insert(partition->id).second) continue;
+      open.push_back(partition);
+      ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(catalog, *partition));
+      for (const ExpressionPtr& check : rules->checks)
+        binding->resolver().AddTraits(TraitsOf(*check));
+      AddTraitsOfTriggers(*rules, binding);
+    }
   }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -113,13 +137,9 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
   ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
   for (const ExpressionPtr& check : target.rules_->checks)
     binding->resolver().AddTraits(TraitsOf(*check));
-  for (const BoundTrigger& trigger : target.rules_->triggers) {
-    // The statement's other calls decide whether it goes row by row.
-    if (trigger.condition != nullptr)
-      binding->resolver().AddTraits(TraitsOf(*trigger.condition) & ~unsigned{kWritesRows});
-  }
+  AddTraitsOfTriggers(*target.rules_, binding);
   if (table != named) RETURN_IF_ERROR(target.MapColumns());
-  AddRelatedTables(binding->catalog(), *table, &binding->relations());
+  RETURN_IF_ERROR(AddRelatedTables(*table, binding));
   return target;
 }
 
@@ -163,6 +183,10 @@ absl::Status ChangeTarget::MapColumns() {
     }
   }
   return absl::OkStatus();
+}
+
+bool ChangeTarget::IsOnly(const syntax::TableName& name) const {
+  return (views_.empty() ? name : SourceOf(*views_.front().query)).only;
 }
 
 absl::StatusOr<size_t> ChangeTarget::FindColumn(const std::string& name, int position) const {

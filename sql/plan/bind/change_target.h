@@ -30,6 +30,8 @@ class ChangeTarget {
   const Table& named() const { return *named_; }
   const Table& table() const { return *rules_->table; }
   const TableRules& rules() const { return *rules_; }
+  // Whether the partitions of table() are left out. `name` is the one that Find() was given.
+  bool IsOnly(const syntax::TableName& name) const;
 
   // Returns the position in table() of a column of named(). Fails with 0A000 if a view computes it.
   absl::StatusOr<size_t> FindColumn(const std::string& name, int position) const;

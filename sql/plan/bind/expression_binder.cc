@@ -158,6 +158,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
     if (!HasState(column.status(), sqlstate::kUndefinedColumn)) return column.status();
     if (node.name.size() == 1 && scope_.FindRange(node.name) != nullptr)
       return BindNode(syntax::Star{node.name}, position);
+    if (ExpressionPtr oid = BindTableOid(node.name)) return oid;
     for (const char* const name : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
       if (node.name.back() != name) continue;
       return NotSupported(absl::StrCat("the system column ", name), position);

@@ -138,7 +138,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
   const Attribute first = binding_.AddTable(*table);
   From from;
   RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
-  from.relation = logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first)});
+  from.relation =
+      logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first, node.only)});
   return from;
 }
 
@@ -452,6 +453,7 @@ absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const Column& column = table.columns[i];
     if (column.is_index_expression()) continue;
+    if (table.partitioning && column.id == table.partitioning->row_key) continue;
     const bool renamed = !column.hidden && visible < name.column_aliases.size();
     scope->AddColumn(renamed ? std::string_view(name.column_aliases[visible]) : column.name,
                      first + i, !column.hidden, {.column = ColumnNumberOf(table, column)});

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
@@ -14,6 +15,18 @@
 #include "sql/types/type_definition.h"
 
 namespace sql {
+namespace {
+
+ExpressionPtr NullIfMissing(const Binding& binding, const Scope::TableEntry& range,
+                            const ExpressionPtr& value) {
+  if (!range.presence.has_value()) return value;
+  const ExpressionPtr missing =
+      MakeExpression(kBooleanType, IsNullExpression{binding.Ref(*range.presence)});
+  return MakeExpression(value->type,
+                        CaseExpression{{{missing, MakeConstant(value->type, Datum())}}, value});
+}
+
+}  // namespace
 
 absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
                                         std::vector<NamedValue>* values) {
@@ -100,12 +113,20 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const Scope::TableE
   } else {
     ASSIGN_OR_RETURN(row, binding_.resolver().MakeRow(std::move(fields), names, position));
   }
-  if (!range.presence.has_value()) return row;
   // The missing row of an outer join is null, which differs from a row of nulls.
-  const ExpressionPtr missing =
-      MakeExpression(kBooleanType, IsNullExpression{binding_.Ref(*range.presence)});
-  return MakeExpression(row->type,
-                        CaseExpression{{{missing, MakeConstant(row->type, Datum())}}, row});
+  return NullIfMissing(binding_, range, row);
+}
+
+ExpressionPtr ExpressionBinder::BindTableOid(const syntax::Name& name) const {
+  // A resolved tree has no way to name it.
+  if (name.back() != "tableoid" || binding_.resolution() != nullptr) return nullptr;
+  const Scope::TableEntry* range = scope_.tables().size() == 1 ? scope_.tables().data() : nullptr;
+  if (name.size() > 1) range = scope_.FindRange(syntax::Name(name.begin(), name.end() - 1));
+  const Table* const table = range != nullptr ? range->relation : nullptr;
+  if (table == nullptr || table->kind != Table::Kind::kStored || table->partitioning)
+    return nullptr;
+  return NullIfMissing(binding_, *range,
+                       MakeConstant({TypeId::kOid}, Datum(int64_t{OidOf(*table)})));
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& node, int position) {

@@ -75,7 +75,7 @@ class SubqueryShape {
 
   void Add(const logical::Scan& node) {
     const Table& table = *node.table.table;
-    AddAll(table.schema, table.name, node.lock);
+    AddAll(table.schema, table.name, node.lock, node.table.partitions != nullptr);
     for (size_t i = 0; i < table.columns.size(); ++i) Add(node.table.first + i);
   }
   void Add(const logical::FunctionScan& node) {

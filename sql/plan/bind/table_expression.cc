@@ -12,6 +12,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -24,6 +25,7 @@ namespace {
 struct BoundTable {
   std::vector<ExpressionPtr> defaults = {};  // An entry is null until its first use.
   std::optional<TableRules> rules = {};
+  std::unique_ptr<const PartitionTree> partitions = {};
 };
 struct BoundTables final : Catalog::Kept {
   std::map<TableId, BoundTable> tables;
@@ -63,14 +65,17 @@ absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
 bool ActionsReachTrigger(const Catalog& catalog, const Table& table, Trigger::Event event,
                          std::set<std::pair<TableId, Trigger::Event>>* seen) {
   using Action = ForeignKey::Action;
-  for (const auto& [child, key] : catalog.ReferencesTo(table.id)) {
+  for (const auto& [child, key] : catalog.ReferencesToRowsOf(table)) {
     const Action action = event == Trigger::kDelete ? key->on_delete : key->on_update;
     const Trigger::Event next = action == Action::kCascade ? event : Trigger::kUpdate;
     if (action <= Action::kRestrict || !seen->emplace(child->id, next).second) continue;
-    if (std::ranges::any_of(child->triggers,
-                            [next](const Trigger& each) { return each.Has(next); }) ||
-        ActionsReachTrigger(catalog, *child, next, seen))
-      return true;
+    const auto fires = [next](const Trigger& each) { return each.Has(next); };
+    for (const Table* changed : catalog.TreeOf(*child)) {
+      if (std::ranges::any_of(changed->triggers, fires) ||
+          ActionsReachTrigger(changed == child ? catalog : catalog.unrecorded(), *changed, next,
+                              seen))
+        return true;
+    }
   }
   return false;
 }
@@ -93,6 +98,21 @@ absl::Status BindTriggers(const Catalog& catalog, const Table& table, TableRules
   return absl::OkStatus();
 }
 
+absl::Status BindPartitionRules(const Catalog& catalog, TableRules* rules) {
+  const Table& table = *rules->table;
+  if (table.partition) {
+    ASSIGN_OR_RETURN(PartitionConstraint bound, PartitionConstraint::Make(catalog, table));
+    rules->bound = std::make_shared<const PartitionConstraint>(std::move(bound));
+  }
+  if (!table.partitioning) return absl::OkStatus();
+  ASSIGN_OR_RETURN(rules->partitions, PartitionTreeOf(catalog, table));
+  for (const Table* partition : rules->partitions->with_own_rules()) {
+    ASSIGN_OR_RETURN(const TableRules* const own, RulesOf(catalog.unrecorded(), *partition));
+    rules->partition_checks_wait |= AnyWaits(own->checks);
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table) {
   TableRules rules{.table = &table};
   for (const Check& check : table.checks) {
@@ -107,15 +127,17 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
     ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
     rules.writable.Update(CheckKeysAreCurrent(table, index));
   }
+  RETURN_IF_ERROR(BindPartitionRules(catalog, &rules));
   for (const ForeignKey& key : table.foreign_keys) {
     if (!key.referencing_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
     rules.writable.Update(
         CheckKeysAreCurrent(*rules.parents.back().parent, *rules.parents.back().parent_index));
   }
-  for (const Catalog::Reference& from : catalog.ReferencesTo(table.id)) {
+  for (const Catalog::Reference& from : catalog.ReferencesToRowsOf(table)) {
     if (!from.key->referenced_side_enabled) continue;
-    ASSIGN_OR_RETURN(rules.children.emplace_back(), BindReference(catalog, *from.table, *from.key));
+    ASSIGN_OR_RETURN(rules.children.emplace_back(),
+                     BindReference(catalog, *from.table, *from.key, &table));
   }
   RETURN_IF_ERROR(BindTriggers(catalog, table, &rules));
   std::ranges::sort(rules.children, {}, [](const BoundReference& reference) {
@@ -178,6 +200,14 @@ absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& t
   return &*kept;
 }
 
+absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, const Table& table) {
+  std::unique_ptr<const PartitionTree>& kept = BoundOf(catalog, table).partitions;
+  if (kept != nullptr) return kept.get();
+  ASSIGN_OR_RETURN(PartitionTree tree, PartitionTree::Make(catalog, table));
+  if (kept == nullptr) kept = std::make_unique<const PartitionTree>(std::move(tree));
+  return kept.get();
+}
+
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
                                           const Index& index) {
   IndexRules rules;
@@ -198,16 +228,24 @@ absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& t
 }
 
 absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
-                                             const ForeignKey& key) {
-  const Table* const parent = catalog.FindTable(key.referenced_table);
-  const Index* const index = parent ? parent->FindUniqueKey(key.referenced_columns) : nullptr;
+                                             const ForeignKey& key, const Table* parent) {
+  const Table* const named = catalog.FindTable(key.referenced_table);
+  if (named == nullptr) return InternalError("a foreign key references no table");
+  if (parent == nullptr) parent = named;
+  std::vector<ColumnId> referenced;
+  for (const size_t column : named->PositionsOf(key.referenced_columns))
+    referenced.push_back(parent->columns[*parent->FindColumn(named->columns[column].name)].id);
+  const Index* const index = parent->FindUniqueKey(referenced);
   if (index == nullptr) return InternalError("a foreign key references no unique index");
   BoundReference reference{.definition = &key,
                            .child = &child,
                            .parent = parent,
                            .parent_index = index,
                            .child_columns = child.PositionsOf(key.columns),
-                           .parent_columns = parent->PositionsOf(key.referenced_columns)};
+                           .parent_columns = parent->PositionsOf(referenced)};
+  if (parent->partitioning) {
+    ASSIGN_OR_RETURN(reference.parent_partitions, PartitionTreeOf(catalog, *parent));
+  }
   Binding binding(catalog, {});
   binding.AddTable(child);
   for (size_t i = 0; i < key.columns.size(); ++i) {

@@ -1,5 +1,5 @@
-// Binds a table's defaults and rules. DefaultOf() and RulesOf() cache their results in the Catalog
-// object, so they must run on its loop.
+// Binds a table's defaults and rules. DefaultOf(), RulesOf() and PartitionTreeOf() cache their
+// results in the Catalog object, so they must run on its loop.
 #ifndef SQL_PLAN_BIND_TABLE_EXPRESSION_H_
 #define SQL_PLAN_BIND_TABLE_EXPRESSION_H_
 
@@ -17,14 +17,18 @@
 
 namespace sql {
 
+class PartitionTree;  // Defined in partition_tree.h.
+
 // Returns the column's DEFAULT expression, or a NULL constant if it has none.
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column);
 absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table);
+absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, const Table& table);
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
                                           const Index& index);
+// `parent` is the referenced table by default, and may be one of its partitions.
 absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table& child,
-                                             const ForeignKey& key);
+                                             const ForeignKey& key, const Table* parent = nullptr);
 // Binds the CHECK of this name of the domain with this OID. VALUE stands for `value`.
 absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, uint32_t domain,
                                               const std::string& check, const ExpressionPtr& value);

@@ -6,6 +6,7 @@
 
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/implication.h"
+#include "sql/plan/partition_tree.h"
 
 namespace sql {
 namespace {
@@ -220,6 +221,7 @@ class PathChooser {
   }
 
   AccessPath PathOf(const Index& index) {
+    if (index.invalid) return MakePath(index, {});
     Match match = MatchIndex(index, tests_);
     for (size_t i = 0; i < request_.conditions.size(); ++i) {
       if (As<OrExpression>(request_.conditions[i]) == nullptr) continue;
@@ -290,7 +292,8 @@ class PathChooser {
                                : std::max(match.points, request_.table.rows * match.selectivity);
     path.entries = entries;
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
-    path.cost = kLookupCost * match.points + entries * (path.covering ? 1 : kLookupCost);
+    path.cost = kLookupCost * match.points * PartitionsSearched() +
+                entries * (path.covering ? 1 : kLookupCost);
     const bool sorted = order.empty() || path.ordering.Satisfies(order);
     if (!sorted) {
       path.cost += kKeepCost * path.rows;
@@ -305,6 +308,16 @@ class PathChooser {
     }
     if (match.prefix > 0 || match.range) path.spans = std::move(match.spans);
     return path;
+  }
+
+  // Estimates in how many partitions each span is looked up.
+  double PartitionsSearched() const {
+    const PartitionTree* const tree = request_.table.partitions;
+    if (tree == nullptr) return 1;
+    const ColumnRef* const key = As<ColumnRef>(tree->node(0).level.keys.front());
+    const bool pruned =
+        key != nullptr && std::ranges::count(tests_, key->slot, &KeyTest::column) > 0;
+    return pruned ? 1 : std::max(1.0, static_cast<double>(tree->leaves().size()));
   }
 
   bool Covers(const Index& index) const {

@@ -417,7 +417,9 @@ JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Rig
   way.cost = cost;
   way.many_to_many = false;
   // Without locks, a row need not match the index entry that led to it.
-  if (right.scan->lock == RowLock::kNone) path.filter = request.conditions;
+  // Each partition chooses its own spans, so these imply nothing either.
+  if (right.scan->lock == RowLock::kNone || right.scan->table.partitions != nullptr)
+    path.filter = request.conditions;
   way.lookup = std::move(path);
   return way;
 }
@@ -480,6 +482,13 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
   LookupJoinPlan plan{.kind = kind,
                       .left = std::move(left.plan),
                       .right = planner_.MakeScan(*right.scan, path, columns, left.layout)};
+  if (right.scan->table.partitions != nullptr) {
+    for (const ExpressionPtr& condition : both) {
+      if (!Waits(*condition) && !IsVolatile(condition)) path.filter.push_back(condition);
+    }
+    plan.right.partitions = std::make_shared<const PartitionScan>(
+        planner_.RequestFor(right.scan->table, path.filter, left.layout));
+  }
   Layout layout = std::move(left.layout);
   Layout joined = layout;
   joined.insert(joined.end(), columns.begin(), columns.end());
@@ -520,6 +529,9 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
   if (!path.ordering.Satisfies(sorted.order) || path.cost > cost) return std::nullopt;
 
   Step other = planner_.Scan(*right.scan, right.conditions, sorted);
+  // The order of an index is not that of a partitioned table.
+  if (right.scan->table.partitions != nullptr && !other.ordering.Satisfies(sorted.order))
+    return std::nullopt;
   merge.right_keys = planner_.Lower(merge.right_keys, other.layout);
   const double rows = std::max(left->plan->rows, other.plan->rows);
   merge.left = std::move(left->plan);

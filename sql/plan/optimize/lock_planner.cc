@@ -109,6 +109,7 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
   Layout layout;
   for (const TableColumns& table : node.tables) {
     plan.tables.push_back(table.table);
+    plan.partitions.push_back(table.partitions);
     for (const Attribute column : RowLayout(*table.table, table.first)) layout.push_back(column);
   }
   wanted.attributes.ForEach([&](Attribute attribute) {

@@ -18,6 +18,7 @@
 #include "sql/plan/logical.h"
 #include "sql/plan/optimize/access_path.h"
 #include "sql/plan/optimize/ordering.h"
+#include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -91,6 +92,10 @@ class PhysicalPlanner {
   // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
   ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
                     const Layout& outer);
+  // Describes a scan of a table's partitions. `left` is the left row of a lookup join, or empty.
+  PartitionScan::Request RequestFor(const TableColumns& table,
+                                    const std::vector<ExpressionPtr>& conditions,
+                                    const Layout& left);
   // Returns the columns that a scan must read: those in `wanted` and those that the filter uses.
   static Layout LayoutOf(const TableColumns& table, const AttributeSet& wanted,
                          const std::vector<ExpressionPtr>& filter);
@@ -113,6 +118,13 @@ class PhysicalPlanner {
 
   Step BuildNode(const logical::Values& node, const Wanted& wanted);
   Step BuildNode(const logical::Scan& node, const Wanted& wanted);
+  // Reads a partitioned table. `path` is the best on its own indexes, and gives the estimates.
+  Step ScanPartitions(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+                      const AccessPath& path, const Wanted& wanted);
+  // Replaces the values that wait in the key tests of `conditions` with variables that `keys` set.
+  std::vector<ExpressionPtr> ComputeKeysFirst(const TableColumns& table,
+                                              std::vector<ExpressionPtr> conditions,
+                                              Arguments* keys);
   // Reads a system view or a sequence.
   Step ScanView(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                 const Wanted& wanted);

@@ -112,6 +112,13 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
                                   .wanted = wanted.attributes,
                                   .order = wanted.order,
                                   .rows_wanted = wanted.rows});
+  const bool may_hash =
+      frame_ != nullptr && frame_->repeated && IsShared(scan.lock) && !AnyWaits(conditions);
+  if (table.partitions != nullptr) {
+    Step step = ScanPartitions(scan, conditions, path, wanted);
+    if (may_hash) AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
+    return step;
+  }
   // Without locks, a row need not match the index entry that led to it.
   if (scan.lock == RowLock::kNone) path.filter = conditions;
   Layout layout = LayoutOf(table, wanted.attributes, path.filter);
@@ -139,8 +146,7 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
     return step;
   }
   step.long_scan = is_long;
-  if (frame_ != nullptr && frame_->repeated && IsShared(scan.lock))
-    AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
+  if (may_hash) AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
   return step;
 }
 

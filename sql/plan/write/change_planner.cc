@@ -166,9 +166,10 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
 
 // --- UPDATE and DELETE ---
 
-absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock) {
+absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock, bool only) {
   if (table().kind != Table::Kind::kView)
-    return logical::Make(logical::Scan{.table = binding_.ColumnsOf(table(), first_), .lock = lock});
+    return logical::Make(
+        logical::Scan{.table = binding_.ColumnsOf(table(), first_, only), .lock = lock});
   ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, table(), -1));
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
   logical::Extend rows{.input = std::move(query.relation), .columns = {}};
@@ -185,8 +186,9 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   Found found;
   ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &found));
   const bool scan_locks = binding_.isolation() == Isolation::kSerializable;
-  ASSIGN_OR_RETURN(logical::RelationPtr rows,
-                   TargetRows(scan_locks ? RowLock::kExclusive : RowLock::kPlain));
+  ASSIGN_OR_RETURN(
+      logical::RelationPtr rows,
+      TargetRows(scan_locks ? RowLock::kExclusive : RowLock::kPlain, target_->IsOnly(name)));
   rows = ApplySubqueries(std::move(rows), std::move(found.subqueries));
   ASSIGN_OR_RETURN(rows, target_->Restrict(views, std::move(rows)));
   if (!others.empty()) {
@@ -211,8 +213,8 @@ Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& want
   if (!others_.tables().empty() && table().kind != Table::Kind::kView) {
     // A row is changed once, however many others it is joined with.
     logical::Distinct distinct{.input = std::move(rows), .keys = {}};
-    for (const IndexColumn& column : table().primary().columns)
-      distinct.keys.push_back(binding_.Ref(first_ + column.column));
+    for (const size_t column : table().IdentifyingColumns())
+      distinct.keys.push_back(binding_.Ref(first_ + column));
     rows = logical::Make(std::move(distinct));
   }
   return planner_.BuildWith(*Simplify(std::move(rows)), RowLayout(table(), first_), wanted);

@@ -78,7 +78,7 @@ class ChangePlanner {
                                 const std::vector<syntax::FromItemPtr>& others,
                                 const syntax::ExpressionPtr& where, RowLock lock, int position);
   // Returns all rows of the target, whose attributes start at `first_`.
-  absl::StatusOr<logical::RelationPtr> TargetRows(RowLock lock);
+  absl::StatusOr<logical::RelationPtr> TargetRows(RowLock lock, bool only);
   Step ReadRows(logical::RelationPtr rows, const AttributeSet& wanted);
 
   // --- INSERT and COPY (insert_planner.cc) ---

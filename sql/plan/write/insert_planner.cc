@@ -62,7 +62,7 @@ absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
   }
   const Index* partial = nullptr;
   for (const Index& index : target.table().indexes) {
-    if (!index.is_key()) continue;
+    if (!index.is_key() || index.invalid) continue;
     const std::vector<ExpressionPtr> keys = KeysOf(target.rules(), index, first);
     if (!HasEachOf(keys, wanted) || !HasEachOf(wanted, keys)) continue;
     if (index.deferrable()) return DeferrableArbiter();

@@ -27,9 +27,7 @@ class ReferencePlanner {
     const ForeignKey& key = *reference_.definition;
     const ForeignKey::Action action = on_update ? key.on_update : key.on_delete;
     if (on_update) AddKeyColumns();
-    Layout primary_key;
-    for (const IndexColumn& part : child_.primary().columns)
-      primary_key.push_back(first_ + part.column);
+    const Layout primary_key = child_.IdentifyingColumns();
     Layout layout = RowLayout(child_, first_);
     layout.insert(layout.end(), keys_.begin(), keys_.end());
     ASSIGN_OR_RETURN(const PlanPtr rows, Join(RowLock::kExclusive, primary_key, layout));

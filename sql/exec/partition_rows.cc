@@ -1,0 +1,52 @@
+#include "sql/exec/partition_rows.h"
+
+#include <optional>
+#include <utility>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+const IndexCodec& PartitionRows::CodecOf(size_t leaf) {
+  const Table& table = *tree_.leaves()[leaf].table;
+  return codecs_.try_emplace(leaf, catalog_, table, table.primary()).first->second;
+}
+
+absl::StatusOr<Row> PartitionRows::AsStored(const Row& row) {
+  const size_t leaf = tree_.SourceOf(row);
+  Row stored = ValuesFor(leaf, row);
+  const Table& table = *tree_.leaves()[leaf].table;
+  const size_t first_key = table.primary().columns.front().column;
+  if (!table.columns[first_key].hidden) return stored;
+  ASSIGN_OR_RETURN(const std::optional<Row> id,
+                   CodecOf(leaf).Decode(row[tree_.row_key_column()].text(), "", {first_key}));
+  if (!id) return InternalError("the key of a row does not belong to its partition");
+  stored[first_key] = id->front();
+  return stored;
+}
+
+Row PartitionRows::ValuesFor(size_t leaf, const Row& row) const {
+  const auto& [table, columns] = tree_.leaves()[leaf];
+  Row stored(table->columns.size());
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i] != PartitionTree::Leaf::kAbsent) stored[columns[i]] = row[i];
+  }
+  return stored;
+}
+
+void PartitionRows::TakeValues(size_t leaf, Row stored, Row* row) const {
+  const std::vector<size_t>& columns = tree_.leaves()[leaf].columns;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i] != PartitionTree::Leaf::kAbsent) (*row)[i] = std::move(stored[columns[i]]);
+  }
+}
+
+void PartitionRows::Take(size_t leaf, Row stored, Row* row) {
+  (*row)[tree_.table_oid_column()] = Datum(int64_t{OidOf(*tree_.leaves()[leaf].table)});
+  (*row)[tree_.row_key_column()] = Datum(CodecOf(leaf).KeyOf(stored));
+  TakeValues(leaf, std::move(stored), row);
+}
+
+}  // namespace sql

@@ -1,0 +1,43 @@
+// PartitionRows: converts whole rows between a partitioned table and its leaves.
+//
+// A row of the table says in its hidden columns where it is stored: in which leaf, and under which
+// key. That key also holds the leaf's hidden row id, for which the table has no column.
+#ifndef SQL_EXEC_PARTITION_ROWS_H_
+#define SQL_EXEC_PARTITION_ROWS_H_
+
+#include <cstddef>
+#include <map>
+
+#include "absl/status/statusor.h"
+#include "sql/plan/partition_tree.h"
+#include "sql/rows/row_codec.h"
+
+namespace sql {
+
+class PartitionRows {
+ public:
+  // Both arguments must outlive this object.
+  PartitionRows(const Catalog* catalog, const PartitionTree* tree)
+      : catalog_(*catalog), tree_(*tree) {}
+
+  // The codec of a leaf's primary index.
+  const IndexCodec& CodecOf(size_t leaf);
+
+  // Returns the row as its own leaf has it.
+  absl::StatusOr<Row> AsStored(const Row& row);
+  // Returns the row's values in the columns of a leaf. A row id is left null.
+  Row ValuesFor(size_t leaf, const Row& row) const;
+  // Copies the visible values of a leaf's row into a row of the table.
+  void TakeValues(size_t leaf, Row stored, Row* row) const;
+  // The same, and records where the row is stored.
+  void Take(size_t leaf, Row stored, Row* row);
+
+ private:
+  const Catalog& catalog_;
+  const PartitionTree& tree_;
+  std::map<size_t, IndexCodec> codecs_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_PARTITION_ROWS_H_

@@ -1,0 +1,175 @@
+#include "sql/exec/scan/partition_reader.h"
+
+#include <algorithm>
+#include <deque>
+#include <limits>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
+#include "sql/exec/memory_hold.h"
+#include "sql/exec/spill/sort_rows.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+LeafRows::LeafRows(const ScanPlan* whole, const LeafScan* leaf, const Catalog* catalog)
+    : whole_(*whole), leaf_(*leaf) {
+  if (!leaf->key_slots.empty()) codec_.emplace(*catalog, *leaf->table, leaf->table->primary());
+  for (size_t i = 0; i < leaf->sources.size(); ++i) in_place_ &= leaf->sources[i] == i;
+}
+
+void LeafRows::Convert(Batch* rows) const {
+  if (in_place_) {
+    for (Row& row : *rows) row.resize(leaf_.sources.size());
+    return;
+  }
+  const PartitionTree& tree = whole_.partitions->tree();
+  Row stored(codec_ ? leaf_.table->columns.size() : 0);  // It has only the primary key.
+  for (Row& row : *rows) {
+    for (size_t i = 0; i < leaf_.key_slots.size(); ++i)
+      stored[leaf_.table->primary().columns[i].column] = row[leaf_.key_slots[i]];
+    Row converted(leaf_.sources.size());
+    for (size_t i = 0; i < converted.size(); ++i) {
+      if (leaf_.sources[i] != PartitionTree::Leaf::kAbsent) {
+        converted[i] = std::move(row[leaf_.sources[i]]);
+      } else if (whole_.columns[i] == tree.table_oid_column()) {
+        converted[i] = Datum(int64_t{OidOf(*leaf_.table)});
+      } else if (whole_.columns[i] == tree.row_key_column()) {
+        converted[i] = Datum(codec_->KeyOf(stored));
+      }
+    }
+    row = std::move(converted);
+  }
+}
+
+namespace {
+
+class PartitionScanCursor final : public Cursor {
+ public:
+  PartitionScanCursor(const ScanPlan* plan, ExecutionContext* context)
+      : plan_(*plan), context_(*context), memory_(context) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
+    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    for (; left_ > 0 && !drained_.empty(); drained_.pop_back()) {
+      Chain& chain = *drained_.back();
+      while (chain.rows.empty() && (chain.cursor != nullptr || !chain.leaves.empty())) {
+        if (chain.cursor == nullptr) CO_RETURN_IF_ERROR(OpenNextLeaf(&chain));
+        CO_ASSIGN_OR_RETURN(chain.rows, co_await chain.cursor->Next());
+        if (chain.rows.empty()) chain.cursor.reset();
+      }
+      if (!chain.rows.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Offer(&chain); }));
+    }
+    co_return Guarded([&]() -> absl::StatusOr<Batch> { return TakeRows(); });
+  }
+
+  void Expect(size_t rows) override { expected_ = rows; }
+
+ private:
+  // Leaves that are read one after the other.
+  struct Chain {
+    std::vector<size_t> leaves;  // Those that are still to be opened, the next one last.
+    CursorPtr cursor = {};
+    std::optional<LeafRows> conversion = {};
+    Batch rows = {};
+    size_t next = 0;   // A position in `rows`.
+    size_t bytes = 0;  // Their share of `memory_`.
+  };
+
+  absl::Status Begin() {
+    begun_ = true;
+    ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
+    left_ = limit.value_or(left_);
+    const PartitionScan& partitions = *plan_.partitions;
+    for (std::vector<size_t>& leaves :
+         partitions.Chains(partitions.Leaves(On(&context_, nullptr)))) {
+      std::ranges::reverse(leaves);
+      drained_.push_back(&chains_.emplace_back(Chain{std::move(leaves)}));
+    }
+    for (const OrderColumn& column : partitions.order()) {
+      const auto slot = std::ranges::find(plan_.columns, column.attribute) - plan_.columns.begin();
+      order_.push_back(
+          {static_cast<size_t>(slot), plan_.table->columns[column.attribute].type, column.order});
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status OpenNextLeaf(Chain* chain) {
+    ASSIGN_OR_RETURN(const LeafScan* const leaf,
+                     plan_.partitions->PlanOf(plan_, chain->leaves.back()));
+    chain->leaves.pop_back();
+    chain->conversion.emplace(&plan_, leaf, context_.catalog);
+    chain->cursor = OpenPlan(*leaf->plan, &context_);
+    // The chains of a merge share one batch, because each may have few of the first rows.
+    constexpr size_t kFirstPageRowsMin = 16;
+    const size_t share = std::max(kFirstPageRowsMin, kBatchRows / chains_.size());
+    chain->cursor->Expect(std::min<uint64_t>({share, expected_, left_}));
+    return absl::OkStatus();
+  }
+
+  auto ComesLater() const {
+    return [this](const Chain* a, const Chain* b) {
+      return CompareRows(order_, a->rows[a->next], b->rows[b->next]) > 0;
+    };
+  }
+
+  // Enters a chain's new rows into the merge.
+  absl::Status Offer(Chain* chain) {
+    chain->conversion->Convert(&chain->rows);
+    ready_.push_back(chain);
+    std::ranges::push_heap(ready_, ComesLater());
+    if (chains_.size() == 1) return absl::OkStatus();
+    size_t bytes = 0;
+    for (const Row& row : chain->rows) bytes += BytesOf(row);
+    RETURN_IF_ERROR(memory_.Take(bytes));
+    chain->bytes = bytes;
+    return absl::OkStatus();
+  }
+
+  // Takes rows in order until a chain needs another read.
+  Batch TakeRows() {
+    Batch batch;
+    for (BatchMeter meter; left_ > 0 && !ready_.empty() && !meter.IsFull(batch);) {
+      std::ranges::pop_heap(ready_, ComesLater());
+      Chain& chain = *ready_.back();
+      batch.push_back(std::move(chain.rows[chain.next++]));
+      --left_;
+      if (chain.next < chain.rows.size()) {
+        std::ranges::push_heap(ready_, ComesLater());
+        continue;
+      }
+      chain.rows.clear();
+      chain.next = 0;
+      memory_.Give(std::exchange(chain.bytes, 0));
+      ready_.pop_back();
+      drained_.push_back(&chain);
+      break;
+    }
+    return batch;
+  }
+
+  const ScanPlan& plan_;
+  ExecutionContext& context_;
+  MemoryHold memory_;
+  bool begun_ = false;
+  uint64_t left_ = std::numeric_limits<uint64_t>::max();
+  size_t expected_ = kBatchRows;
+  std::vector<SortColumn> order_;
+  std::deque<Chain> chains_;
+  std::vector<Chain*> drained_;  // They must be read before the next row is known.
+  std::vector<Chain*> ready_;    // A heap by their next rows.
+};
+
+}  // namespace
+
+CursorPtr OpenPartitionScan(const ScanPlan& node, ExecutionContext* context) {
+  return std::make_unique<PartitionScanCursor>(&node, context);
+}
+
+}  // namespace sql

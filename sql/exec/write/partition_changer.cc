@@ -1,0 +1,161 @@
+#include "sql/exec/write/partition_changer.h"
+
+#include <deque>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/write/constraint_queue.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+PartitionChanger::PartitionChanger(const TableRules* rules, const std::vector<size_t>* assigned,
+                                   ExecutionContext* context)
+    : rules_(*rules),
+      tree_(*rules->partitions),
+      assigned_(assigned),
+      context_(*context),
+      constraints_(rules, context),
+      rows_(context->catalog, rules->partitions) {}
+
+absl::StatusOr<RowChanger*> PartitionChanger::ChangerOf(size_t leaf) {
+  Leaf& entry = leaves_[leaf];
+  if (entry.changer) return &*entry.changer;
+  const auto& [table, columns] = tree_.leaves()[leaf];
+  const runtime::OnLoop on_loop;
+  ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(context_.catalog->unrecorded(), *table));
+  RETURN_IF_ERROR(rules->writable);
+  for (size_t i = 0; assigned_ != nullptr && i < assigned_->size(); ++i)
+    entry.assigned.push_back(columns[(*assigned_)[i]]);
+  return &entry.changer.emplace(rules, assigned_ != nullptr ? &entry.assigned : nullptr, &context_);
+}
+
+bool PartitionChanger::Precede(Trigger::Event event) const {
+  // An update may move the row.
+  const unsigned events =
+      event == Trigger::kUpdate ? ~unsigned{Trigger::kTruncate} : unsigned{event};
+  return (tree_.preceded_events() & events) != 0;
+}
+
+Task<absl::StatusOr<bool>> PartitionChanger::FireBefore(const Row* before, Row* after) {
+  // The triggers of an insert are those of the leaf that Route() finds.
+  if (before == nullptr || !Precede(EventOf(before, after))) co_return true;
+  const size_t leaf = tree_.SourceOf(*before);
+  CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(leaf));
+  CO_ASSIGN_OR_RETURN(const Row old, rows_.AsStored(*before));
+  if (after == nullptr) co_return co_await changer->FireBefore(&old, nullptr);
+  Row stored = rows_.ValuesFor(leaf, *after);
+  CO_ASSIGN_OR_RETURN(const bool kept, co_await changer->FireBefore(&old, &stored));
+  rows_.TakeValues(leaf, std::move(stored), after);
+  co_return kept;
+}
+
+absl::StatusOr<PartitionChanger::Routed> PartitionChanger::FindLeaf(const Row& row) {
+  RETURN_IF_ERROR(constraints_.CheckBound(row));
+  Routed routed;
+  ASSIGN_OR_RETURN(routed.leaf, tree_.Route(row, *context_.session));
+  ASSIGN_OR_RETURN(routed.changer, ChangerOf(routed.leaf));
+  routed.stays = !row[tree_.table_oid_column()].is_null() && tree_.SourceOf(row) == routed.leaf;
+  if (routed.stays) {
+    ASSIGN_OR_RETURN(routed.row, rows_.AsStored(row));
+    return routed;
+  }
+  routed.row = rows_.ValuesFor(routed.leaf, row);
+  const Table& table = *tree_.leaves()[routed.leaf].table;
+  const size_t first_key = table.primary().columns.front().column;
+  if (table.columns[first_key].hidden) routed.row[first_key] = Datum(context_.session->NewRowId());
+  return routed;
+}
+
+absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
+  return Guarded([&]() -> absl::Status {
+    ASSIGN_OR_RETURN(Routed routed, FindLeaf(*after));
+    RETURN_IF_ERROR(routed.changer->PrepareAtOnce(&routed.row));
+    rows_.Take(routed.leaf, std::move(routed.row), after);
+    return absl::OkStatus();
+  });
+}
+
+Task<absl::StatusOr<bool>> PartitionChanger::Route(const Row* before, Row* after) {
+  CO_ASSIGN_OR_RETURN(Routed routed, Guarded([&] { return FindLeaf(*after); }));
+  const bool moves = before != nullptr && !routed.stays;
+  if (moves) {
+    CO_ASSIGN_OR_RETURN(const bool deleted, co_await FireBefore(before, nullptr));
+    if (!deleted) co_return false;
+  }
+  if (!routed.stays) {
+    CO_ASSIGN_OR_RETURN(const bool kept, co_await routed.changer->FireBefore(nullptr, &routed.row));
+    // As in PostgreSQL, the row has left its old partition even if the new one does not take it.
+    if (!kept && moves) CO_RETURN_IF_ERROR(co_await Write({{before}}, RowChanger::Pass::kBoth));
+    if (!kept) co_return false;
+  }
+  CO_RETURN_IF_ERROR((co_await routed.changer->Check(nullptr, &routed.row)).status());
+  rows_.Take(routed.leaf, std::move(routed.row), after);
+  co_return true;
+}
+
+Task<absl::Status> PartitionChanger::ReadAhead(const Batch* rows) {
+  std::map<size_t, Batch> by_leaf;
+  for (const Row& row : *rows) {
+    // A row without a leaf fails when it is its turn.
+    const std::optional<size_t> leaf = tree_.Find(row).value_or(std::nullopt);
+    if (leaf) by_leaf[*leaf].push_back(rows_.ValuesFor(*leaf, row));
+  }
+  for (const auto& group : by_leaf) {
+    CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(group.first));
+    CO_RETURN_IF_ERROR(co_await changer->ReadAhead(&group.second));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<const Row*> PartitionChanger::KeepAsStored(const Row* row, std::deque<Row>* kept) {
+  if (row == nullptr) return row;
+  RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+    ASSIGN_OR_RETURN(kept->emplace_back(), rows_.AsStored(*row));
+    return absl::OkStatus();
+  }));
+  return &kept->back();
+}
+
+Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> changes,
+                                           RowChanger::Pass pass) {
+  std::deque<Row> stored;
+  // Each write to a leaf costs a read, and only triggers can tell the order. So without them, all
+  // changes belong to run 0.
+  std::map<std::pair<size_t, size_t>, std::vector<RowChanger::Change>> by_run_and_leaf;
+  const auto add = [&](size_t leaf, const RowChanger::Change& change) {
+    size_t run = 0;
+    if (tree_.triggered_events() != 0 && !by_run_and_leaf.empty()) {
+      const auto [last_run, last_leaf] = by_run_and_leaf.rbegin()->first;
+      run = last_leaf == leaf ? last_run : last_run + 1;
+    }
+    by_run_and_leaf[{run, leaf}].push_back(change);
+  };
+  for (const RowChanger::Change& change : changes) {
+    CO_ASSIGN_OR_RETURN(const Row* const before, KeepAsStored(change.before, &stored));
+    CO_ASSIGN_OR_RETURN(const Row* const after, KeepAsStored(change.after, &stored));
+    const size_t source = tree_.SourceOf(before != nullptr ? *change.before : *change.after);
+    const size_t target = after != nullptr ? tree_.SourceOf(*change.after) : source;
+    if (source == target) {
+      add(source, {before, after});
+    } else {
+      const Row& moved = stored.emplace_back(rows_.ValuesFor(source, *change.after));
+      add(source, {.before = before, .moved_to = &moved});
+      add(target, {.after = after});
+    }
+    if (pass != RowChanger::Pass::kRemovals)
+      CO_RETURN_IF_ERROR(
+          context_.constraints->NoteMove(*rules_.table, change.before, change.after));
+  }
+  for (auto& run : by_run_and_leaf) {
+    CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(run.first.second));
+    CO_RETURN_IF_ERROR(co_await changer->Write(std::move(run.second), pass));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,71 @@
+// PartitionChanger: the part of a RowChanger that passes the rows of a partitioned table on to the
+// RowChangers of its leaves.
+//
+// All rows are those of the partitioned table. Preparing a new row routes it, and records its leaf
+// in its hidden columns (partition_rows.h). An update that gives a row another leaf is written as a
+// delete and an insert, and fires their triggers. Only foreign keys to a partitioned table take it
+// for an update.
+#ifndef SQL_EXEC_WRITE_PARTITION_CHANGER_H_
+#define SQL_EXEC_WRITE_PARTITION_CHANGER_H_
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/partition_rows.h"
+#include "sql/exec/write/row_changer.h"
+
+namespace sql {
+
+class PartitionChanger {
+ public:
+  // The arguments are those of RowChanger, and so are the methods of the same names.
+  PartitionChanger(const TableRules* rules, const std::vector<size_t>* assigned,
+                   ExecutionContext* context);
+
+  const PartitionTree& tree() const { return tree_; }
+  PartitionRows& rows() { return rows_; }
+  // Binds the leaf's rules at the first call.
+  absl::StatusOr<RowChanger*> ChangerOf(size_t leaf);
+
+  bool Precede(Trigger::Event event) const;
+  runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
+  // The rest of Prepare(), after FireBefore() for an update.
+  runtime::Task<absl::StatusOr<bool>> Route(const Row* before, Row* after);
+  absl::Status PrepareAtOnce(Row* after);
+  runtime::Task<absl::Status> ReadAhead(const Batch* rows);
+  runtime::Task<absl::Status> Write(std::vector<RowChanger::Change> changes, RowChanger::Pass pass);
+
+ private:
+  struct Leaf {
+    std::vector<size_t> assigned;
+    std::optional<RowChanger> changer;
+  };
+  // A new row in the columns of its leaf.
+  struct Routed {
+    size_t leaf = 0;
+    RowChanger* changer = nullptr;
+    Row row = {};
+    bool stays = false;  // It is an update within one leaf.
+  };
+
+  absl::StatusOr<Routed> FindLeaf(const Row& row);
+  // Returns null for a null row.
+  absl::StatusOr<const Row*> KeepAsStored(const Row* row, std::deque<Row>* kept);
+
+  const TableRules& rules_;
+  const PartitionTree& tree_;
+  const std::vector<size_t>* const assigned_;
+  ExecutionContext& context_;
+  const RowConstraints constraints_;
+  PartitionRows rows_;
+  std::map<size_t, Leaf> leaves_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_WRITE_PARTITION_CHANGER_H_

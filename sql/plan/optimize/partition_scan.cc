@@ -1,0 +1,233 @@
+#include "sql/plan/optimize/partition_scan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <memory>
+#include <numeric>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/optimize/access_path.h"
+#include "sql/plan/optimize/physical_planner.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+namespace {
+
+// A merge holds a batch of each partition. With more partitions and no limit, a sort is better.
+constexpr size_t kMergedLeavesMax = 32;
+
+bool BoundsFollow(const PartitionLevel& level, const std::vector<OrderColumn>& order) {
+  if (order.empty() || level.map.strategy() != Partitioning::Strategy::kRange) return false;
+  for (size_t i = 0; i < std::min(order.size(), level.keys.size()); ++i) {
+    const ColumnRef* const key = As<ColumnRef>(level.keys[i]);
+    if (key == nullptr || key->slot != order[i].attribute ||
+        order[i].order.descending != order[0].order.descending)
+      return false;
+  }
+  return true;
+}
+
+// Plans the lookups of a join in one leaf. The attributes of the left row follow the leaf's.
+Step LookUpInLeaf(const logical::Scan& scan, Conditions conditions, const AttributeSet& wanted,
+                  size_t left_width, PhysicalPlanner* planner) {
+  AccessPath path = ChooseAccess(
+      {.table = scan.table, .conditions = conditions, .wanted = wanted, .for_lookup_join = true});
+  if (scan.lock == RowLock::kNone) path.filter = std::move(conditions);
+  Layout left(left_width);
+  std::iota(left.begin(), left.end(), scan.table.table->columns.size());
+  AttributeSet of_left;
+  of_left.AddRange(left.front(), left.size());
+  std::erase_if(path.filter, [&](const ExpressionPtr& condition) {
+    return AttributesOf(*condition).HasAnyOf(of_left);
+  });
+  Layout layout = PhysicalPlanner::LayoutOf(scan.table, wanted, path.filter);
+  ScanPlan plan = planner->MakeScan(scan, path, layout, left);
+  return planner->MakeStep(std::move(plan), std::move(layout), path.rows);
+}
+
+Step ScanLeafInOrder(const logical::Scan& scan, Conditions conditions, const Wanted& wanted,
+                     PhysicalPlanner* planner) {
+  Step step = planner->Scan(scan, std::move(conditions), wanted);
+  if (step.ordering.Satisfies(wanted.order)) return step;
+  SortPlan sort{.input = step.plan, .keys = {}, .limit = wanted.first};
+  for (const OrderColumn& column : wanted.order) {
+    sort.keys.push_back(
+        {planner->Lower(planner->binding().Ref(column.attribute), step.layout), column.order});
+  }
+  return planner->MakeStep(std::move(sort), step.layout, std::min(step.plan->rows, wanted.rows));
+}
+
+// Whether it is better that the scan gives the order of `ordered` than that a sort above does.
+bool OrderPays(const PartitionScan& ordered, const ScanPlan& whole, double rows_wanted) {
+  const std::vector<size_t> leaves = ordered.Leaves({});
+  if (leaves.empty()) return false;
+  const bool limited = std::isfinite(rows_wanted);
+  if (ordered.bounds_are_in_order() && limited) return true;
+  if (!ordered.bounds_are_in_order() && !limited && leaves.size() > kMergedLeavesMax) return false;
+  const absl::StatusOr<const LeafScan*> sample = ordered.PlanOf(whole, leaves.front());
+  return sample.ok() && std::holds_alternative<ScanPlan>((*sample)->plan->node);
+}
+
+}  // namespace
+
+PartitionScan::PartitionScan(Request request)
+    : request_(std::move(request)),
+      bounds_are_in_order_(BoundsFollow(tree().node(0).level, order())) {}
+
+std::vector<std::vector<size_t>> PartitionScan::Chains(std::vector<size_t> leaves) const {
+  std::vector<std::vector<size_t>> chains;
+  if (order().empty() && !leaves.empty()) {
+    chains.push_back(std::move(leaves));
+    return chains;
+  }
+  const PartitionTree::Node& root = tree().node(0);
+  std::vector<size_t> unordered;
+  // Chain n has leaf n of each of the table's own partitions.
+  for (size_t next = 0, last_branch = 0; const size_t leaf : leaves) {
+    const size_t branch =
+        std::ranges::upper_bound(root.branches, leaf, {}, &PartitionTree::Branch::first_leaf) -
+        root.branches.begin() - 1;
+    if (!bounds_are_in_order_ || branch == root.level.map.default_partition()) {
+      unordered.push_back(leaf);
+      continue;
+    }
+    if (std::exchange(last_branch, branch) != branch) next = 0;
+    if (next == chains.size()) chains.emplace_back();
+    chains[next++].push_back(leaf);
+  }
+  for (std::vector<size_t>& chain : chains) {
+    if (order().front().order.descending) std::ranges::reverse(chain);
+  }
+  for (const size_t leaf : unordered) chains.push_back({leaf});
+  return chains;
+}
+
+absl::StatusOr<const LeafScan*> PartitionScan::PlanOf(const ScanPlan& whole, size_t leaf) const {
+  const runtime::OnLoop on_loop;
+  if (const auto known = planned_.find(leaf); known != planned_.end()) return &known->second;
+  ASSIGN_OR_RETURN(LeafScan scan, Guarded([&] { return Build(whole, leaf); }));
+  // Another session may have planned it during an interrupt check, and may be using that plan.
+  return &planned_.try_emplace(leaf, std::move(scan)).first->second;
+}
+
+absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf) const {
+  const auto& [table, positions] = tree().leaves()[leaf];
+  // The leaf's attributes start at 0, so they equal the positions of its columns.
+  Binding binding(*request_.catalog, {});
+  binding.AddSteps(request_.first_step + kStepsPerLeaf * leaf);
+  logical::Scan scan{binding.ColumnsOf(*table, binding.AddTable(*table)), whole.lock};
+  scan.table.rows = request_.leaf_rows;
+  Conditions conditions;
+  for (const ExpressionPtr& condition : request_.conditions)
+    conditions.push_back(tree().OnLeaf(condition, leaf));
+
+  Wanted wanted{.attributes = {}, .rows = request_.rows_wanted, .first = whole.limit};
+  for (const OrderColumn& column : order())
+    wanted.order.push_back({positions[column.attribute], column.order});
+  LeafScan result{.table = table};
+  for (const size_t column : whole.columns) {
+    result.sources.push_back(positions[column]);
+    if (positions[column] != PartitionTree::Leaf::kAbsent) wanted.attributes.Add(positions[column]);
+    if (column == tree().row_key_column()) result.key_slots = table->IdentifyingColumns();
+  }
+  for (const size_t column : result.key_slots) wanted.attributes.Add(column);
+
+  PhysicalPlanner planner(&binding);
+  const Step step = request_.left_width > 0
+                        ? LookUpInLeaf(scan, std::move(conditions), wanted.attributes,
+                                       request_.left_width, &planner)
+                        : ScanLeafInOrder(scan, std::move(conditions), wanted, &planner);
+  RETURN_IF_ERROR(planner.status());
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  result.plan = step.plan;
+  for (std::vector<size_t>* columns : {&result.sources, &result.key_slots}) {
+    for (size_t& column : *columns) {
+      const auto slot = std::ranges::find(step.layout, column);
+      if (slot != step.layout.end()) column = slot - step.layout.begin();
+    }
+  }
+  return result;
+}
+
+// --- Entry points from PhysicalPlanner ---
+
+PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
+                                                   const Conditions& conditions,
+                                                   const Layout& left) {
+  const Catalog& catalog = binding_.catalog().unrecorded();
+  Layout layout = RowLayout(*table.table, table.first);
+  layout.insert(layout.end(), left.begin(), left.end());
+  const size_t leaves = table.partitions->leaves().size();
+  return {.catalog = &catalog,
+          .tree = table.partitions,
+          .conditions = Lower(conditions, layout),
+          .left_width = left.size(),
+          .leaf_rows = table.rows / static_cast<double>(std::max<size_t>(1, leaves)),
+          .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves)};
+}
+
+Conditions PhysicalPlanner::ComputeKeysFirst(const TableColumns& table, Conditions conditions,
+                                             std::vector<SubqueryArgument>* keys) {
+  for (ExpressionPtr& condition : conditions) {
+    if (!Waits(*condition)) continue;
+    std::vector<KeyTest> tests;
+    AddKeyTests(table, condition, 0, &tests);
+    condition = Rewrite(condition, [&](const ExpressionPtr& part) -> ExpressionPtr {
+      const auto has_it = [&](const KeyTest& test) {
+        return std::ranges::count(test.values, part) > 0;
+      };
+      if (!std::ranges::any_of(tests, has_it) || !Waits(*part)) return nullptr;
+      keys->push_back({.variable = binding_.AddVariable(), .value = Lower(part, {})});
+      return MakeExpression(part->type, VariableRef{keys->back().variable});
+    });
+  }
+  return conditions;
+}
+
+Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions conditions,
+                                     const AccessPath& path, const Wanted& wanted) {
+  const TableColumns& table = scan.table;
+  std::vector<SubqueryArgument> keys;
+  conditions = ComputeKeysFirst(table, std::move(conditions), &keys);
+  const Conditions waiting = TakeWaiting(&conditions);
+  AttributeSet read = wanted.attributes;
+  std::vector<OrderColumn> order;
+  for (const OrderColumn& column : wanted.order) {
+    const size_t position = column.attribute - table.first;
+    if (!table.Has(column.attribute) || table.table->columns[position].hidden) break;
+    read.Add(column.attribute);
+    order.push_back({position, column.order});
+  }
+  Layout layout = LayoutOf(table, read, waiting);
+  // ReadsOneRow() and the lock planner look at the spans and the filter. Nothing evaluates them.
+  ScanPlan plan = MakeScan(scan, {.index = &table.table->primary()}, layout, {});
+  if (path.unique && path.index == plan.index) plan.spans = path.spans;
+  if (!path.filter.empty()) plan.filter = MakeAnd(path.filter);
+  plan.keys = std::move(keys);
+
+  const PartitionScan::Request unordered = RequestFor(table, conditions, {});
+  bool ordered = order.size() == wanted.order.size();
+  if (ordered) {
+    PartitionScan::Request request = unordered;
+    request.order = order;
+    request.rows_wanted = wanted.rows;
+    if (waiting.empty()) plan.limit = Lower(wanted.first, {});
+    plan.partitions = std::make_shared<const PartitionScan>(std::move(request));
+    ordered = order.empty() || OrderPays(*plan.partitions, plan, wanted.rows);
+  }
+  if (!ordered) {
+    plan.limit = nullptr;
+    plan.partitions = std::make_shared<const PartitionScan>(unordered);
+  }
+  const double rows = ordered ? std::min(path.rows, wanted.rows) : path.rows;
+  Step step = Filter(MakeStep(std::move(plan), std::move(layout), rows), waiting);
+  step.plan->rows = rows;
+  if (ordered) step.ordering.columns = wanted.order;
+  return step;
+}
+
+}  // namespace sql

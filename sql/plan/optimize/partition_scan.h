@@ -1,0 +1,78 @@
+// PartitionScan: how a ScanPlan on a partitioned table reads its partitions.
+//
+// The planner of the statement plans no partition but a sample. A run prunes with its parameters,
+// and each leaf is planned with its own indexes when a run first reaches it. So the cost of a
+// statement does not depend on the partitions that it does not read.
+//
+// Concurrency: the plans of the leaves are cached, and belong to the catalog's loop.
+#ifndef SQL_PLAN_OPTIMIZE_PARTITION_SCAN_H_
+#define SQL_PLAN_OPTIMIZE_PARTITION_SCAN_H_
+
+#include <cstddef>
+#include <limits>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/plan/optimize/ordering.h"
+#include "sql/plan/partition_pruning.h"
+#include "sql/plan/partition_tree.h"
+#include "sql/plan/plan.h"
+
+namespace sql {
+
+struct LeafScan {
+  const Table* table = nullptr;
+  PlanPtr plan = {};  // A scan, or a sort above one.
+  // For each column of the whole scan, its slot in the rows of `plan`, or Leaf::kAbsent.
+  std::vector<size_t> sources = {};
+  // The slots of the leaf's primary key, if the scan returns the hidden row key.
+  std::vector<size_t> key_slots = {};
+};
+
+class PartitionScan {
+ public:
+  // EXPLAIN ANALYZE counts the steps of each leaf under numbers of their own.
+  static constexpr size_t kStepsPerLeaf = 2;
+
+  struct Request {
+    const Catalog* catalog = nullptr;
+    const PartitionTree* tree = nullptr;
+    // They read a row of the table, followed by the left row of a lookup join, and do not wait.
+    // Those that read the left row only narrow the scan. The join must test them.
+    std::vector<ExpressionPtr> conditions = {};
+    size_t left_width = 0;                // Not 0 in a lookup join.
+    std::vector<OrderColumn> order = {};  // The order of the result, by positions in the table.
+    double leaf_rows = 0;                 // These two are estimates.
+    double rows_wanted = std::numeric_limits<double>::infinity();
+    size_t first_step = 0;
+  };
+
+  explicit PartitionScan(Request request);
+
+  const PartitionTree& tree() const { return *request_.tree; }
+  const std::vector<OrderColumn>& order() const { return request_.order; }
+  // Whether the bounds of the table's own partitions follow order().
+  bool bounds_are_in_order() const { return bounds_are_in_order_; }
+
+  std::vector<size_t> Leaves(const Evaluation& in) const {
+    return PruneLeaves(tree(), request_.conditions, in);
+  }
+  // Divides the result of Leaves() into chains, each of which has its rows in order() when its
+  // leaves are read one after the other. The chains must be merged.
+  std::vector<std::vector<size_t>> Chains(std::vector<size_t> leaves) const;
+  // `whole` is the scan to which this object belongs.
+  absl::StatusOr<const LeafScan*> PlanOf(const ScanPlan& whole, size_t leaf) const;
+
+ private:
+  absl::StatusOr<LeafScan> Build(const ScanPlan& whole, size_t leaf) const;
+
+  const Request request_;
+  bool bounds_are_in_order_ = false;
+  mutable std::map<size_t, LeafScan> planned_;
+};
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_PARTITION_SCAN_H_

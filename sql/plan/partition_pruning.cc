@@ -1,0 +1,309 @@
+#include "sql/plan/partition_pruning.h"
+
+#include <algorithm>
+#include <iterator>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+#include "sql/expression/function.h"
+#include "sql/plan/attribute.h"
+#include "sql/plan/key_tests.h"
+
+namespace sql {
+
+namespace {
+
+// Further key columns are ignored if their values would give more combinations than this.
+constexpr size_t kKeyCombinationsMax = 10'000;
+
+// What a conjunction says about one column of a partition key.
+struct KeyFacts {
+  std::optional<Row> equal = {};  // It has one of these values. For IS NULL, that is null.
+  bool not_null = false;
+  std::vector<std::pair<Comparison, Datum>> tests = {};  // The other comparisons.
+
+  void Allow(Row values) {
+    if (!equal || values.size() < equal->size()) equal = std::move(values);
+  }
+  bool Admits(const Type& type, const Datum& value) const {
+    if (value.is_null()) return !not_null;
+    return std::ranges::all_of(tests, [&](const auto& test) {
+      return Satisfies(test.first, Compare(type, value, test.second));
+    });
+  }
+};
+
+Comparison OppositeOf(Comparison comparison) {
+  constexpr std::pair<Comparison, Comparison> kOpposites[] = {
+      {Comparison::kEqual, Comparison::kNotEqual},
+      {Comparison::kLess, Comparison::kGreaterEqual},
+      {Comparison::kGreater, Comparison::kLessEqual}};
+  for (const auto& [one, other] : kOpposites) {
+    if (comparison == one || comparison == other) return comparison == one ? other : one;
+  }
+  return comparison;
+}
+
+// Selects among the partitions of one level.
+class LevelPruner {
+ public:
+  using Positions = std::vector<size_t>;  // In PartitionMap::partitions(), ascending.
+
+  LevelPruner(const PartitionLevel* level, size_t width, const Evaluation* in)
+      : keys_(level->keys), map_(level->map), width_(width), in_(*in) {}
+
+  Positions Select(const std::vector<ExpressionPtr>& conditions) const {
+    Conjunction all{.facts = std::vector<KeyFacts>(keys_.size())};
+    for (const ExpressionPtr& condition : conditions) Add(condition, /*negated=*/false, &all);
+    return Select(all);
+  }
+
+ private:
+  struct Disjunction {
+    const std::vector<ExpressionPtr>* terms = nullptr;
+    bool negated = false;  // Applies to each term.
+  };
+  struct Conjunction {
+    std::vector<KeyFacts> facts;
+    std::vector<Disjunction> choices = {};
+    bool impossible = false;
+  };
+
+  Positions Select(const Conjunction& all) const {
+    if (all.impossible) return {};
+    if (all.choices.empty()) return Match(all.facts);
+    std::optional<Positions> common;
+    for (const Disjunction& choice : all.choices) {
+      Positions any;
+      for (const ExpressionPtr& term : *choice.terms) {
+        Conjunction branch{.facts = all.facts};
+        Add(term, choice.negated, &branch);
+        any = Merged(any, Select(branch), std::ranges::set_union);
+      }
+      common = common ? Merged(*common, any, std::ranges::set_intersection) : std::move(any);
+    }
+    return *std::move(common);
+  }
+
+  template <typename Operation>
+  static Positions Merged(const Positions& a, const Positions& b, const Operation& operation) {
+    Positions merged;
+    operation(a, b, std::back_inserter(merged));
+    return merged;
+  }
+
+  // --- From conditions to facts ---
+
+  // Returns the value if it is the same for all rows, and can be computed now.
+  std::optional<Datum> ValueOf(const ExpressionPtr& value) const {
+    const bool unknown = AnyPart(*value, [this](const Expression& part) {
+      if (const auto* const column = std::get_if<ColumnRef>(&part.node))
+        return column->slot < width_ || in_.row == nullptr;
+      if (const auto* const parameter = std::get_if<ParameterRef>(&part.node))
+        return in_.parameters == nullptr || parameter->index >= in_.parameters->size();
+      return std::holds_alternative<VariableRef>(part.node) && in_.variables == nullptr;
+    });
+    const Volatility most = in_.session != nullptr ? Volatility::kStable : Volatility::kImmutable;
+    if (unknown || VolatilityOf(*value) > most || Waits(*value)) return std::nullopt;
+    // The scan reports an error if it reaches the value.
+    absl::StatusOr<Datum> result = Evaluate(*value, in_);
+    return result.ok() ? std::optional(*std::move(result)) : std::nullopt;
+  }
+
+  KeyFacts* FactsOn(const ExpressionPtr& operand, Conjunction* all) const {
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      if (AlikeButForType(*operand, *keys_[i]) &&
+          operand->type.collation == keys_[i]->type.collation)
+        return &all->facts[i];
+    }
+    return nullptr;
+  }
+
+  // Adds that the key compares so with any or with each of the values.
+  static void AddComparison(Comparison comparison, bool each, Row values, KeyFacts* facts) {
+    facts->not_null = true;
+    const bool has_null = std::erase_if(values, [](const Datum& one) { return one.is_null(); }) > 0;
+    if (each ? has_null : values.empty()) return facts->Allow({});
+    if (comparison == Comparison::kEqual) return facts->Allow(std::move(values));
+    if (!each && values.size() > 1) return;
+    for (Datum& value : values) facts->tests.emplace_back(comparison, std::move(value));
+  }
+
+  void AddCall(const Call& call, bool negated, Conjunction* all) const {
+    const Comparison written = call.function->comparison;
+    if (written == Comparison::kNone || call.arguments.size() != 2) return;
+    for (const size_t side : {0, 1}) {
+      KeyFacts* const facts = FactsOn(call.arguments[side], all);
+      std::optional<Datum> value = facts ? ValueOf(call.arguments[1 - side]) : std::nullopt;
+      if (!value) continue;
+      const Comparison comparison = side == 0 ? written : Mirrored(written);
+      return AddComparison(negated ? OppositeOf(comparison) : comparison, /*each=*/true,
+                           {*std::move(value)}, facts);
+    }
+  }
+
+  void AddMembership(const InExpression& in, bool negated, Conjunction* all) const {
+    KeyFacts* const facts = FactsOn(in.operand, all);
+    if (facts == nullptr || in.values.empty()) return;
+    Row values;
+    for (const ExpressionPtr& written : in.values) {
+      std::optional<Datum> value = ValueOf(written);
+      if (!value) return;
+      values.push_back(*std::move(value));
+    }
+    AddComparison(negated ? Comparison::kNotEqual : Comparison::kEqual, negated, std::move(values),
+                  facts);
+  }
+
+  void AddQuantified(const ArrayComparisonExpression& test, bool negated, Conjunction* all) const {
+    const Comparison written = test.function->comparison;
+    KeyFacts* const facts = written != Comparison::kNone ? FactsOn(test.operand, all) : nullptr;
+    const std::optional<Datum> array = facts ? ValueOf(test.array) : std::nullopt;
+    if (!array) return;
+    const bool each = test.all != negated;
+    Row values = array->is_null() ? Row(1) : array->array().elements;
+    if (each && values.empty()) return;  // The condition holds even for a null key.
+    AddComparison(negated ? OppositeOf(written) : written, each, std::move(values), facts);
+  }
+
+  void AddTerms(const std::vector<ExpressionPtr>& terms, bool each, bool negated,
+                Conjunction* all) const {
+    if (!each) return all->choices.push_back({&terms, negated});
+    for (const ExpressionPtr& term : terms) Add(term, negated, all);
+  }
+
+  // Adds that the condition is true, or that it is false if `negated` is set.
+  void Add(const ExpressionPtr& condition, bool negated, Conjunction* all) const {
+    if (KeyFacts* const facts = FactsOn(condition, all)) {
+      AddComparison(Comparison::kEqual, /*each=*/true, {Datum(!negated)}, facts);
+    } else if (const auto* const both = As<AndExpression>(condition)) {
+      AddTerms(both->terms, !negated, negated, all);
+    } else if (const auto* const either = As<OrExpression>(condition)) {
+      AddTerms(either->terms, negated, negated, all);
+    } else if (const auto* const negation = As<NotExpression>(condition)) {
+      Add(negation->term, !negated, all);
+    } else if (const std::optional<Datum> value = ValueOf(condition)) {
+      all->impossible |= value->is_null() || value->boolean() == negated;
+    } else if (const auto* const call = As<Call>(condition)) {
+      AddCall(*call, negated, all);
+    } else if (const auto* const in = As<InExpression>(condition)) {
+      AddMembership(*in, negated, all);
+    } else if (const auto* const test = As<ArrayComparisonExpression>(condition)) {
+      AddQuantified(*test, negated, all);
+    } else if (const auto* const null = As<IsNullExpression>(condition)) {
+      KeyFacts* const tested = FactsOn(null->operand, all);
+      if (tested == nullptr || null->operand->type.id == TypeId::kRecord) return;
+      tested->not_null |= negated;
+      if (!negated) tested->Allow(Row(1));
+    }
+  }
+
+  // --- From facts to partitions ---
+
+  // Returns all combinations of the values that equalities allow for the leading key columns.
+  std::vector<Row> PrefixesOf(const std::vector<KeyFacts>& facts) const {
+    std::vector<Row> prefixes(1);
+    for (size_t i = 0; i < facts.size() && facts[i].equal; ++i) {
+      if (i > 0 && prefixes.size() * facts[i].equal->size() > kKeyCombinationsMax) break;
+      for (const Row& prefix : std::exchange(prefixes, {})) {
+        for (const Datum& value : *facts[i].equal) {
+          if (!facts[i].Admits(map_.types()[i], value)) continue;
+          prefixes.push_back(prefix);
+          prefixes.back().push_back(value);
+        }
+      }
+    }
+    return prefixes;
+  }
+
+  // Returns the narrowest range of the keys that start with `prefix` and fit `next`.
+  std::pair<RangeBound, RangeBound> RangeOf(const Row& prefix, const KeyFacts& next) const {
+    RangeBound lower{prefix};
+    RangeBound upper{prefix, /*above=*/true};
+    for (const auto& [comparison, value] : next.tests) {
+      if (comparison == Comparison::kNotEqual) continue;
+      RangeBound bound{prefix,
+                       comparison == Comparison::kGreater || comparison == Comparison::kLessEqual};
+      bound.values.push_back(value);
+      if (Satisfies(comparison, /*order=*/1)) {
+        if (CompareBounds(map_.types(), bound, lower) > 0) lower = std::move(bound);
+      } else if (CompareBounds(map_.types(), bound, upper) < 0) {
+        upper = std::move(bound);
+      }
+    }
+    return {std::move(lower), std::move(upper)};
+  }
+
+  // Adds the partitions for an incomplete key. Returns whether the default may have it too.
+  bool MatchPrefix(const Row& prefix, const std::vector<KeyFacts>& facts, Positions* found) const {
+    const KeyFacts& next = facts[prefix.size()];
+    if (map_.strategy() == Partitioning::Strategy::kRange) {
+      const auto is_null = [](const KeyFacts& key) {
+        return key.equal && key.equal->size() == 1 && key.equal->front().is_null();
+      };
+      if (std::ranges::any_of(facts, is_null)) return true;
+      const auto [lower, upper] = RangeOf(prefix, next);
+      const PartitionMap::Span span = map_.Between(lower, upper);
+      for (size_t i = span.first; i < span.end; ++i) found->push_back(i);
+      return span.has_gap || !std::ranges::all_of(facts, &KeyFacts::not_null);
+    }
+    if (map_.strategy() == Partitioning::Strategy::kHash || !next.not_null) {
+      found->resize(map_.partitions().size());
+      std::iota(found->begin(), found->end(), 0);
+      return false;
+    }
+    for (const auto& [value, partition] : map_.values()) {
+      if (next.Admits(map_.types()[0], value)) found->push_back(partition);
+    }
+    return true;
+  }
+
+  Positions Match(const std::vector<KeyFacts>& facts) const {
+    Positions found;
+    for (const Row& prefix : PrefixesOf(facts)) {
+      std::optional<size_t> partition;
+      if (prefix.size() == keys_.size()) {
+        partition = map_.Find(prefix);
+      } else if (MatchPrefix(prefix, facts, &found)) {
+        partition = map_.default_partition();
+      }
+      if (partition) found.push_back(*partition);
+    }
+    if (!std::ranges::is_sorted(found)) std::ranges::sort(found);
+    found.erase(std::unique(found.begin(), found.end()), found.end());
+    return found;
+  }
+
+  const std::vector<ExpressionPtr>& keys_;
+  const PartitionMap& map_;
+  const size_t width_;  // The number of the table's columns.
+  const Evaluation& in_;
+};
+
+void AddUnprunedLeaves(const PartitionTree& tree, size_t number,
+                       const std::vector<ExpressionPtr>& conditions, const Evaluation& in,
+                       std::vector<size_t>* leaves) {
+  const PartitionTree::Node& node = tree.node(number);
+  const LevelPruner pruner(&node.level, tree.table().columns.size(), &in);
+  for (const size_t position : pruner.Select(conditions)) {
+    const PartitionTree::Branch& branch = node.branches[position];
+    if (branch.node) {
+      AddUnprunedLeaves(tree, *branch.node, conditions, in, leaves);
+    } else {
+      leaves->push_back(branch.first_leaf);
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<size_t> PruneLeaves(const PartitionTree& tree,
+                                const std::vector<ExpressionPtr>& conditions,
+                                const Evaluation& in) {
+  std::vector<size_t> leaves;
+  AddUnprunedLeaves(tree, 0, conditions, in, &leaves);
+  return leaves;
+}
+
+}  // namespace sql

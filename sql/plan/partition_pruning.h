@@ -1,0 +1,27 @@
+// Partition pruning: finds the leaves that may have rows which satisfy some conditions.
+//
+// It understands comparisons, IN, = ANY and IS NULL on the keys, under AND, OR and NOT. Its cost
+// grows with the number of partitions that remain, and not with the number of all.
+#ifndef SQL_PLAN_PARTITION_PRUNING_H_
+#define SQL_PLAN_PARTITION_PRUNING_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "sql/expression/evaluate.h"
+#include "sql/expression/expression.h"
+#include "sql/plan/partition_tree.h"
+
+namespace sql {
+
+// Returns the numbers of the leaves in ascending order.
+//
+// The conditions read a row of the tree's table. Any further slots are those of `in.row`, in which
+// the table's own are ignored. A condition prunes nothing if `in` lacks what its value needs. So
+// the planner calls this with an empty `in`, and the executor again with the parameters.
+std::vector<size_t> PruneLeaves(const PartitionTree& tree,
+                                const std::vector<ExpressionPtr>& conditions, const Evaluation& in);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_PARTITION_PRUNING_H_

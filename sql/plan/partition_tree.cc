@@ -1,0 +1,216 @@
+#include "sql/plan/partition_tree.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
+#include "sql/expression/functions/object_text.h"
+#include "sql/plan/definition_binder.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/internal_error.h"
+
+namespace sql {
+
+namespace {
+
+std::vector<size_t> SameColumnsIn(const Table& to, const Table& from) {
+  std::vector<size_t> positions(from.columns.size(), PartitionTree::Leaf::kAbsent);
+  for (size_t i = 0; i < positions.size(); ++i) {
+    const Column& column = from.columns[i];
+    if (column.hidden) continue;
+    const bool in_place = i < to.columns.size() && to.columns[i].name == column.name;
+    positions[i] = in_place ? i : to.FindColumn(column.name).value_or(positions[i]);
+  }
+  return positions;
+}
+
+// Binds the key of `table` to a row of `reader`, which is one of its ancestors or partitions.
+absl::StatusOr<PartitionLevel> BindLevel(const Catalog& catalog, const Table& table,
+                                         std::vector<const Table*> partitions,
+                                         const Table& reader) {
+  PartitionLevel level{.table = &table, .map = PartitionMap(table, std::move(partitions))};
+  const std::vector<size_t> positions = SameColumnsIn(reader, table);
+  for (const size_t position : PartitionKeyColumns(table)) {
+    const Column& column = table.columns[position];
+    ExpressionPtr key = MakeColumnRef(column.type, position, column.name);
+    if (column.is_index_expression()) {
+      ASSIGN_OR_RETURN(key, BindTableExpression(catalog, column.generation, &table, column.type));
+    }
+    level.keys.push_back(Rewrite(key, [&](const ExpressionPtr& part) -> ExpressionPtr {
+      const ColumnRef* const read = As<ColumnRef>(part);
+      return read ? MakeColumnRef(part->type, positions[read->slot], read->name) : nullptr;
+    }));
+  }
+  return level;
+}
+
+bool HasOwnRules(const Catalog& catalog, const Table& parent, const Table& partition) {
+  const auto is_own = [](const auto& part) { return part.parent.empty(); };
+  const auto is_own_trigger = [](const Trigger& trigger) { return !trigger.inherited; };
+  return partition.checks.size() > parent.checks.size() ||
+         std::ranges::any_of(partition.foreign_keys, is_own) ||
+         std::ranges::any_of(partition.triggers, is_own_trigger) ||
+         !catalog.ReferencesTo(partition.id).empty();
+}
+
+}  // namespace
+
+absl::StatusOr<Row> PartitionLevel::KeyOf(const Row& row) const {
+  Row key;
+  key.reserve(keys.size());
+  for (const ExpressionPtr& part : keys) {
+    ASSIGN_OR_RETURN(key.emplace_back(), Evaluate(*part, {.row = &row}));
+  }
+  return key;
+}
+
+// --- PartitionTree ---
+
+absl::StatusOr<PartitionTree> PartitionTree::Make(const Catalog& catalog, const Table& table) {
+  PartitionTree tree(&catalog.unrecorded());
+  tree.table_oid_column_ = *table.FindColumn(table.partitioning->table_oid);
+  tree.row_key_column_ = *table.FindColumn(table.partitioning->row_key);
+  RETURN_IF_ERROR(tree.AddNode(table, table));
+  return tree;
+}
+
+absl::Status PartitionTree::AddNode(const Table& root, const Table& table) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  ASSIGN_OR_RETURN(PartitionLevel level,
+                   BindLevel(*catalog_, table, catalog_->PartitionsOf(table), root));
+  Node& node = nodes_.emplace_back(Node{std::move(level)});
+  for (const Table* partition : node.level.map.partitions()) {
+    node.branches.push_back({.first_leaf = leaves_.size()});
+    if (HasOwnRules(*catalog_, table, *partition)) with_own_rules_.push_back(partition);
+    if (partition->partitioning) {
+      node.branches.back().node = nodes_.size();
+      RETURN_IF_ERROR(AddNode(root, *partition));
+    } else {
+      leaf_by_oid_[OidOf(*partition)] = leaves_.size();
+      leaves_.push_back({partition, SameColumnsIn(*partition, root)});
+      for (const Trigger& trigger : partition->triggers) {
+        if (!trigger.for_each_row) continue;
+        triggered_events_ |= trigger.events;
+        // A WHEN clause may call a function that reads the table.
+        if (trigger.timing == Trigger::Timing::kBefore || !trigger.condition.empty())
+          preceded_events_ |= trigger.events;
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<PartitionTree::Descent> PartitionTree::Descend(const Row& row) const {
+  for (Descent descent{.last = &nodes_.front()};;) {
+    ASSIGN_OR_RETURN(descent.key, descent.last->level.KeyOf(row));
+    const std::optional<size_t> found = descent.last->level.map.Find(descent.key);
+    if (!found) return descent;
+    const Branch& branch = descent.last->branches[*found];
+    if (!branch.node) return Descent{.leaf = branch.first_leaf};
+    descent.last = &nodes_[*branch.node];
+  }
+}
+
+absl::StatusOr<std::optional<size_t>> PartitionTree::Find(const Row& row) const {
+  ASSIGN_OR_RETURN(const Descent descent, Descend(row));
+  return descent.leaf;
+}
+
+absl::StatusOr<size_t> PartitionTree::Route(const Row& row, const SessionFacts& session) const {
+  ASSIGN_OR_RETURN(const Descent descent, Descend(row));
+  if (descent.leaf) return *descent.leaf;
+  const PartitionLevel& level = descent.last->level;
+  std::vector<std::string> names;
+  std::vector<std::string> values;
+  for (const size_t column : PartitionKeyColumns(*level.table)) {
+    const Datum& value = descent.key[names.size()];
+    const Type& type = level.table->columns[column].type;
+    names.push_back(IndexColumnLabel(session.catalog(), *level.table, column));
+    values.push_back(value.is_null() ? "null" : ToText(type, value, session.format()));
+  }
+  return SqlError({.sqlstate = sqlstate::kCheckViolation,
+                   .message = absl::StrCat("no partition of relation \"", level.table->name,
+                                           "\" found for row"),
+                   .detail = level.map.partitions().empty()
+                                 ? ""
+                                 : absl::StrCat("Partition key of the failing row contains (",
+                                                absl::StrJoin(names, ", "), ") = (",
+                                                absl::StrJoin(values, ", "), ")."),
+                   .table = level.table->name,
+                   .schema = level.table->schema});
+}
+
+size_t PartitionTree::SourceOf(const Row& row) const {
+  const auto found = leaf_by_oid_.find(row[table_oid_column_].integer());
+  if (found != leaf_by_oid_.end()) return found->second;
+  BrokenInvariant("a row of a partitioned table comes from none of its partitions");
+  return 0;
+}
+
+ExpressionPtr PartitionTree::OnLeaf(const ExpressionPtr& expression, size_t leaf,
+                                    size_t rows) const {
+  if (expression == nullptr) return nullptr;
+  const Leaf& target = leaves_[leaf];
+  const size_t width = target.columns.size();
+  return Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const ColumnRef* const read = As<ColumnRef>(part);
+    if (read == nullptr) return nullptr;
+    const size_t row = std::min(read->slot / width, rows);
+    const size_t column = read->slot - row * width;
+    const size_t position = row < rows ? target.columns[column] : column;
+    if (position != Leaf::kAbsent)
+      return MakeColumnRef(part->type, row * target.table->columns.size() + position, read->name);
+    return MakeConstant(
+        part->type, column == table_oid_column_ ? Datum(int64_t{OidOf(*target.table)}) : Datum());
+  });
+}
+
+const Index* PartitionTree::IndexOf(const Index& index, size_t leaf) const {
+  const Table& stored = *leaves_[leaf].table;
+  for (const Index& candidate : stored.indexes) {
+    const Table* owner = &stored;
+    const Index* attached = &candidate;
+    while (attached != nullptr && owner->id != table().id) {
+      owner = catalog_->ParentOf(*owner);
+      attached = owner->FindIndex(attached->parent);
+    }
+    if (attached != nullptr && attached->id == index.id) return &candidate;
+  }
+  return nullptr;
+}
+
+// --- PartitionConstraint ---
+
+absl::StatusOr<PartitionConstraint> PartitionConstraint::Make(const Catalog& catalog,
+                                                              const Table& partition) {
+  PartitionConstraint constraint;
+  for (const Table* table = &partition; table->partition; table = catalog.ParentOf(*table)) {
+    const Table& parent = *catalog.ParentOf(*table);
+    // Only the bound of a default partition depends on its siblings.
+    std::vector<const Table*> bounded = {table};
+    if (table->partition->is_default) bounded = catalog.PartitionsOf(parent);
+    ASSIGN_OR_RETURN(PartitionLevel level,
+                     BindLevel(catalog, parent, std::move(bounded), partition));
+    constraint.tests_.push_back({std::move(level), table->id});
+  }
+  // As in routing, a key is computed only for a row that the levels above have accepted.
+  std::ranges::reverse(constraint.tests_);
+  return constraint;
+}
+
+absl::StatusOr<bool> PartitionConstraint::Holds(const Row& row) const {
+  for (const auto& [level, expected] : tests_) {
+    ASSIGN_OR_RETURN(const Row key, level.KeyOf(row));
+    const std::optional<size_t> found = level.map.Find(key);
+    if (!found || level.map.partitions()[*found]->id != expected) return false;
+  }
+  return true;
+}
+
+}  // namespace sql
