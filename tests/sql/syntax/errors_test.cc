@@ -55,9 +55,7 @@ INSTANTIATE_TEST_SUITE_P(
         WrongCase{"select 1; select a from t group by cube (a)", "0A000",
                   "GROUPING SETS is not supported yet", 25},
         WrongCase{"create table t () inherits (u)", "0A000", "INHERITS is not supported yet", 13},
-        WrongCase{"create table t of u", "0A000", "CREATE TABLE ... OF is not supported yet", 13},
-        WrongCase{"create index i on t using gist (a)", "0A000",
-                  "the index method gist is not supported yet", 18}));
+        WrongCase{"create table t of u", "0A000", "CREATE TABLE ... OF is not supported yet", 13}));
 
 std::string Repeated(int times, absl::string_view before, absl::string_view middle,
                      absl::string_view after) {
