@@ -28,6 +28,7 @@ add_floor(
     change_announcer.cc
     loop_lease.cc
     schema_lease.cc
+    text_search.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -142,6 +142,8 @@ class Catalog {
   // The built-in schemas come first. A schema's id is its OID.
   std::vector<const SchemaDefinition*> schemas() const;
 
+  // Finds an object that a user has created in exactly this schema.
+  const Object* Find(NameSpace space, std::string_view schema, std::string_view name) const;
   // Finds a relation (Table::is_relation()). An empty `schema` means the lookup path.
   const Table* FindTable(std::string_view schema, std::string_view name) const;
   // Returns the table that owns the named index.
@@ -168,7 +170,6 @@ class Catalog {
  private:
   void ResolvePath();
   const Object* Find(const ObjectName& name) const;
-  const Object* Find(NameSpace space, std::string_view schema, std::string_view name) const;
   const Table* Search(NameSpace space, std::string_view schema, std::string_view name) const;
 
   const uint64_t version_;

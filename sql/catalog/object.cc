@@ -4,6 +4,7 @@
 
 #include "sql/catalog/routine.h"
 #include "sql/catalog/table.h"
+#include "sql/catalog/text_search.h"
 
 namespace sql {
 namespace {
@@ -26,6 +27,10 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<DatabaseDefinition>(whole);
     case Object::Kind::kRole:
       return CopyOrMake<Role>(whole);
+    case Object::Kind::kSearchDictionary:
+      return CopyOrMake<SearchDictionary>(whole);
+    case Object::Kind::kSearchConfiguration:
+      return CopyOrMake<SearchConfiguration>(whole);
     case Object::Kind::kRoutine:
       return CopyOrMake<Routine>(whole);
     default:

@@ -73,6 +73,8 @@ struct Object {
     kRole,
     kRoutine,  // A function, a procedure or an aggregate (routine.h).
     kCollation,
+    kSearchDictionary,  // These two are in text_search.h.
+    kSearchConfiguration,
   };
 
   ObjectId id;

@@ -46,6 +46,10 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
       return visit({NameSpace::kExtension, object.database, "", object.name});
     case Object::Kind::kCollation:
       return in_schema(NameSpace::kCollation, object.name);
+    case Object::Kind::kSearchDictionary:
+      return in_schema(NameSpace::kSearchDictionary, object.name);
+    case Object::Kind::kSearchConfiguration:
+      return in_schema(NameSpace::kSearchConfiguration, object.name);
     case Object::Kind::kRoutine:
       return in_schema(NameSpace::kRoutine, object.name);
     default:

@@ -34,6 +34,8 @@ enum class NameSpace : uint8_t {
   kRole,
   kRoutine,
   kCollation,
+  kSearchDictionary,
+  kSearchConfiguration,
 };
 
 struct ObjectName {

@@ -74,6 +74,10 @@ ObjectClass ListingOf(const Object& object) {
       return ObjectClass::kDatabase;
     case Object::Kind::kRole:
       return ObjectClass::kRole;
+    case Object::Kind::kSearchDictionary:
+      return ObjectClass::kSearchDictionary;
+    case Object::Kind::kSearchConfiguration:
+      return ObjectClass::kSearchConfiguration;
     case Object::Kind::kRoutine:
       return ObjectClass::kFunction;
     default:

@@ -64,6 +64,9 @@ enum class ObjectClass : uint16_t {
   kTrigger = 2620,
   kExtension = 3079,
   kCollation = 3456,
+  kSearchDictionary = 3600,
+  kSearchConfiguration = 3602,
+  kSearchTemplate = 3764,
 };
 
 // Whether comments of this class are in pg_shdescription rather than pg_description.

@@ -56,6 +56,10 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kColumn, "extension"};  // It has an owner, but no privileges.
     case Object::Kind::kCollation:
       return {AclKind::kColumn, "collation"};
+    case Object::Kind::kSearchDictionary:
+      return {AclKind::kColumn, "text search dictionary"};
+    case Object::Kind::kSearchConfiguration:
+      return {AclKind::kColumn, "text search configuration"};
     default:
       return {AclKind::kFunction, "function"};
   }

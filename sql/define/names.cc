@@ -51,6 +51,8 @@ ObjectKind KindOf(const Object& object) {
     case Table::Kind::kStored:
       return object.As<Table>()->view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
     case Table::Kind::kSystemView:
+    case Table::Kind::kSearchDictionary:
+    case Table::Kind::kSearchConfiguration:
     case Table::Kind::kRoutine:
     case Table::Kind::kRole:  // No statement names it by an ObjectKind.
       break;

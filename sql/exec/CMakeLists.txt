@@ -8,7 +8,8 @@ add_floor(
           group/frame_finder.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/nested_loop.cc join/partitioned_join.cc
-          scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc scan/long_scan.cc
+          scan/index_reader.cc scan/inverted_scan.cc
+          scan/posting_merge.cc scan/key_spans.cc scan/long_scan.cc
           scan/parallel_scan.cc scan/program_coding.cc scan/scan.cc scan/scan_hints.cc
           scan/partition_reader.cc
           scan/scan_passes.cc scan/scan_program.cc scan/shard_sums.cc

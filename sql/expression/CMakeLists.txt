@@ -31,7 +31,12 @@ add_floor(
           resolver/choose.cc resolver/collations.cc
           resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc
+          search/analyzer.cc search/conversion.cc search/document_functions.cc search/headline.cc
+          search/matching.cc search/query_functions.cc search/ranking.cc search/tokenizer.cc
+          search/trigram_functions.cc search/vector_functions.cc search/word_lists.cc
+          terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
+          terms/term_query.cc terms/trigrams.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref
-           absl::fixed_array absl::inlined_vector mpfr ICU::uc)
+           absl::fixed_array absl::inlined_vector mpfr stemmer ICU::uc)

@@ -86,6 +86,8 @@ struct Evaluation {
   // These belong to the running statement, and are null outside of one.
   Subqueries* subqueries = nullptr;
   ArrayCache* arrays = nullptr;
+
+  const Catalog* catalog() const { return session == nullptr ? nullptr : &session->catalog(); }
 };
 
 // These two are for expressions that do not wait (see Waits()).

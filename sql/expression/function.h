@@ -29,8 +29,9 @@ class Catalog;
 class Frame;  // The running statement. Only bodies on the floors above the executor can use it.
 class FunctionLibrary;
 class WindowPlace;
-struct Evaluation;  // Defined in evaluate.h.
-struct Routine;     // Defined in sql/catalog/routine.h.
+struct Evaluation;    // Defined in evaluate.h.
+struct IndexSupport;  // Defined in terms/term_query.h.
+struct Routine;       // Defined in sql/catalog/routine.h.
 
 // Determines how early a call may be evaluated.
 enum class Volatility : uint8_t {
@@ -80,6 +81,7 @@ class Arguments {
 
   const Datum& operator[](size_t index) const { return *values_[index]; }
   size_t size() const { return values_.size(); }
+  void RemoveFirst() { values_.remove_prefix(1); }
   // The type of the call. It has the definition that a polymorphic Function::result lacks.
   const Type& result_type() const { return *result_type_; }
 
@@ -191,6 +193,7 @@ struct Function {
   // For an array cast, the cast that is applied to each element.
   const Function* element = nullptr;
   unsigned traits = 0;
+  const IndexSupport* index = nullptr;  // How an index serves it, other than as a comparison.
   // The types that are kUnknown stand for anyelement and anyarray instead of `any`.
   bool polymorphic = false;
   // A plain or waiting body of a set-returning function returns all rows as one array.

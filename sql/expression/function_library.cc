@@ -47,6 +47,12 @@ std::vector<FunctionTable> CoreTables() {
       {.subject = "Extension citext", .entries = CitextFunctions(), .extension = "citext"},
       {.subject = "Extension citext", .entries = CitextAggregates(), .extension = "citext"},
       {.subject = "Extension hstore", .entries = HstoreFunctions(), .extension = "hstore"},
+      {.subject = "Text search", .entries = TsvectorFunctions(), .traits = kSinceLevel2},
+      {.subject = "Text search", .entries = TsqueryFunctions(), .traits = kSinceLevel2},
+      {.subject = "Text search", .entries = DocumentFunctions(), .traits = kSinceLevel2},
+      {.subject = "Text search", .entries = RankFunctions(), .traits = kSinceLevel2},
+      {.subject = "Extension pg_trgm", .entries = TrigramFunctions(), .extension = "pg_trgm"},
+      {.subject = "Extension unaccent", .entries = UnaccentFunctions(), .extension = "unaccent"},
       {"Regular expressions", RegexFunctions()},
       {"Numbers", NumberFunctions()},
       {"Dates and times", TimeFunctions()},
@@ -88,6 +94,7 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
     for (const FunctionEntry& entry : table.entries) {
       for (Function& function : FunctionsOf(entry)) {
         function.schema = table.schema;
+        function.traits |= table.traits;
         function.extension = table.extension;
         if (NeedsItsExtension(function)) function.traits |= kSinceLevel2;
         own_.push_back(std::move(function));
@@ -142,9 +149,7 @@ const FunctionLibrary& LibraryOf(const Catalog* catalog) {
   return library != nullptr ? *library : CoreFunctions();
 }
 
-const FunctionLibrary& LibraryOf(const Evaluation& in) {
-  return LibraryOf(in.session == nullptr ? nullptr : &in.session->catalog());
-}
+const FunctionLibrary& LibraryOf(const Evaluation& in) { return LibraryOf(in.catalog()); }
 
 absl::string_view SchemaOf(const Catalog& catalog, const Function& function) {
   for (const Type& type : function.arguments) {

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
@@ -151,6 +152,14 @@ absl::StatusOr<int64_t> FindRoleOid(const SessionFacts& session, absl::string_vi
   return OidOfRole(session.catalog(), session.catalog().FindRole(name[0]), session.user());
 }
 
+std::string SearchObjectName(const Catalog& catalog, int64_t oid) {
+  const Object* const object = FindSearchObject(&catalog, oid);
+  if (object == nullptr) return absl::StrCat(oid);
+  std::string name = QuoteIdentifier(object->name);
+  if (FindSearchObject(catalog, object->kind, "", object->name) == object) return name;
+  return QuoteIdentifier(std::string(SchemaOfSearchObject(catalog, *object))) + "." + name;
+}
+
 std::string RelationName(const Catalog& catalog, int64_t oid) {
   const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
   return IsInPgClass(object) ? ShownName(catalog, object) : absl::StrCat(oid);
@@ -169,10 +178,24 @@ const SignatureType* FindSignatureType(int64_t oid) {
   return found == std::end(kSignatureTypes) ? nullptr : found;
 }
 
+absl::StatusOr<int64_t> ReadSearchName(TypeId type, absl::string_view text,
+                                       const Catalog* catalog) {
+  uint32_t number = 0;
+  if (text == "-" || absl::SimpleAtoi(text, &number)) return number;
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text));
+  ASSIGN_OR_RETURN(
+      const Object* const found,
+      RequireSearchObject(type == TypeId::kRegconfig ? Object::Kind::kSearchConfiguration
+                                                     : Object::Kind::kSearchDictionary,
+                          name, catalog != nullptr ? *catalog : NamingCatalog({})));
+  return OidOf(*found);
+}
+
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in) {
   uint32_t number = 0;
   if (text == "-") return 0;
   if (absl::SimpleAtoi(text, &number)) return number;
+  if (IsSearchName(type)) return ReadSearchName(type, text, in.catalog());
   if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
   if (type == TypeId::kRegproc) return FindFunction(LibraryOf(in), text);
   if (type == TypeId::kRegprocedure) return FindProcedure(LibraryOf(in), text);
@@ -183,6 +206,7 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
   if (oid == 0) return "-";
+  if (IsSearchName(type)) return SearchObjectName(catalog, oid);
   if (type == TypeId::kRegtype) {
     if (const SignatureType* const known = FindSignatureType(oid)) return std::string(known->name);
     const std::optional<Type> named = TypeOfOid(catalog, static_cast<uint32_t>(oid));

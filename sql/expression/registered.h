@@ -31,6 +31,11 @@ const SignatureType* FindSignatureType(int64_t oid);
 
 // Parses a name, a number, or "-" for 0. An unknown name fails with 42P01, 42704 or 42883.
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in);
+// Whether the type names a configuration or a dictionary. That takes only a catalog, or none.
+inline bool IsSearchName(TypeId type) {
+  return type == TypeId::kRegconfig || type == TypeId::kRegdictionary;
+}
+absl::StatusOr<int64_t> ReadSearchName(TypeId type, absl::string_view text, const Catalog* catalog);
 // Returns the object's name, or the number if no object has this OID. Only a session knows the
 // names of roles.
 std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog);

@@ -30,6 +30,7 @@ struct FunctionEntry {
   const char* signature;
   FunctionBody body;
   unsigned traits = 0;
+  const IndexSupport* index = nullptr;
 };
 using FunctionEntries = absl::Span<const FunctionEntry>;
 
@@ -39,6 +40,7 @@ struct FunctionTable {
   absl::string_view schema = "pg_catalog";
   // If set, the functions exist only after CREATE EXTENSION (sql/catalog/extensions.h).
   absl::string_view extension = {};
+  unsigned traits = 0;  // All its functions have these.
 };
 
 FunctionEntries TextFunctions();
@@ -51,6 +53,12 @@ FunctionEntries JsonReadingFunctions();
 FunctionEntries JsonbFunctions();
 FunctionEntries JsonPathFunctions();
 FunctionEntries EnumFunctions();
+FunctionEntries TsvectorFunctions();
+FunctionEntries TsqueryFunctions();
+FunctionEntries DocumentFunctions();
+FunctionEntries RankFunctions();
+FunctionEntries TrigramFunctions();
+FunctionEntries UnaccentFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();
 FunctionEntries BitFunctions();

@@ -11,11 +11,11 @@
 #include "sql/exec/write/index_rows.h"
 #include "sql/expression/evaluator.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/terms/inverted_index.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/partition_tree.h"
-#include "sql/rows/inverted_codec.h"
 #include "sql/types/internal_error.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
@@ -238,7 +238,7 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
     if (index->inverted) {
       // A rewrite moves the row to its first output, the new primary index.
       const txn::Key row_key = rewrite_ ? outputs_.front().codec.KeyOf(*row) : source;
-      for (txn::Key& key : InvertedCodec(table_, *index).KeysOf(*row, row_key)) {
+      for (txn::Key& key : InvertedIndex(table_, *index).KeysOf(*row, row_key)) {
         if (!ledger_.empty()) storage::AppendBytes(key, &listed);
         entries->push_back({.stored = {std::move(key), ""}});
       }

@@ -2,6 +2,7 @@ add_floor(
   sql/plan
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
           estimates.cc explain.cc key_tests.cc
+          term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
           partition_pruning.cc
           partition_tree.cc

@@ -283,16 +283,29 @@ class Explainer {
     });
   }
 
+  std::string SearchText(const KeySpan::Search& search, const KeySpan& span, const ScanPlan& scan) {
+    if (search.test == nullptr) {
+      return absl::StrJoin(search.parts, search.any ? " or " : " and ",
+                           [&](std::string* out, const KeySpan::Search& part) {
+                             const std::string text = SearchText(part, span, scan);
+                             out->append(part.test == nullptr ? "(" + text + ")" : text);
+                           });
+    }
+    std::string left =
+        IndexColumnLabel(catalog_, *scan.table, scan.index->columns[search.column].column);
+    std::string right = Text(span.prefix[search.value]);
+    if (search.any) right = absl::StrCat("ANY (", right, ")");
+    if (!search.column_first) std::swap(left, right);
+    return absl::StrCat(left, " ", search.test->name, " ", right);
+  }
+
   // Formats a span, for example "a = 1 and b >= 2 and b < 5".
   std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
     std::vector<std::string> terms;
     const auto name = [&](size_t place) {
       return IndexColumnLabel(catalog_, *scan.table, scan.index->columns[place].column);
     };
-    if (span.search) {
-      return absl::StrCat(name(span.search->column), " ", span.search->operator_name, " ",
-                          Text(span.prefix.front()));
-    }
+    if (span.search) return SearchText(*span.search, span, scan);
     for (size_t i = 0; i < span.prefix.size(); ++i) {
       const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
       const std::string value = Text(span.prefix[i]);

@@ -5,10 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "sql/plan/optimize/implication.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/plan/system_view.h"
 #include "sql/rows/extent.h"
-#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -19,30 +18,15 @@ std::optional<size_t> ColumnOf(const TableColumns& table, const ExpressionPtr& e
   return column->slot - table.first;
 }
 
-// Whether the value is the same for all rows of the table.
-bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
-  if (IsConstant(value) || As<ParameterRef>(value) != nullptr) return true;
-  bool known = VolatilityOf(*value) != Volatility::kVolatile;
-  AttributesOf(*value).ForEach([&](Attribute attribute) { known &= !table.Has(attribute); });
-  return known;
-}
-
-// Returns the literal prefix of a LIKE pattern.
-std::string PrefixOf(const std::string& pattern) {
-  std::string prefix;
-  for (size_t i = 0; i < pattern.size() && pattern[i] != '%' && pattern[i] != '_'; ++i) {
-    if (pattern[i] == '\\' && ++i == pattern.size()) break;
-    prefix += pattern[i];
-  }
-  return prefix;
-}
-
 // Derives the range ['abc', 'abd') from column LIKE 'abc%'.
-void AddPrefixTests(const KeyTest& test, const ExpressionPtr& pattern,
-                    std::vector<KeyTest>* tests) {
+void AddPrefixTests(const KeyTest& test, const Call& call, std::vector<KeyTest>* tests) {
+  const IndexSupport* const support = call.function->index;
+  if (support == nullptr || support->prefix == nullptr) return;
+  if (!call.arguments[0]->type.collation.compares_bytes()) return;
+  const ExpressionPtr& pattern = call.arguments[1];
   const Constant* const constant = As<Constant>(pattern);
   if (constant == nullptr || constant->value.is_null()) return;
-  std::string prefix = PrefixOf(constant->value.text());
+  std::string prefix = support->prefix(constant->value.text());
   if (prefix.empty()) return;
   KeyTest from = test;
   from.exact = false;
@@ -59,12 +43,8 @@ void AddPrefixTests(const KeyTest& test, const ExpressionPtr& pattern,
 
 // Whether the operator holds only for ranges or networks that overlap or touch, or are empty.
 bool NeedsOverlap(const Function& function) {
-  constexpr absl::string_view kOfRanges[] = {"=", "&&", "@>", "<@", "-|-"};
-  constexpr absl::string_view kOfNetworks[] = {"=", "&&", "<<", "<<=", ">>", ">>="};
-  const auto operand = std::ranges::find_if(function.arguments, HasExtent);
-  if (!function.is_operator || operand == function.arguments.end()) return false;
-  return IsRange(operand->id) ? std::ranges::count(kOfRanges, function.name) > 0
-                              : std::ranges::count(kOfNetworks, function.name) > 0;
+  if (function.comparison == Comparison::kEqual) return HasExtent(function.arguments.front());
+  return function.index != nullptr && function.index->needs_overlap;
 }
 
 void AddOverlapTest(const TableColumns& table, const Call& call, size_t number,
@@ -88,10 +68,7 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
   const Comparison comparison = call.function->comparison;
   if (comparison == Comparison::kNone) {
     const std::optional<size_t> column = ColumnOf(table, call.arguments[0]);
-    if (column.has_value() && call.function->name == "~~" &&
-        call.function->arguments[0].id == TypeId::kText &&
-        call.arguments[0]->type.collation.compares_bytes())
-      AddPrefixTests({.column = *column, .condition = number}, call.arguments[1], tests);
+    if (column.has_value()) AddPrefixTests({.column = *column, .condition = number}, call, tests);
     return;
   }
   if (comparison == Comparison::kNotEqual) return;
@@ -130,35 +107,14 @@ void AddMembershipTest(const TableColumns& table, const ExpressionPtr& operand,
   tests->push_back({.column = *column, .values = values, .condition = number});
 }
 
-// Whether the operator belongs to the operator class of a column of an inverted index.
-bool CanSearch(const Table& table, const IndexColumn& column, absl::string_view operator_name) {
-  if (operator_name == "@>") return true;
-  if (BaseTypeOf(table.columns[column.column].type).array) {
-    return operator_name == "<@" || operator_name == "&&" || operator_name == "=";
-  }
-  return column.operator_class != "jsonb_path_ops" &&
-         (operator_name == "?" || operator_name == "?|" || operator_name == "?&");
-}
-
-// Whether `operand` is the table's column, or the index expression that this column stands for.
-bool IsIndexedValue(const TableColumns& table, const Index& index, size_t column,
-                    const ExpressionPtr& operand) {
-  if (ColumnOf(table, operand) == column) return true;
-  return table.rules != nullptr &&
-         std::ranges::any_of(table.rules->Of(index).expressions, [&](const ComputedColumn& key) {
-           return key.column == column &&
-                  AlikeButForType(*operand, *OnAttributes(key.value, table.first));
-         });
-}
-
-// Returns the operator of an inverted index that holds with its operands swapped, or "".
-std::string CommutatorOf(const std::string& name) {
-  if (name == "@>") return "<@";
-  if (name == "<@") return "@>";
-  return name == "&&" || name == "=" ? name : "";
-}
-
 }  // namespace
+
+bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
+  if (IsConstant(value) || As<ParameterRef>(value) != nullptr) return true;
+  bool known = VolatilityOf(*value) != Volatility::kVolatile;
+  AttributesOf(*value).ForEach([&](Attribute attribute) { known &= !table.Has(attribute); });
+  return known;
+}
 
 std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,
                                             const std::vector<ExpressionPtr>& conditions) {
@@ -171,24 +127,6 @@ std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableC
       if (test.comparison == Comparison::kEqual &&
           table.table->columns[test.column].name == lookup.column)
         return ViewKeyTest{&lookup, std::move(test)};
-    }
-  }
-  return std::nullopt;
-}
-
-std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,
-                                       const ExpressionPtr& condition) {
-  const Call* const call = As<Call>(condition);
-  if (call == nullptr || call->arguments.size() != 2) return std::nullopt;
-  for (const size_t side : {0, 1}) {
-    const std::string name = side == 0 ? call->function->name : CommutatorOf(call->function->name);
-    const ExpressionPtr& value = call->arguments[1 - side];
-    for (size_t i = 0; i < index.columns.size(); ++i) {
-      if (CanSearch(*table.table, index.columns[i], name) &&
-          IsIndexedValue(table, index, index.columns[i].column, call->arguments[side]) &&
-          IsKnown(table, value)) {
-        return KeySpan{.prefix = {value}, .search = KeySpan::Search{i, name}};
-      }
     }
   }
   return std::nullopt;

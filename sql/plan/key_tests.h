@@ -56,9 +56,8 @@ struct ViewKeyTest {
 std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,
                                             const std::vector<ExpressionPtr>& conditions);
 
-// Returns the span in which an inverted index has the rows for `condition`, if it can answer it.
-std::optional<KeySpan> InvertedSpanFor(const TableColumns& table, const Index& index,
-                                       const ExpressionPtr& condition);
+// Whether the value is the same for all rows of the table.
+bool IsKnown(const TableColumns& table, const ExpressionPtr& value);
 
 // Returns the comparison that holds with its operands swapped.
 Comparison Mirrored(Comparison comparison);

@@ -28,6 +28,9 @@
 
 namespace sql {
 
+struct TermQuery;  // These two are defined in sql/expression/terms/term_query.h.
+struct TermRequest;
+
 struct Plan;
 struct TableRules;    // Defined in table_rules.h.
 class PartitionScan;  // Defined in optimize/partition_scan.h.
@@ -66,10 +69,16 @@ struct KeySpan {
   std::vector<size_t> arrays = {};
   std::optional<Bound> low = {};
   std::optional<Bound> high = {};
-  // An inverted index has one span: the rows for which "column operator prefix[0]" may hold.
+  // An inverted index has one span: the rows for which a condition may hold. That is one test of a
+  // column against a value in `prefix`, or else all or `any` of its parts.
   struct Search {
+    const Function* test = nullptr;
+    absl::StatusOr<TermQuery> (*query)(const TermRequest&) = nullptr;  // From its IndexSupport.
     size_t column = 0;  // A position in Index::columns.
-    std::string operator_name;
+    size_t value = 0;
+    bool column_first = true;
+    bool any = false;  // With a test, the value is an array: column operator ANY (value).
+    std::vector<Search> parts = {};
   };
   std::optional<Search> search = {};
 };

@@ -29,6 +29,16 @@ inline const AccessMethod& AccessMethodOf(IndexMethod method) {
   return AccessMethods()[static_cast<size_t>(method)];
 }
 
+// What an inverted index stores about a value (sql/expression/terms).
+enum TermKind : unsigned {
+  kElementTerms = 1 << 0,  // The elements of an array.
+  kScalarTerms = 1 << 1,   // The scalars of a document, with their paths.
+  kKeyTerms = 1 << 2,      // The top-level keys of a document.
+  kLexemeTerms = 1 << 3,
+  kTrigramTerms = 1 << 4,
+  kValueTerms = 1 << 5,  // The whole value.
+};
+
 struct IndexClass {
   enum class Entries : uint8_t {
     kByValue,
@@ -43,6 +53,7 @@ struct IndexClass {
   bool is_default = true;
   absl::string_view extension = {};
   Entries entries = Entries::kByValue;
+  unsigned terms = kValueTerms;  // The set of TermKind that its column has in an inverted index.
   uint32_t oid = 0;
 };
 const std::vector<IndexClass>& IndexClasses();

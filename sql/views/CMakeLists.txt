@@ -4,6 +4,7 @@ add_floor(
     information_schema.cc
     relation_views.cc
     role_views.cc
+          search_views.cc
     server_views.cc
     catalog_builtins.cc
     catalog_rows.cc

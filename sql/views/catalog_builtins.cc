@@ -75,12 +75,12 @@ Builtins ExtendBuiltins(Builtins base, const std::vector<FunctionTable>& functio
 }
 
 const Builtins& CatalogBuiltins() {
-  static const auto* const builtins = new Builtins(
-      ExtendBuiltins({.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
-                     {{"Catalog", UpdatableFunctions()}},
-                     {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(),
-                      TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(),
-                      InformationSchema(), RoleViews(), CommentViews(), EmptyViews()}));
+  static const auto* const builtins = new Builtins(ExtendBuiltins(
+      {.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
+      {{"Catalog", UpdatableFunctions()}},
+      {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(), TriggerViews(),
+       PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(), RoleViews(),
+       CommentViews(), SearchViews(), EmptyViews()}));
   return *builtins;
 }
 

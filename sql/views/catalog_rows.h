@@ -27,6 +27,7 @@ SystemViews InformationSchema();
 SystemViews PartitionViews();
 SystemViews RoleViews();
 SystemViews CommentViews();
+SystemViews SearchViews();
 SystemViews EmptyViews();
 FunctionEntries UpdatableFunctions();
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/rows/index_classes.h"
@@ -142,6 +143,25 @@ class DependencyRows {
     AddUses(self, table, index.predicate);
   }
 
+  void AddSearchObjects() {
+    for (const auto kind : {Object::Kind::kSearchDictionary, Object::Kind::kSearchConfiguration}) {
+      for (const Object* const object : SearchObjects(catalog_, kind)) {
+        if (catalog_.Find(object->id) != object) continue;  // It is built in.
+        AddSchemaOf(*object);
+        for (const ObjectId used : DictionariesUsedBy(*object))
+          Add(AddressOf(*object), AddressOf(*catalog_.Find(used)), kNormal);
+        if (UsesUnaccent(*object))
+          Add(AddressOf(*object), AddressOf(*catalog_.FindExtension("unaccent")), kNormal);
+      }
+    }
+    const Object* const unaccent = catalog_.FindExtension("unaccent");
+    if (unaccent == nullptr) return;
+    Add({ObjectClass::kSearchDictionary, kUnaccentDictionaryOid}, AddressOf(*unaccent), kMember);
+    Add({ObjectClass::kSearchTemplate,
+         static_cast<uint32_t>(SearchDictionary::Template::kUnaccent)},
+        AddressOf(*unaccent), kMember);
+  }
+
   void AddConstraint(const ListedConstraint& listed) {
     const auto [table, index, check, key, trigger] = listed.object;
     const ObjectAddress self{ObjectClass::kConstraint, listed.oid};
@@ -177,6 +197,7 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
       dependencies.Add({ObjectClass::kFunction, function->oid}, isochron, kMember);
   }
   dependencies.AddMembers();
+  dependencies.AddSearchObjects();
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
   for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);

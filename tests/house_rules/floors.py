@@ -13,7 +13,7 @@ ROOMS = {
     "runtime/real": ["threads", "process", "files", "tls", "sockets", "network"],
     "storage": ["log", "store", "repair"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
-    "sql/expression": ["patterns", "casts", "functions", "json", "resolver"],
+    "sql/expression": ["patterns", "terms", "casts", "functions", "json", "search", "resolver"],
     "sql/plan": ["bind", "optimize", "write"],
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],

@@ -1,4 +1,4 @@
-// The scan of an inverted index. It merges posting lists (sql/rows/inverted_codec.h), fetches the
+// The scan of an inverted index. It merges posting lists (posting_merge.h), fetches the
 // rows that they name, and applies the scan's filter.
 #ifndef SQL_EXEC_SCAN_INVERTED_SCAN_H_
 #define SQL_EXEC_SCAN_INVERTED_SCAN_H_

@@ -8,7 +8,7 @@
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
-#include "sql/rows/inverted_codec.h"
+#include "sql/expression/terms/inverted_index.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -97,7 +97,7 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
 
 void TableWriter::AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
                                      std::vector<Entry>* entries) const {
-  const InvertedCodec codec(table_, *part.index);
+  const InvertedIndex codec(table_, *part.index);
   const auto keys_of = [&](const Row* row) {
     return row != nullptr ? codec.KeysOf(*row, KeyOf(*row)) : std::vector<txn::Key>();
   };

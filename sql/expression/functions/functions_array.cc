@@ -12,6 +12,7 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -321,9 +322,9 @@ constexpr FunctionEntry kArrayFunctions[] = {
     {"width_bucket(T, T[]) int4", Wrap<BucketAmong>, kSinceLevel2},
     {"array_positions(T[], T) int4[]", Wrap<Positions>, kTakesNulls},
     {"generate_subscripts(T[], int4, bool?) setof int4", Wrap<SubscriptsOf>},
-    {"@>(T[], T[]) bool", Wrap<Contains<true>>},
-    {"<@(T[], T[]) bool", Wrap<IsContained>},
-    {"&&(T[], T[]) bool", Wrap<Contains<false>>},
+    {"@>(T[], T[]) bool", Wrap<Contains<true>>, 0, &kArrayContainsSupport},
+    {"<@(T[], T[]) bool", Wrap<IsContained>, 0, &kArrayContainedSupport},
+    {"&&(T[], T[]) bool", Wrap<Contains<false>>, 0, &kArraysOverlapSupport},
 
     {"array_to_string(T[], text) text", Wrap<JoinElements>, kStable | kTakesNulls},
     {"array_to_string(T[], text, text) text", Wrap<JoinWithNulls>, kStable | kTakesNulls},

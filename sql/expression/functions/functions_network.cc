@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/network.h"
@@ -114,11 +115,11 @@ constexpr FunctionEntry kNetworkFunctions[] = {
     {"inet_same_family(inet, inet) bool", Wrap<SameFamily>},
     {"inet_merge(inet, inet) cidr", Wrap<MergeNetworks>},
 
-    {"&&(inet, inet) bool", Wrap<NetworksOverlap>},
-    {"<<(inet, inet) bool", Wrap<NetworksNest<std::greater<>>>},
-    {"<<=(inet, inet) bool", Wrap<NetworksNest<std::greater_equal<>>>},
-    {">>(inet, inet) bool", Wrap<NetworksNest<std::less<>>>},
-    {">>=(inet, inet) bool", Wrap<NetworksNest<std::less_equal<>>>},
+    {"&&(inet, inet) bool", Wrap<NetworksOverlap>, 0, &kOverlapSupport},
+    {"<<(inet, inet) bool", Wrap<NetworksNest<std::greater<>>>, 0, &kOverlapSupport},
+    {"<<=(inet, inet) bool", Wrap<NetworksNest<std::greater_equal<>>>, 0, &kOverlapSupport},
+    {">>(inet, inet) bool", Wrap<NetworksNest<std::less<>>>, 0, &kOverlapSupport},
+    {">>=(inet, inet) bool", Wrap<NetworksNest<std::less_equal<>>>, 0, &kOverlapSupport},
     {"~(inet) inet", Wrap<InvertAddress>},
     {"&(inet, inet) inet", Wrap<CombineAddresses<std::bit_and<>>>},
     {"|(inet, inet) inet", Wrap<CombineAddresses<std::bit_or<>>>},

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/range.h"
@@ -139,16 +140,16 @@ constexpr FunctionEntry kRangeFunctions[] = {
     {"isempty(R) bool", Wrap<IsEmptyRange>},
     {"range_merge(R, R) R", Wrap<MergeRanges>},
 
-    {"@>(R, R) bool", Wrap<HasSubrange>},
-    {"<@(R, R) bool", Wrap<IsSubrange>},
-    {"@>(R, E) bool", Wrap<RangeHasValue>},
-    {"<@(E, R) bool", Wrap<IsInRange>},
-    {"&&(R, R) bool", Wrap<RangesOverlap>},
+    {"@>(R, R) bool", Wrap<HasSubrange>, 0, &kOverlapSupport},
+    {"<@(R, R) bool", Wrap<IsSubrange>, 0, &kOverlapSupport},
+    {"@>(R, E) bool", Wrap<RangeHasValue>, 0, &kOverlapSupport},
+    {"<@(E, R) bool", Wrap<IsInRange>, 0, &kOverlapSupport},
+    {"&&(R, R) bool", Wrap<RangesOverlap>, 0, &kOverlapSupport},
     {"<<(R, R) bool", Wrap<kIsLeftOf>},
     {">>(R, R) bool", Wrap<kIsRightOf>},
     {"&<(R, R) bool", Wrap<kEndsNoLater>},
     {"&>(R, R) bool", Wrap<kStartsNoEarlier>},
-    {"-|-(R, R) bool", Wrap<AreAdjacent>},
+    {"-|-(R, R) bool", Wrap<AreAdjacent>, 0, &kOverlapSupport},
     {"+(R, R) R", Wrap<UniteRanges>},
     {"*(R, R) R", Wrap<IntersectRanges>},
     {"-(R, R) R", Wrap<SubtractRanges>},

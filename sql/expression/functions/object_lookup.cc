@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/text_search.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
@@ -97,6 +98,18 @@ absl::Status RequireSchema(absl::string_view name, const Catalog& catalog) {
 absl::Status RequireSchema(absl::string_view name) {
   if (OidOfSchema(name) != 0) return absl::OkStatus();
   return NoSuchObject(sqlstate::kInvalidSchema, "schema", name);
+}
+
+absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const syntax::Name& name,
+                                                  const Catalog& catalog) {
+  const std::string schema = name.size() > 1 ? name[name.size() - 2] : "";
+  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));
+  if (const Object* const found = FindSearchObject(catalog, kind, schema, name.back()))
+    return found;
+  return NoSuchObject(sqlstate::kUndefinedObject,
+                      kind == Object::Kind::kSearchDictionary ? "text search dictionary"
+                                                              : "text search configuration",
+                      absl::StrJoin(name, "."));
 }
 
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session) {

@@ -31,6 +31,10 @@ absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session
 // Fails with 42704 if the role does not exist.
 absl::Status RequireRole(const std::string& name, const SessionFacts& session);
 
+// Finds a dictionary or a configuration of text search. Fails with 42704, or with 3F000.
+absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const syntax::Name& name,
+                                                  const Catalog& catalog);
+
 // Returns the type without its modifier. Fails with 0A000 for a PostgreSQL type that Isochron
 // lacks, and with 42704 for an unknown type. Without a catalog, it finds only built-in types.
 absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog = nullptr);

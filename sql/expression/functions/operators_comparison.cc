@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 
 namespace sql {
@@ -26,6 +27,13 @@ constexpr Operator kComparisonOperators[] = {
 bool HasOwnOperators(TypeId type) {
   return type != TypeId::kVarchar && type != TypeId::kCidr &&
          (!IsRegistered(type) || type == TypeId::kOid);
+}
+
+const IndexSupport* SupportOfComparison(const Type& type, Comparison comparison) {
+  const bool equal = comparison == Comparison::kEqual;
+  if (type.array) return equal ? &kArraysEqualSupport : nullptr;
+  if (equal && type == kTextType) return &kTextsEqualSupport;
+  return comparison == Comparison::kNotEqual ? nullptr : &kComparisonSupport;
 }
 
 // Implements greatest() and least(), which ignore nulls.
@@ -73,6 +81,7 @@ std::vector<Function> ComparisonOperators() {
                            .body = Wrap<CompareValues>,
                            .comparison = operation.comparison,
                            .is_operator = true,
+                           .index = SupportOfComparison(left, operation.comparison),
                            .extension = left.array ? "" : ExtensionOf(left.id)});
     }
   };

@@ -7,6 +7,7 @@
 #include "sql/expression/patterns/like.h"
 #include "sql/expression/patterns/regex.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/value_limit.h"
 
@@ -53,22 +54,22 @@ constexpr FunctionEntry kTextOperators[] = {
     {"||(text, V) text", Wrap<ConcatenateValue>, kWritesText},
     {"||(V, text) text", Wrap<ConcatenateToValue>, kWritesText},
 
-    {"~~(text, text) bool", Wrap<Like<true>>},
+    {"~~(text, text) bool", Wrap<Like<true>>, 0, &kLikeSupport},
     {"!~~(text, text) bool", Wrap<Like<false>>},
     {"~~(bpchar, text) bool", Wrap<Like<true>>},
     {"!~~(bpchar, text) bool", Wrap<Like<false>>},
     {"~~(bytea, bytea) bool", Wrap<Like<true, MatchesLikeBytes>>},
     {"!~~(bytea, bytea) bool", Wrap<Like<false, MatchesLikeBytes>>},
-    {"~~*(text, text) bool", Wrap<LikeInAnyCase<true>>},
+    {"~~*(text, text) bool", Wrap<LikeInAnyCase<true>>, 0, &kAnyCaseLikeSupport},
     {"!~~*(text, text) bool", Wrap<LikeInAnyCase<false>>},
     {"~~*(bpchar, text) bool", Wrap<LikeInAnyCase<true>>},
     {"!~~*(bpchar, text) bool", Wrap<LikeInAnyCase<false>>},
 
-    {"~(text, text) bool", Wrap<Matches<true, false>>},
+    {"~(text, text) bool", Wrap<Matches<true, false>>, 0, &kRegexSupport},
     {"!~(text, text) bool", Wrap<Matches<false, false>>},
     {"~(bpchar, text) bool", Wrap<Matches<true, false>>},
     {"!~(bpchar, text) bool", Wrap<Matches<false, false>>},
-    {"~*(text, text) bool", Wrap<Matches<true, true>>},
+    {"~*(text, text) bool", Wrap<Matches<true, true>>, 0, &kAnyCaseRegexSupport},
     {"!~*(text, text) bool", Wrap<Matches<false, true>>},
     {"~*(bpchar, text) bool", Wrap<Matches<true, true>>},
     {"!~*(bpchar, text) bool", Wrap<Matches<false, true>>},

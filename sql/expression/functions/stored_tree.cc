@@ -168,7 +168,8 @@ class UseCollector final : public syntax::TreeVisitor {
     Add(constant.type);
     if (constant.type.array || constant.value.is_null() || !IsRegistered(constant.type.id)) return;
     const auto oid = static_cast<uint32_t>(constant.value.integer());
-    if (constant.type.id == TypeId::kRegnamespace) Add(ObjectId(oid));
+    if (constant.type.id == TypeId::kRegnamespace || IsSearchName(constant.type.id))
+      Add(ObjectId(oid));
     if (constant.type.id == TypeId::kRegtype) Add(TypeOfOid(catalog_, oid).value_or(kUnknownType));
     if (constant.type.id != TypeId::kRegclass) return;
     const Table* const relation = FindObject(catalog_, oid).table;

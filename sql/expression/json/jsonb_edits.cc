@@ -15,6 +15,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/json/json_text.h"
@@ -261,11 +262,11 @@ EditedBytes DeleteIndex(const std::string& bytes, int64_t index) {
 EditedBytes PrettyJsonb(const std::string& bytes) { return PrettyJsonbText(Jsonb(bytes)); }
 
 constexpr FunctionEntry kJsonbFunctions[] = {
-    {"@>(jsonb, jsonb) bool", Wrap<JsonbContains>},
-    {"<@(jsonb, jsonb) bool", Wrap<JsonbIsContained>},
-    {"?(jsonb, text) bool", Wrap<HasKey>},
-    {"?|(jsonb, text[]) bool", Wrap<HasKeys<false>>},
-    {"?&(jsonb, text[]) bool", Wrap<HasKeys<true>>},
+    {"@>(jsonb, jsonb) bool", Wrap<JsonbContains>, 0, &kJsonbContainsSupport},
+    {"<@(jsonb, jsonb) bool", Wrap<JsonbIsContained>, 0, &kJsonbContainedSupport},
+    {"?(jsonb, text) bool", Wrap<HasKey>, 0, &kJsonbKeySupport},
+    {"?|(jsonb, text[]) bool", Wrap<HasKeys<false>>, 0, &kJsonbAnyKeySupport},
+    {"?&(jsonb, text[]) bool", Wrap<HasKeys<true>>, 0, &kJsonbAllKeysSupport},
     {"||(jsonb, jsonb) jsonb", Wrap<ConcatenateJsonb>},
     {"-(jsonb, text) jsonb", Wrap<DeleteKey>},
     {"-(jsonb, text[]) jsonb", Wrap<DeleteKeys>},

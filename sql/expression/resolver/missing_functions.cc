@@ -8,8 +8,7 @@ namespace {
 
 constexpr char kMissingFunctions[] =
     // Text search and XML.
-    "array_to_tsvector json_to_tsvector jsonb_to_tsvector phraseto_tsquery plainto_tsquery "
-    "setweight to_tsquery to_tsvector ts_headline ts_rank ts_rank_cd websearch_to_tsquery "
+    "ts_stat "
     "query_to_xml table_to_xml xml_is_well_formed xmlagg xmlcomment xpath xpath_exists "
     // Geometry and multiranges.
     "area box center circle line lseg point polygon radius datemultirange int4multirange "

@@ -16,6 +16,7 @@
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/records.h"
+#include "sql/expression/registered.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/missing_functions.h"
@@ -171,6 +172,14 @@ absl::StatusOr<ExpressionPtr> ReadOrderedLiteral(const ExpressionPtr& literal, c
   if (!iso.ok()) return At(literal->position >= 0 ? literal->position : position, iso.status());
   if (!iso->has_value()) return ReadLiteral(literal, value, to, position);
   return ReadLiteral(literal, Datum(**iso), to, position);
+}
+
+// The name of a configuration becomes a constant at once, so that the call matches an index.
+absl::StatusOr<ExpressionPtr> ReadSearchLiteral(const Expression& literal, const Datum& value,
+                                                const Type& to, const Catalog* catalog) {
+  const absl::StatusOr<int64_t> oid = ReadSearchName(to.id, value.text(), catalog);
+  if (!oid.ok()) return At(literal.position, oid.status());
+  return MakeExpression(to, Constant{Datum(*oid)}, literal.position);
 }
 
 ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
@@ -357,7 +366,11 @@ absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Typ
   const bool unknown = IsUnknown(operand->type);
   if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
     const DateOrder order = catalog_ == nullptr ? DateOrder::kMdy : catalog_->scope().date_order;
-    ASSIGN_OR_RETURN(operand, ReadOrderedLiteral(operand, constant->value, base, position, order));
+    const bool names_search = !base.array && IsSearchName(base.id) && !constant->value.is_null();
+    ASSIGN_OR_RETURN(operand,
+                     names_search
+                         ? ReadSearchLiteral(*operand, constant->value, base, catalog_)
+                         : ReadOrderedLiteral(operand, constant->value, base, position, order));
     ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
   } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
     const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);

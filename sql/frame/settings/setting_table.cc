@@ -13,6 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/text_search.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/registered.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/types/error.h"
@@ -238,6 +241,15 @@ Checked MessageLevel(const SettingDefinition& setting, const Values& values) {
   return Choice(setting, values);
 }
 
+// The name of a built-in configuration gets its schema. Any other is looked up when it is used.
+Checked SearchConfigurationName(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(std::string value, One(setting, values));
+  if (!SplitIdentifiers(value).ok()) return Invalid(setting, value);
+  const absl::StatusOr<int64_t> oid = ReadSearchName(TypeId::kRegconfig, value, nullptr);
+  const Object* const built_in = FindSearchObject(nullptr, oid.value_or(0));
+  return built_in != nullptr ? "pg_catalog." + built_in->name : value;
+}
+
 Checked Tablespace(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(std::string value, One(setting, values));
   if (value.empty() || value == "pg_default") return value;
@@ -284,6 +296,8 @@ constexpr SettingDefinition kSettings[] = {
     {"default_statistics_target", "100", kForPlanner, Integer<1, 10000>},
     {"default_tablespace", "", "The only tablespace is pg_default", Tablespace},
     {"default_table_access_method", "heap", "The only access method is heap", Fixed},
+    {"default_text_search_config", "pg_catalog.english",
+     "The configuration of text search functions that name none", SearchConfigurationName},
     {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"default_transaction_isolation", "serializable", "The isolation level of new transactions",
      IsolationLevel},
@@ -381,6 +395,30 @@ constexpr SettingDefinition kSettings[] = {
     PlannerNumber("parallel_setup_cost", "1000"),
     PlannerNumber("parallel_tuple_cost", "0.1"),
     {"password_encryption", "scram-sha-256", "How passwords are kept", Fixed},
+    {"pg_trgm.similarity_threshold",
+     "0.3",
+     "The least similarity for the operator %",
+     Real,
+     false,
+     {},
+     0,
+     1},
+    {"pg_trgm.strict_word_similarity_threshold",
+     "0.5",
+     "The least similarity for the operator <<%",
+     Real,
+     false,
+     {},
+     0,
+     1},
+    {"pg_trgm.word_similarity_threshold",
+     "0.6",
+     "The least similarity for the operator <%",
+     Real,
+     false,
+     {},
+     0,
+     1},
     {"plan_cache_mode", "auto", kForPlanner, Choice, false,
      "auto, force_generic_plan, force_custom_plan"},
     PlannerNumber("random_page_cost", "4"),

@@ -7,6 +7,7 @@
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/plan/term_tests.h"
 
 namespace sql {
 namespace {
@@ -136,12 +137,7 @@ class PathChooser {
     for (size_t i = 0; i < request.conditions.size(); ++i) {
       AddKeyTests(request.table, request.conditions[i], i, &tests_);
       read_.AddAll(AttributesOf(*request.conditions[i]));
-      const auto searches = [&](const Index& index) {
-        return index.inverted && InvertedSpanFor(request.table, index, request.conditions[i]);
-      };
-      selectivity_ *= std::ranges::any_of(request.table.table->indexes, searches)
-                          ? kEqualSelectivity
-                          : SelectivityOf(request.conditions[i]);
+      selectivity_ *= SelectivityWithIndexes(request.conditions[i]);
     }
     read_.AddAll(request.wanted);
   }
@@ -171,6 +167,16 @@ class PathChooser {
     return path;
   }
 
+  // An inverted index shows that its conditions are meant to be selective.
+  double SelectivityWithIndexes(const ExpressionPtr& condition) const {
+    for (const Index& index : request_.table.table->indexes) {
+      if (!index.inverted) continue;
+      if (const auto found = TermSpanFor(request_.table, index, {condition}))
+        return found->selectivity;
+    }
+    return SelectivityOf(condition);
+  }
+
   // Whether a partial index has an entry for each row that the conditions select.
   bool HasAllRows(const Index& index) const {
     const TableColumns& table = request_.table;
@@ -197,27 +203,24 @@ class PathChooser {
     }
   }
 
-  // Searches for the first condition that the index can answer. All conditions stay in the filter.
+  // All conditions stay in the filter.
   std::optional<AccessPath> InvertedPathOf(const Index& index) const {
     if (request_.for_lookup_join) return std::nullopt;
-    for (const ExpressionPtr& condition : request_.conditions) {
-      std::optional<KeySpan> span = InvertedSpanFor(request_.table, index, condition);
-      if (!span) continue;
-      AccessPath path{.index = &index,
-                      .spans = {*std::move(span)},
-                      .filter = request_.conditions,
-                      .covering = false};
-      path.entries = std::max(1.0, request_.table.rows * kEqualSelectivity);
-      path.rows = std::clamp(request_.table.rows * selectivity_, 1.0, path.entries);
-      path.cost = kLookupCost * (1 + path.entries);
-      if (!request_.order.empty()) {
-        path.cost += kKeepCost * path.rows;
-      } else if (request_.rows_wanted < path.rows) {
-        path.cost *= request_.rows_wanted / path.rows;
-      }
-      return path;
+    std::optional<TermSpan> found = TermSpanFor(request_.table, index, request_.conditions);
+    if (!found) return std::nullopt;
+    AccessPath path{.index = &index,
+                    .spans = {std::move(found->span)},
+                    .filter = request_.conditions,
+                    .covering = false};
+    path.entries = std::max(1.0, request_.table.rows * found->selectivity);
+    path.rows = std::clamp(request_.table.rows * selectivity_, 1.0, path.entries);
+    path.cost = kLookupCost * (1 + path.entries);
+    if (!request_.order.empty()) {
+      path.cost += kKeepCost * path.rows;
+    } else if (request_.rows_wanted < path.rows) {
+      path.cost *= request_.rows_wanted / path.rows;
     }
-    return std::nullopt;
+    return path;
   }
 
   AccessPath PathOf(const Index& index) {

@@ -19,7 +19,6 @@ namespace sql::search {
 namespace {
 
 constexpr int kQueryDepthMax = 10'000;
-constexpr size_t kQueryItemsMax = 1 << 20;
 // The first byte of an item in the binary format.
 constexpr char kLexemeTag = 1, kOperatorTag = 2;
 

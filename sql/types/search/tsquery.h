@@ -18,6 +18,7 @@
 namespace sql::search {
 
 inline constexpr int kDistanceMax = 16384;
+inline constexpr size_t kQueryItemsMax = 1 << 20;
 
 // The numbers of the operators are those of the binary format.
 enum class ItemKind : uint8_t { kLexeme, kNot, kAnd, kOr, kPhrase };
@@ -27,7 +28,7 @@ struct QueryItem {
   std::string lexeme = {};
   uint8_t weights = 0;  // One bit for each weight that the lexeme may have. 0 accepts all.
   bool prefix = false;
-  int distance = 1;  // Of a phrase.
+  int distance = 1;  // The distance of a phrase.
   size_t size = 1;   // The number of items in its subtree.
 
   bool Accepts(int weight) const { return weights == 0 || (weights >> weight & 1) != 0; }

@@ -25,13 +25,13 @@ void AppendBigEndian(size_t value, int bytes, std::string* out) {
   while (bytes-- > 0) out->push_back(static_cast<char>(value >> (8 * bytes)));
 }
 
-void NormalizePositions(std::vector<Position>* positions, size_t positions_max) {
+void NormalizePositions(std::vector<Position>* positions) {
   for (Position& position : *positions) position.place = std::min(position.place, kPlaceMax);
   std::ranges::sort(*positions, [](Position a, Position b) {
     return std::tie(a.place, b.weight) < std::tie(b.place, a.weight);
   });
   positions->erase(std::ranges::unique(*positions, {}, &Position::place).begin(), positions->end());
-  if (positions->size() > positions_max) positions->resize(positions_max);
+  if (positions->size() > kPositionsMax) positions->resize(kPositionsMax);
 }
 
 std::vector<Lexeme> Merged(std::vector<Lexeme> lexemes) {
@@ -81,7 +81,7 @@ std::optional<int> WeightOfLetter(char letter) {
   return weight == kWeightLetters.npos ? std::nullopt : std::optional(static_cast<int>(weight));
 }
 
-absl::StatusOr<Datum> MakeTsvector(std::vector<Lexeme> lexemes, size_t positions_max) {
+absl::StatusOr<Datum> MakeTsvector(std::vector<Lexeme> lexemes) {
   lexemes = Merged(std::move(lexemes));
   std::string body;
   size_t content = 0;  // PostgreSQL aligns each list of positions to two bytes.
@@ -91,7 +91,7 @@ absl::StatusOr<Datum> MakeTsvector(std::vector<Lexeme> lexemes, size_t positions
                       absl::StrCat("word is too long (", lexeme.text.size(), " bytes, max ",
                                    kLexemeBytesMax, " bytes)"));
     }
-    NormalizePositions(&lexeme.positions, positions_max);
+    NormalizePositions(&lexeme.positions);
     body.push_back(lexeme.positions.empty() ? kWithoutPositions : kWithPositions);
     body.append(lexeme.text).push_back('\0');
     content += lexeme.text.size();

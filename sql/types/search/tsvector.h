@@ -20,7 +20,7 @@ namespace sql::search {
 
 // These limits are PostgreSQL's, so that every value can be carried there.
 inline constexpr size_t kLexemeBytesMax = 2046;
-inline constexpr size_t kContentBytesMax = (1 << 20) - 1;  // Of a tsvector or a tsquery.
+inline constexpr size_t kContentBytesMax = (1 << 20) - 1;  // It holds for a tsquery too.
 inline constexpr int kPlaceMax = 16383;
 inline constexpr size_t kPositionsMax = 256;
 
@@ -41,8 +41,7 @@ struct Lexeme {
 
 // Sorts the lexemes and merges equal ones. As in PostgreSQL, later places become kPlaceMax, and a
 // lexeme keeps only its first positions. Fails with 54000 if the value is too large.
-absl::StatusOr<Datum> MakeTsvector(std::vector<Lexeme> lexemes,
-                                   size_t positions_max = kPositionsMax);
+absl::StatusOr<Datum> MakeTsvector(std::vector<Lexeme> lexemes);
 
 // A lexeme in a value, which must outlive it.
 struct StoredLexeme {

@@ -1,0 +1,61 @@
+#include "sql/expression/terms/inverted_index.h"
+
+#include <algorithm>
+
+#include "runtime/check.h"
+#include "sql/expression/terms/value_terms.h"
+
+namespace sql {
+namespace {
+
+struct TermSource {
+  TermKind kind;
+  Terms (*terms_of)(size_t column, const Type& type, const Datum& value);
+};
+constexpr TermSource kTermSources[] = {
+    {kElementTerms, TermsOfArray},    {kScalarTerms, TermsOfJsonbScalars},
+    {kKeyTerms, TermsOfJsonbKeys},    {kLexemeTerms, TermsOfTsvector},
+    {kTrigramTerms, TermsOfTrigrams}, {kValueTerms, TermsOfValue},
+};
+
+// Nodes of level 1 have only these. They are hashes that depend on the column.
+constexpr unsigned kHashedTerms = kElementTerms | kScalarTerms | kKeyTerms;
+
+}  // namespace
+
+InvertedIndex::InvertedIndex(const Table& table, const Index& index)
+    : table_(table), index_(index) {
+  for (size_t i = 0; i < index.columns.size(); ++i) {
+    const IndexClass* const found =
+        FindIndexClass(index.method, index.columns[i].operator_class, TypeOf(i));
+    CHECK(found != nullptr) << "a column of " << index.name << " has no operator class";
+    kinds_.push_back(found->terms);
+  }
+}
+
+Type InvertedIndex::TypeOf(size_t column) const {
+  return BaseTypeOf(table_.columns[index_.columns[column].column].type);
+}
+
+InvertedCodec InvertedIndex::codec() const {
+  const auto hashed = [](unsigned kinds) { return (kinds & ~kHashedTerms) == 0; };
+  return InvertedCodec(table_.id, index_.id, std::ranges::all_of(kinds_, hashed));
+}
+
+std::vector<storage::Key> InvertedIndex::KeysOf(const Row& row, absl::string_view row_key) const {
+  const InvertedCodec entries = codec();
+  std::vector<storage::Key> keys;
+  for (size_t i = 0; i < kinds_.size(); ++i) {
+    const Datum& value = row[index_.columns[i].column];
+    for (const TermSource& source : kTermSources) {
+      if (value.is_null() || !Has(i, source.kind)) continue;
+      for (const std::string& term : source.terms_of(i, TypeOf(i), value))
+        keys.push_back(entries.PrefixOf(i, term).append(row_key.data(), row_key.size()));
+    }
+  }
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+}  // namespace sql

@@ -1,0 +1,36 @@
+// InvertedIndex: the entries that a row has in an inverted index, by the classes of its columns.
+#ifndef SQL_EXPRESSION_TERMS_INVERTED_INDEX_H_
+#define SQL_EXPRESSION_TERMS_INVERTED_INDEX_H_
+
+#include <cstddef>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "sql/catalog/table.h"
+#include "sql/rows/index_classes.h"
+#include "sql/rows/inverted_codec.h"
+
+namespace sql {
+
+// The table and the index must outlive it.
+class InvertedIndex {
+ public:
+  InvertedIndex(const Table& table, const Index& index);
+
+  // `column` is a position in Index::columns.
+  bool Has(size_t column, TermKind kind) const { return (kinds_[column] & kind) != 0; }
+  Type TypeOf(size_t column) const;
+  InvertedCodec codec() const;
+
+  // Returns the sorted, distinct keys of the entries for `row`, which is stored at `row_key`.
+  std::vector<storage::Key> KeysOf(const Row& row, absl::string_view row_key) const;
+
+ private:
+  const Table& table_;
+  const Index& index_;
+  std::vector<unsigned> kinds_;  // For each column, a set of TermKind.
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_TERMS_INVERTED_INDEX_H_

@@ -1,0 +1,183 @@
+#include "sql/expression/terms/trigrams.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "sql/expression/letters.h"
+#include "sql/expression/patterns/regex_pattern.h"
+#include "sql/expression/terms/value_terms.h"
+#include "sql/types/search/tsquery.h"
+
+namespace sql {
+namespace {
+
+uint32_t CodeOfTrigram(char32_t first, char32_t second, char32_t third) {
+  if ((first | second | third) < 0x80) return first << 16 | second << 8 | third;
+  std::string bytes;
+  for (const char32_t character : {first, second, third}) AppendCharacter(&bytes, character);
+  const uint32_t sum = search::ChecksumOf(bytes);
+  return (sum & 0xFF) << 16 | (sum & 0xFF00) | (sum >> 16 & 0xFF);
+}
+
+// Collects the trigrams of a text of which only fragments may be known.
+class TrigramCollector {
+ public:
+  void Add(char32_t character) {
+    character = LowerCharacter(character);
+    if (!IsOfClass(character, CharacterClass::kAlnum)) return AddBoundary();
+    if (first_ != kUnknown)
+      trigrams_.push_back({CodeOfTrigram(first_, second_, character), second_ == ' '});
+    first_ = std::exchange(second_, character);
+  }
+  void AddText(absl::string_view text) {
+    for (; !text.empty(); text.remove_prefix(std::min(text.size(), CharacterBytes(text[0])))) {
+      Add(FirstCharacter(text));
+    }
+  }
+  // Adds a place that is not inside a word.
+  void AddBoundary() {
+    if (first_ != kUnknown && second_ != ' ')
+      trigrams_.push_back({.code = CodeOfTrigram(first_, second_, ' '), .ends_word = true});
+    first_ = second_ = ' ';
+  }
+  // Adds unknown text.
+  void AddGap() { first_ = second_ = kUnknown; }
+
+  std::vector<Trigram> Take() { return std::move(trigrams_); }
+
+ private:
+  static constexpr char32_t kUnknown = 0;
+
+  char32_t first_ = kUnknown;  // The last two characters.
+  char32_t second_ = kUnknown;
+  std::vector<Trigram> trigrams_;
+};
+
+Terms TermsOfCodes(const std::vector<Trigram>& trigrams) {
+  Terms terms;
+  terms.reserve(trigrams.size());
+  for (const Trigram& trigram : trigrams) {
+    terms.push_back({static_cast<char>(trigram.code >> 16), static_cast<char>(trigram.code >> 8),
+                     static_cast<char>(trigram.code)});
+  }
+  return terms;
+}
+
+absl::StatusOr<TermQuery> QueryEqualText(const TermRequest& request) {
+  return QuerySimilar(request, 1);
+}
+
+absl::StatusOr<TermQuery> QueryLike(const TermRequest& request) {
+  TrigramCollector collector;
+  collector.AddBoundary();
+  bool escaped = false;
+  for (absl::string_view rest = request.value.text(); !rest.empty();
+       rest.remove_prefix(std::min(rest.size(), CharacterBytes(rest[0])))) {
+    if (!escaped && (rest[0] == '%' || rest[0] == '_')) {
+      collector.AddGap();
+    } else if (escaped || rest[0] != '\\') {
+      collector.Add(FirstCharacter(rest));
+    }
+    escaped = !escaped && rest[0] == '\\';
+  }
+  collector.AddBoundary();
+  return TermQuery::AllOf(request.Each(TermsOfCodes(collector.Take())));
+}
+
+std::string PrefixOfLike(const std::string& pattern) {
+  std::string prefix;
+  for (size_t i = 0; i < pattern.size() && pattern[i] != '%' && pattern[i] != '_'; ++i) {
+    if (pattern[i] == '\\' && ++i == pattern.size()) break;
+    prefix += pattern[i];
+  }
+  return prefix;
+}
+
+// Whether all characters of the set have the same lower case.
+bool IsOneLetter(const regex::CharacterSet& set) {
+  if (set.negated || !set.classes.empty() || set.ranges.size() != 1) return false;
+  const auto [low, high] = set.ranges.front();
+  // Some capitals have two small forms, such as the Greek sigma and the Turkish i.
+  const bool ambiguous = low != LowerCharacter(low) && (low >= 0x80 || low == 'I' || low == 'S');
+  return low == high && !(set.any_case && ambiguous);
+}
+
+TermQuery QueryRegexNode(const TermRequest& request, const regex::Node& node);
+
+// Adds the node's literal characters to `collector`, and what its other parts need to `parts`.
+void CollectRegexNode(const TermRequest& request, const regex::Node& node,
+                      TrigramCollector* collector, std::vector<TermQuery>* parts) {
+  using Kind = regex::Node::Kind;
+  if (node.kind == Kind::kSequence || node.kind == Kind::kCapture) {
+    for (const regex::Node& child : node.children)
+      CollectRegexNode(request, child, collector, parts);
+  } else if (node.kind == Kind::kCharacter && IsOneLetter(node.characters)) {
+    collector->Add(node.characters.ranges.front().first);
+  } else if (node.kind == Kind::kConstraint && node.constraint <= regex::Constraint::kWordEdge) {
+    collector->AddBoundary();
+  } else {
+    collector->AddGap();
+    if (node.kind != Kind::kChoice && (node.kind != Kind::kRepeat || node.min == 0)) return;
+    std::vector<TermQuery> choices;
+    choices.reserve(node.children.size());
+    for (const regex::Node& child : node.children)
+      choices.push_back(QueryRegexNode(request, child));
+    parts->push_back(TermQuery::AnyOf(std::move(choices)));
+  }
+}
+
+TermQuery QueryRegexNode(const TermRequest& request, const regex::Node& node) {
+  TrigramCollector collector;
+  std::vector<TermQuery> parts;
+  CollectRegexNode(request, node, &collector, &parts);
+  parts.push_back(TermQuery::AllOf(request.Each(TermsOfCodes(collector.Take()))));
+  return TermQuery::AllOf(std::move(parts));
+}
+
+template <bool kAnyCase>
+absl::StatusOr<TermQuery> QueryRegex(const TermRequest& request) {
+  const auto pattern = regex::ParsePattern(request.value.text(), kAnyCase ? "i" : "");
+  // The operator reports a bad pattern when it tests a row.
+  return pattern.ok() ? QueryRegexNode(request, pattern->root) : TermQuery();
+}
+
+}  // namespace
+
+const IndexSupport kLikeSupport{.terms = kTrigramTerms, .left = QueryLike, .prefix = PrefixOfLike};
+const IndexSupport kAnyCaseLikeSupport{kTrigramTerms, QueryLike};
+const IndexSupport kRegexSupport{kTrigramTerms, QueryRegex<false>};
+const IndexSupport kAnyCaseRegexSupport{kTrigramTerms, QueryRegex<true>};
+const IndexSupport kTextsEqualSupport{kTrigramTerms, QueryEqualText, QueryEqualText, nullptr,
+                                      &kComparisonSupport};
+
+std::vector<Trigram> TrigramsOf(absl::string_view text) {
+  TrigramCollector collector;
+  collector.AddBoundary();
+  collector.AddText(text);
+  collector.AddBoundary();
+  return collector.Take();
+}
+
+std::vector<uint32_t> TrigramSetOf(absl::string_view text) {
+  std::vector<uint32_t> codes;
+  for (const Trigram& trigram : TrigramsOf(text)) codes.push_back(trigram.code);
+  std::ranges::sort(codes);
+  codes.erase(std::unique(codes.begin(), codes.end()), codes.end());
+  return codes;
+}
+
+Terms TermsOfTrigrams(size_t, const Type&, const Datum& value) {
+  return TermsOfCodes(TrigramsOf(value.text()));
+}
+
+TermQuery QuerySimilar(const TermRequest& request, double threshold) {
+  TermQuery query{.parts = request.Each(TermsOfCodes(TrigramsOf(request.value.text())))};
+  // Similarities are of the type real, and must round here as they do there.
+  const auto all = static_cast<float>(query.parts.size());
+  while (query.needed < query.parts.size() && static_cast<float>(query.needed) / all < threshold)
+    ++query.needed;
+  return query;
+}
+
+}  // namespace sql

@@ -1,0 +1,28 @@
+// The terms of a value that is not null, for each TermKind. `column` is a position in the index.
+// Each file that defines some of these also has the IndexSupport of the operators that need them.
+#ifndef SQL_EXPRESSION_TERMS_VALUE_TERMS_H_
+#define SQL_EXPRESSION_TERMS_VALUE_TERMS_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "sql/types/datum.h"
+
+namespace sql {
+
+using Terms = std::vector<std::string>;
+
+// container_terms.cc
+Terms TermsOfArray(size_t column, const Type& type, const Datum& value);
+Terms TermsOfJsonbKeys(size_t column, const Type& type, const Datum& value);
+Terms TermsOfJsonbScalars(size_t column, const Type& type, const Datum& value);
+// ordered_terms.cc
+Terms TermsOfValue(size_t column, const Type& type, const Datum& value);
+Terms TermsOfTsvector(size_t column, const Type& type, const Datum& value);
+// trigrams.cc
+Terms TermsOfTrigrams(size_t column, const Type& type, const Datum& value);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_TERMS_VALUE_TERMS_H_
