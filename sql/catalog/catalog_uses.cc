@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -61,17 +62,25 @@ bool CatalogUses::HoldIn(const Catalog& now, const Catalog& then, bool writes) c
     const ObjectName wanted{name.space, name.database, name.schema, name.name};
     if (now.objects().FindAll(wanted).size() > name.overloads) return false;
   }
-  std::set<ObjectId> ids(ids_.begin(), ids_.end());
+  std::set<ObjectId> implied;
   for (const ObjectId id : ids_) {
     const Table* const table = then.FindTable(id);
     if (table == nullptr) continue;
-    AddImpliedUses(then, *table, &ids);
+    AddImpliedUses(then, *table, &implied);
     if (!writes) continue;
     // A new foreign key gives its target a new revision (SC-CONFLICT), so `then` has all others.
     for (const Table* other : TablesJoinedByKeys(then, *table)) {
-      if (ids.insert(other->id).second) AddImpliedUses(then, *other, &ids);
+      if (implied.insert(other->id).second) AddImpliedUses(then, *other, &implied);
     }
   }
+  // A default or a rule may have inlined a body, and with it whatever the names in that text meant.
+  const auto may_be_inlined = [&](ObjectId id) {
+    const Routine* const routine = then.FindRoutine(id);
+    return routine != nullptr && routine->language == Routine::Language::kSql;
+  };
+  if (std::ranges::any_of(implied, may_be_inlined)) return now.version() == then.version();
+  std::set<ObjectId> ids = std::move(implied);
+  ids.insert(ids_.begin(), ids_.end());
   // An edited object gets its new revision only at the commit.
   const bool by_revision = !now.is_draft() && !then.is_draft();
   return std::ranges::all_of(ids, [&](ObjectId id) {

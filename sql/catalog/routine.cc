@@ -25,7 +25,7 @@ bool DerivedList::AddBefore(const Item* seen, std::unique_ptr<Item> item) const 
   return false;
 }
 
-std::vector<uint32_t> Routine::InputTypes() const {
+std::vector<uint32_t> RoutineBody::InputTypes() const {
   std::vector<uint32_t> types;
   for (const Parameter& parameter : parameters) {
     if (parameter.is_input()) types.push_back(parameter.type);
@@ -33,7 +33,7 @@ std::vector<uint32_t> Routine::InputTypes() const {
   return types;
 }
 
-bool Routine::is_variadic() const {
+bool RoutineBody::is_variadic() const {
   return std::ranges::count(parameters, Parameter::Mode::kVariadic, &Parameter::mode) > 0;
 }
 

@@ -58,6 +58,9 @@ class DerivedList {
   mutable std::atomic<const Item*> first_ = nullptr;
 };
 
+// ROWS of a function that returns a set, unless it is given.
+inline constexpr float kDefaultRoutineRows = 1000;
+
 // All of a routine that CREATE OR REPLACE replaces. The letters of its enums are pg_proc's.
 struct RoutineBody {
   enum class Form : char { kFunction = 'f', kProcedure = 'p', kAggregate = 'a' };
@@ -107,30 +110,32 @@ struct RoutineBody {
   bool returns_set = false;
 
   std::string source = {};  // The body as a string.
-  // The statements of BEGIN ATOMIC, or the expression of RETURN. They replace `source`.
+  // The statements of a body in the SQL standard's form. They replace `source`.
   std::optional<std::vector<Definition>> statements = {};
+  bool atomic = false;  // They stand in BEGIN ATOMIC, unlike a lone RETURN.
   Aggregate aggregate = {};
 
   Volatility volatility = Volatility::kVolatile;
   bool strict = false;
   bool security_definer = false;
   std::vector<Setting> settings = {};
-  // These only describe the routine to clients. `rows` is also the planner's estimate for a set.
+  // These only describe the routine to clients.
   bool leakproof = false;
   Parallel parallel = Parallel::kUnsafe;
   float cost = 100;
   float rows = 0;
 
-  // The user-defined types of the signature, and the tables whose row types it has. Sorted.
+  // The types, tables and extensions that bring the types of the signature. Sorted.
   std::vector<ObjectId> used_types = {};
+
+  // With the schema and the name, these identify the routine.
+  std::vector<uint32_t> InputTypes() const;
+  bool is_variadic() const;
 };
 
 struct Routine : Object, RoutineBody {
   static bool HasKind(Kind kind) { return kind == Kind::kRoutine; }
 
-  // With the schema and the name, these identify the routine.
-  std::vector<uint32_t> InputTypes() const;
-  bool is_variadic() const;
   // Returns the objects that the definition refers to by id, each once.
   std::vector<ObjectId> UsedObjects() const;
 

@@ -31,6 +31,7 @@ void EncodeRoutine(const RoutineBody& routine, RoutineRecord* out) {
   }
   out->set_result(routine.result);
   out->set_returns_set(routine.returns_set);
+  out->set_atomic(routine.atomic);
   if (routine.statements) {
     for (const Definition& each : *routine.statements) EncodeResolved(each, out->add_statements());
   } else {
@@ -65,6 +66,7 @@ RoutineBody DecodeRoutine(const RoutineRecord& in) {
                       .result = in.result(),
                       .returns_set = in.returns_set(),
                       .source = in.source(),
+                      .atomic = in.atomic(),
                       .aggregate = {.transition = DecodeSupport(in.transition()),
                                     .final = DecodeSupport(in.final_function()),
                                     .state_type = in.state_type(),

@@ -30,7 +30,8 @@ add_floor(
     plpgsql/simple_statements.cc
     plpgsql/sql_statements.cc
     plpgsql/token_reader.cc
-    routines/languages.cc
+    routines/call.cc
+    routines/sql_routine.cc
     schema/maintenance.cc
     schema/on_commit.cc
     schema/schema_change.cc

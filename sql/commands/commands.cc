@@ -11,7 +11,8 @@
 #include "sql/commands/discard.h"
 #include "sql/commands/explain.h"
 #include "sql/commands/listen_notify.h"
-#include "sql/commands/routines/languages.h"
+#include "sql/commands/routines/call.h"
+#include "sql/commands/routines/sql_routine.h"
 #include "sql/commands/schema/maintenance.h"
 #include "sql/commands/schema/on_commit.h"
 #include "sql/commands/schema/schema_change.h"
@@ -53,6 +54,9 @@ class CommandTable {
   Command operator()(const syntax::Explain&) const { return {&RunExplain, &DescribeExplain}; }
   Command operator()(const syntax::Do&) const {
     return {std::bind_front(&plpgsql::Interpreter::RunDo, interpreter_)};
+  }
+  Command operator()(const syntax::CallProcedure&) const {
+    return {std::bind_front(&RunCall, interpreter_), &DescribeCall};
   }
   Command operator()(const syntax::ChannelCommand&) const { return {&RunChannelCommand}; }
   Command operator()(const syntax::SetConstraints&) const { return {&RunSetConstraints}; }
@@ -154,10 +158,10 @@ Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* fram
 }
 
 Task<absl::StatusOr<Datum>> SessionCommands::RunBody(Frame* frame, RoutineCall* call) {
-  if (call->function->routine->language == Routine::Language::kPlpgsql) {
-    return interpreter_.RunBody(frame, call);
-  }
-  return LanguageOf(*call->function->routine).run(frame, call);
+  const Routine::Language language = call->function->routine->language;
+  if (language == Routine::Language::kPlpgsql) return interpreter_.RunBody(frame, call);
+  return language == Routine::Language::kSql ? RunSqlRoutine(frame, call)
+                                             : RunTransitions(frame, call);
 }
 
 Task<absl::Status> SessionCommands::RunOnCommitActions(Frame* frame) {

@@ -8,6 +8,10 @@ add_floor(
          
     comment.cc
     constraints.cc
+    create_aggregate.cc
+    create_routine.cc
+    alter_routine.cc
+    routine_names.cc
     create_table.cc
     dependencies.cc
     drop.cc

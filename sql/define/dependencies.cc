@@ -8,10 +8,12 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/routine.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/routine_text.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -25,6 +27,8 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
     for (const absl::string_view name : ExtensionsUsedBy(*table)) {
       if (const Object* const extension = CreatedExtension(scoped, name)) ids.insert(extension->id);
     }
+  } else if (const Routine* const routine = object.As<Routine>()) {
+    for (const ObjectId used : routine->UsedObjects()) ids.insert(used);
   }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
@@ -65,7 +69,7 @@ void AddUsingParts(const Table& user, ObjectId object,
 
 bool AnyUse(const Dependency& /*use*/) { return true; }
 
-void AddObjectDependents(const Table& object, const Table& other, std::vector<Dependent>* found) {
+void AddObjectDependents(const Object& object, const Table& other, std::vector<Dependent>* found) {
   const Part whole{Part::Kind::kObject, other.id};
   const bool owned = other.sequence && other.sequence->owner_table;
   if (other.id == object.id) return;
@@ -195,6 +199,59 @@ std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& e
   return found;
 }
 
+// Returns the routines that depend on a part. They are as before the statement.
+std::vector<Dependent> DependentRoutines(const Editor& editor, const Part& part) {
+  const Table* const table = editor.Find(part.object);
+  const auto uses_part = [&](const Definition& definition) {
+    if (part.kind == Part::Kind::kColumn)
+      return definition.Reads(part.object, table->columns[*table->FindColumn(part.name)].id);
+    const Dependency* const use = definition.UseOf(part.object);
+    return part.kind == Part::Kind::kIndex && use != nullptr && use->primary_key &&
+           table->primary().name == part.name;
+  };
+  std::vector<Dependent> found;
+  for (const Routine* const routine :
+       editor.original().objects().Listed<Routine>(ObjectSet::List::UsersOf(part.object))) {
+    bool depends = part.kind == Part::Kind::kObject;
+    ForEachDefinitionOfRoutine(*routine,
+                               [&](const Definition& each) { depends |= uses_part(each); });
+    if (depends && editor.FindObject(routine->id) != nullptr)
+      found.push_back({{Part::Kind::kObject, routine->id}});
+  }
+  return found;
+}
+
+std::vector<Dependent> RoutineDependents(const Editor& editor, const Object& routine) {
+  std::vector<Dependent> found;
+  for (const Table* user : editor.UsersOf(routine.id)) AddObjectDependents(routine, *user, &found);
+  return found;
+}
+
+std::vector<Dependent> OtherDependents(const Editor& editor, const Part& part) {
+  const Object& head = *editor.FindObject(part.object);
+  if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
+  if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
+  if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
+  if (head.kind == Object::Kind::kRoutine) return RoutineDependents(editor, head);
+  if (!Table::HasKind(head.kind)) return {};
+  const Table& object = *head.As<Table>();
+  std::vector<Dependent> found = CopiesOf(editor, object, part);
+  if (part.kind == Part::Kind::kColumn) {
+    for (Dependent& dependent : ColumnDependents(editor, object, *object.FindColumn(part.name)))
+      found.push_back(std::move(dependent));
+  }
+  if (part.kind == Part::Kind::kObject) AddKeysToAncestors(editor, object, &found);
+  if (part.kind != Part::Kind::kObject && part.kind != Part::Kind::kIndex) return found;
+  for (const Table* other : editor.UsersOf(object.id)) {
+    if (part.kind == Part::Kind::kObject) {
+      AddObjectDependents(object, *other, &found);
+    } else {
+      AddIndexDependents(object, object.FindIndex(part.name), *other, &found);
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
@@ -218,31 +275,15 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 }
 
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
-  const Object& head = *editor.FindObject(part.object);
-  if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
-  if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
-  if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
-  if (!Table::HasKind(head.kind)) return {};
-  const Table& object = *head.As<Table>();
-  std::vector<Dependent> found = CopiesOf(editor, object, part);
-  if (part.kind == Part::Kind::kColumn) {
-    for (Dependent& dependent : ColumnDependents(editor, object, *object.FindColumn(part.name)))
-      found.push_back(std::move(dependent));
-  }
-  if (part.kind == Part::Kind::kObject) AddKeysToAncestors(editor, object, &found);
-  if (part.kind != Part::Kind::kObject && part.kind != Part::Kind::kIndex) return found;
-  for (const Table* other : editor.UsersOf(object.id)) {
-    if (part.kind == Part::Kind::kObject) {
-      AddObjectDependents(object, *other, &found);
-    } else {
-      AddIndexDependents(object, object.FindIndex(part.name), *other, &found);
-    }
-  }
+  std::vector<Dependent> found = OtherDependents(editor, part);
+  std::ranges::move(DependentRoutines(editor, part), std::back_inserter(found));
   return found;
 }
 
 std::string Describe(const Editor& editor, const Part& part) {
   const Object& object = *editor.FindObject(part.object);
+  if (const Routine* const routine = object.As<Routine>())
+    return "function " + SignatureText(editor.catalog(), *routine);
   const bool visible = object.schema.empty() || object.kind == Object::Kind::kExtension ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
   std::string whole = absl::StrCat(object.is_type() ? "type" : NameOf(KindOf(object)), " ",

@@ -77,6 +77,8 @@ struct SchemaEdit {
   // The dedicated shards of a new table, and the placement of a table's shards.
   std::vector<storage::KeyRange> new_shards = {};
   std::optional<std::pair<TableId, TablePlacement>> placement = {};
+  // A routine whose body should be checked in the new catalog.
+  std::optional<ObjectId> new_body = {};
   std::vector<ErrorReport> notices = {};
   // If not empty, names something in `changes` that nodes of level 1 would get wrong.
   std::string feature_of_level_2 = {};

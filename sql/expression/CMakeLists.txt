@@ -36,6 +36,8 @@ add_floor(
           search/trigram_functions.cc search/vector_functions.cc search/word_lists.cc
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
           terms/term_query.cc terms/trigrams.cc
+          resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc
+          functions/functions_routine.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/catalog/routine.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/types/range.h"
@@ -148,6 +149,23 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
   }
   if (functions.empty()) add(TypeId::kUnknown);
   return functions;
+}
+
+bool Overloads::are_aggregates() const {
+  if (!functions.empty()) return functions[0]->is_aggregate();
+  return !routines.empty() && routines[0]->form == Routine::Form::kAggregate;
+}
+
+bool Overloads::return_sets() const {
+  if (!functions.empty()) return functions[0]->returns_set;
+  return !routines.empty() && routines[0]->returns_set;
+}
+
+bool Overloads::are_mixed() const {
+  return std::ranges::any_of(routines, [this](const Routine* routine) {
+    return are_windows() || routine->returns_set != return_sets() ||
+           (routine->form == Routine::Form::kAggregate) != are_aggregates();
+  });
 }
 
 std::string QualifiedName(const Function& function) {

@@ -223,15 +223,18 @@ struct Function {
 // Returns the name, with the schema unless that is pg_catalog.
 std::string QualifiedName(const Function& function);
 
-// The functions that a name can mean. They are all aggregates, all window functions, all
-// set-returning functions, or all none of these.
+// The functions that a name can mean. The built-in ones are all aggregates, all window functions,
+// all set-returning functions, or all none of these. If the routines differ from them or from each
+// other in that, the binder first narrows the lists by the types of the arguments.
 struct Overloads {
   std::string name;  // For error messages.
   std::vector<const Function*> functions;
+  std::vector<const Routine*> routines = {};  // Resolver::MakeCall() ignores them.
 
-  bool are_aggregates() const { return !functions.empty() && functions[0]->is_aggregate(); }
+  bool are_mixed() const;
+  bool are_aggregates() const;
   bool are_windows() const { return !functions.empty() && functions[0]->is_window(); }
-  bool return_sets() const { return !functions.empty() && functions[0]->returns_set; }
+  bool return_sets() const;
 };
 
 enum class CastContext : uint8_t { kImplicit, kAssignment, kExplicit };
@@ -258,7 +261,7 @@ class Resolver {
   explicit Resolver(ParameterTypes* parameters, const Catalog* catalog = nullptr);
 
   // Finds the functions of a name, in its schema or along the search path. The result is empty if
-  // a name of pg_catalog is unknown. Fails with 3F000 or 42883 for the names of other schemas.
+  // the name is unknown. Fails with 3F000 for an unknown schema, and with 42883 in isochron.
   absl::StatusOr<Overloads> FindFunctions(absl::Span<const std::string> name, int position) const;
   // Finds functions of pg_catalog.
   Overloads BuiltIn(absl::string_view name) const;
@@ -349,10 +352,11 @@ class Resolver {
                                               std::vector<ExpressionPtr> arguments, int position,
                                               bool distinct = false);
 
- private:
   // Updates a parameter reference with the type that another use may have determined in the
   // meantime.
   ExpressionPtr Decided(ExpressionPtr expression) const;
+
+ private:
   // The part of Cast() that does not change the collation.
   absl::StatusOr<ExpressionPtr> Convert(ExpressionPtr operand, const Type& to, CastContext context,
                                         int position);

@@ -63,6 +63,7 @@ std::vector<FunctionTable> CoreTables() {
       {"Session and server", SystemFunctions()},
       {"Catalog", CatalogFunctions()},
       {"Catalog", PartitionFunctions()},
+      {"Catalog", RoutineFunctions()},
       {"Privileges", PrivilegeFunctions()},
       {"Session and server", RowIdFunctions()},
       {"Comparisons", ComparisonFunctions()},
@@ -75,6 +76,44 @@ std::vector<FunctionTable> CoreTables() {
       {"Aggregates", JsonAggregates()},
       {"Windows", WindowFunctions()},
   };
+}
+
+// PostgreSQL has a function for each operator. Aggregates are often built from these.
+struct OperatorFunction {
+  const char* name;
+  absl::string_view symbol;
+  TypeId operands;
+};
+constexpr OperatorFunction kOperatorFunctions[] = {
+    {"int4pl", "+", TypeId::kInteger},       {"int4mul", "*", TypeId::kInteger},
+    {"int4and", "&", TypeId::kInteger},      {"int4or", "|", TypeId::kInteger},
+    {"int8pl", "+", TypeId::kBigint},        {"int8mul", "*", TypeId::kBigint},
+    {"float8pl", "+", TypeId::kDouble},      {"float8mul", "*", TypeId::kDouble},
+    {"numeric_add", "+", TypeId::kNumeric},  {"numeric_mul", "*", TypeId::kNumeric},
+    {"interval_pl", "+", TypeId::kInterval}, {"textcat", "||", TypeId::kText},
+    {"jsonb_concat", "||", TypeId::kJsonb},
+};
+
+void AddOperatorFunctions(const FunctionEntry& entry, std::vector<Function>* functions) {
+  const absl::string_view signature = entry.signature;
+  for (const auto& [name, symbol, operands] : kOperatorFunctions) {
+    if (signature.substr(0, signature.find('(')) != symbol) continue;
+    for (Function& function : FunctionsOf(entry)) {
+      if (function.arguments != std::vector<Type>(2, Type{operands})) continue;
+      function.name = name;
+      function.is_operator = false;
+      function.traits |= kSinceLevel2;
+      functions->push_back(std::move(function));
+    }
+  }
+}
+
+std::vector<Function> GeneratedFunctions() {
+  std::vector<Function> functions = ComparisonOperators();
+  for (const FunctionTable& table : CoreTables()) {
+    for (const FunctionEntry& entry : table.entries) AddOperatorFunctions(entry, &functions);
+  }
+  return functions;
 }
 
 }  // namespace
@@ -139,7 +178,7 @@ const Function* FunctionLibrary::Find(int64_t oid) const {
 
 const FunctionLibrary& CoreFunctions() {
   static const auto* const library =
-      new FunctionLibrary(nullptr, CoreTables(), ComparisonOperators());
+      new FunctionLibrary(nullptr, CoreTables(), GeneratedFunctions());
   return *library;
 }
 

@@ -1,5 +1,6 @@
 #include "sql/expression/function_text.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -12,6 +13,8 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registered.h"
+#include "sql/expression/routine_text.h"
+#include "sql/print/names.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -24,7 +27,8 @@ std::string Declared(const Function& function, const Type& type) {
 }
 
 // `list` is what follows the left parenthesis of a signature.
-absl::StatusOr<std::vector<Type>> ParseArgumentTypes(absl::string_view list) {
+absl::StatusOr<std::vector<uint32_t>> ParseArgumentTypes(const Catalog& catalog,
+                                                         absl::string_view list) {
   list = absl::StripAsciiWhitespace(list);
   if (!absl::ConsumeSuffix(&list, ")")) {
     return SqlError(sqlstate::kInvalidText, "expected a right parenthesis");
@@ -40,12 +44,10 @@ absl::StatusOr<std::vector<Type>> ParseArgumentTypes(absl::string_view list) {
       names.back().push_back(c);
     }
   }
-  std::vector<Type> types(names.size(), kUnknownType);
-  for (size_t i = 0; i < names.size(); ++i) {
-    const absl::string_view name = absl::StripAsciiWhitespace(names[i]);
-    types[i].array = name == "anyarray";
-    if (name == "\"any\"" || name == "anyelement" || name == "anyarray") continue;
-    ASSIGN_OR_RETURN(types[i], ParseTypeName(names[i]));
+  std::vector<uint32_t> types;
+  for (const std::string& name : names) {
+    ASSIGN_OR_RETURN(const int64_t oid, FindTypeOid(catalog, absl::StripAsciiWhitespace(name)));
+    types.push_back(static_cast<uint32_t>(oid));
   }
   return types;
 }
@@ -64,27 +66,36 @@ const char* VolatilityText(const Function& function) {
 
 }  // namespace
 
-absl::StatusOr<int64_t> FindFunctionOid(const FunctionLibrary& library, absl::string_view text) {
+absl::StatusOr<int64_t> FindFunctionOid(const Catalog& catalog, absl::string_view text) {
   const size_t open = text.find('(');
-  const std::string missing = absl::StrCat("function \"", text, "\" does not exist");
   ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text.substr(0, open)));
-  std::optional<std::vector<Type>> arguments;
+  std::optional<std::vector<uint32_t>> arguments;
   if (open != text.npos) {
-    ASSIGN_OR_RETURN(arguments, ParseArgumentTypes(text.substr(open + 1)));
+    ASSIGN_OR_RETURN(arguments, ParseArgumentTypes(catalog, text.substr(open + 1)));
   }
-  const std::string schema = name.size() > 1 ? name[name.size() - 2] : "pg_catalog";
-  RETURN_IF_ERROR(RequireSchema(schema));
-  std::optional<int64_t> found;
-  for (const Function* const function : library.Named(schema, name.back())) {
-    if (function->oid == 0 || (arguments && function->arguments != *arguments)) continue;
-    if (found) {
-      return SqlError(sqlstate::kAmbiguousFunction,
-                      absl::StrCat("more than one function named \"", text, "\""));
-    }
-    found = function->oid;
+  if (name.size() > 1) RETURN_IF_ERROR(RequireSchema(name[name.size() - 2], catalog));
+  ParameterTypes none;
+  const Overloads overloads =
+      Resolver(&none, &catalog).FindFunctions(name, -1).value_or(Overloads());
+  std::vector<int64_t> found;
+  for (const Function* const function : overloads.functions) {
+    const auto declares = [function](const Type& type, uint32_t oid) {
+      return DeclaredTypeOid(*function, type) == oid;
+    };
+    if (function->oid != 0 &&
+        (!arguments || std::ranges::equal(function->arguments, *arguments, declares)))
+      found.push_back(function->oid);
   }
-  if (!found) return SqlError(sqlstate::kUndefinedFunction, missing);
-  return *found;
+  for (const Routine* const routine : overloads.routines) {
+    if (name.size() == 1 && !IsOnSearchPath(catalog, *routine)) continue;
+    if (!arguments || routine->InputTypes() == *arguments) found.push_back(OidOf(*routine));
+  }
+  if (found.empty())
+    return SqlError(sqlstate::kUndefinedFunction,
+                    absl::StrCat("function \"", text, "\" does not exist"));
+  if (found.size() == 1 || arguments) return found[0];
+  return SqlError(sqlstate::kAmbiguousFunction,
+                  absl::StrCat("more than one function named \"", text, "\""));
 }
 
 int64_t DeclaredTypeOid(const Function& function, const Type& type) {

@@ -1,4 +1,4 @@
-// Functions as the catalog shows them: their signatures and definitions as text, and back.
+// Built-in functions as the catalog shows them, and the lookup of any function by its signature.
 #ifndef SQL_EXPRESSION_FUNCTION_TEXT_H_
 #define SQL_EXPRESSION_FUNCTION_TEXT_H_
 
@@ -13,7 +13,7 @@
 namespace sql {
 
 // Looks up "length" or "length(text)". Fails with 42883 if unknown, and with 42725 if ambiguous.
-absl::StatusOr<int64_t> FindFunctionOid(const FunctionLibrary& library, absl::string_view text);
+absl::StatusOr<int64_t> FindFunctionOid(const Catalog& catalog, absl::string_view text);
 
 // Returns the OID of one of the function's types, which may be "any", anyelement or anyarray.
 int64_t DeclaredTypeOid(const Function& function, const Type& type);

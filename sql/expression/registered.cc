@@ -20,6 +20,8 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/routine_text.h"
+#include "sql/print/names.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -92,19 +94,7 @@ absl::StatusOr<int64_t> FindRelation(const SessionFacts& session, absl::string_v
   return found.index == nullptr ? OidOf(*found.table) : OidOf(*found.table, *found.index);
 }
 
-absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text) {
-  const absl::StatusOr<Type> type = ParseTypeName(text, &catalog);
-  if (type.ok()) return OidOf(*type);
-  const auto name = SplitIdentifiers(text).value_or(std::vector<std::string>());
-  if (name.size() == 1 || (name.size() == 2 && name.front() == "pg_catalog")) {
-    for (const SignatureType& known : kSignatureTypes) {
-      if (known.name == QuoteIdentifier(name.back())) return known.oid;
-    }
-  }
-  return type.status();
-}
-
-absl::StatusOr<int64_t> FindProcedure(const FunctionLibrary& library, absl::string_view text) {
+absl::StatusOr<int64_t> FindProcedure(const Catalog& catalog, absl::string_view text) {
   if (!absl::StrContains(text, '(')) {
     return SqlError(sqlstate::kInvalidText, "expected a left parenthesis");
   }
@@ -114,28 +104,28 @@ absl::StatusOr<int64_t> FindProcedure(const FunctionLibrary& library, absl::stri
   for (const KnownFunction& function : kKnownFunctions) {
     if (SignatureOf(function) == signature) return function.oid;
   }
-  return FindFunctionOid(library, text);
+  return FindFunctionOid(catalog, text);
 }
 
 // regprocedure shows the argument types. regproc shows the schema if the name is overloaded.
-std::string RegisteredName(const FunctionLibrary& library, TypeId type, const Function& function) {
+std::string RegisteredName(const Catalog& catalog, TypeId type, const Function& function) {
   std::string name = QuoteIdentifier(function.name);
   if (function.schema != "pg_catalog") name = absl::StrCat(function.schema, ".", name);
   if (type == TypeId::kRegproc) {
-    return FindFunctionOid(library, name).ok() ? name : absl::StrCat("pg_catalog.", name);
+    return FindFunctionOid(catalog, name).ok() ? name : absl::StrCat("pg_catalog.", name);
   }
   return absl::StrCat(
       name, "(", absl::StrReplaceAll(ArgumentsText(function), {{", ", ","}, {"VARIADIC ", ""}}),
       ")");
 }
 
-absl::StatusOr<int64_t> FindFunction(const FunctionLibrary& library, absl::string_view text) {
+absl::StatusOr<int64_t> FindFunction(const Catalog& catalog, absl::string_view text) {
   absl::string_view name = text;
   absl::ConsumePrefix(&name, "pg_catalog.");
   for (const KnownFunction& function : kKnownFunctions) {
     if (function.name == name) return function.oid;
   }
-  return FindFunctionOid(library, text);
+  return FindFunctionOid(catalog, text);
 }
 
 absl::StatusOr<int64_t> FindSchema(const Catalog& catalog, absl::string_view text) {
@@ -191,14 +181,26 @@ absl::StatusOr<int64_t> ReadSearchName(TypeId type, absl::string_view text,
   return OidOf(*found);
 }
 
+absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text) {
+  const absl::StatusOr<Type> type = ParseTypeName(text, &catalog);
+  if (type.ok()) return OidOf(*type);
+  const auto name = SplitIdentifiers(text).value_or(std::vector<std::string>());
+  if (name.size() == 1 || (name.size() == 2 && name.front() == "pg_catalog")) {
+    for (const SignatureType& known : kSignatureTypes) {
+      if (known.name == QuoteIdentifier(name.back())) return known.oid;
+    }
+  }
+  return type.status();
+}
+
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in) {
   uint32_t number = 0;
   if (text == "-") return 0;
   if (absl::SimpleAtoi(text, &number)) return number;
   if (IsSearchName(type)) return ReadSearchName(type, text, in.catalog());
   if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
-  if (type == TypeId::kRegproc) return FindFunction(LibraryOf(in), text);
-  if (type == TypeId::kRegprocedure) return FindProcedure(LibraryOf(in), text);
+  if (type == TypeId::kRegproc) return FindFunction(NamingCatalog(in), text);
+  if (type == TypeId::kRegprocedure) return FindProcedure(NamingCatalog(in), text);
   if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
   if (type == TypeId::kRegrole) return FindRoleOid(*in.session, text);
   return FindRelation(*in.session, text);
@@ -225,9 +227,15 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
     if (found != std::end(kKnownFunctions)) {
       return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
     }
+    if (const Routine* const routine = catalog.FindRoutine(ObjectId(static_cast<uint64_t>(oid)))) {
+      if (type == TypeId::kRegprocedure) return SignatureText(catalog, *routine);
+      const std::string name = QuoteIdentifier(routine->name);
+      return FindFunctionOid(catalog, name).value_or(0) == oid
+                 ? name
+                 : QuoteQualified(routine->schema, routine->name);
+    }
     const Function* const numbered = LibraryOf(&catalog).Find(oid);
-    return numbered == nullptr ? absl::StrCat(oid)
-                               : RegisteredName(LibraryOf(&catalog), type, *numbered);
+    return numbered == nullptr ? absl::StrCat(oid) : RegisteredName(catalog, type, *numbered);
   }
   return type == TypeId::kRegrole ? absl::StrCat(oid) : RelationName(catalog, oid);
 }

@@ -19,15 +19,29 @@ struct SignatureType {
   absl::string_view name;  // As regtype shows it.
   int length = 4;
 };
-inline constexpr SignatureType kSignatureTypes[] = {
-    {269, "table_am_handler"},       {325, "index_am_handler"}, {2276, "\"any\""},
-    {2277, "anyarray", -1},          {2279, "trigger"},         {2280, "language_handler"},
-    {2281, "internal", 8},           {2283, "anyelement"},      {2776, "anynonarray"},
-    {3115, "fdw_handler"},           {3310, "tsm_handler"},     {3500, "anyenum"},
-    {3831, "anyrange", -1},          {3838, "event_trigger"},   {5077, "anycompatible"},
-    {5078, "anycompatiblearray", -1}};
+inline constexpr SignatureType kSignatureTypes[] = {{269, "table_am_handler"},
+                                                    {325, "index_am_handler"},
+                                                    {2276, "\"any\""},
+                                                    {2277, "anyarray", -1},
+                                                    {2279, "trigger"},
+                                                    {2280, "language_handler"},
+                                                    {2281, "internal", 8},
+                                                    {2283, "anyelement"},
+                                                    {2776, "anynonarray"},
+                                                    {3115, "fdw_handler"},
+                                                    {3310, "tsm_handler"},
+                                                    {3500, "anyenum"},
+                                                    {3831, "anyrange", -1},
+                                                    {3838, "event_trigger"},
+                                                    {5077, "anycompatible"},
+                                                    {5078, "anycompatiblearray", -1},
+                                                    {5079, "anycompatiblenonarray"},
+                                                    {5080, "anycompatiblerange", -1}};
 // Returns null if the OID is not one of them.
 const SignatureType* FindSignatureType(int64_t oid);
+
+// Parses the name of a type or a pseudo-type.
+absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text);
 
 // Parses a name, a number, or "-" for 0. An unknown name fails with 42P01, 42704 or 42883.
 absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, const Evaluation& in);

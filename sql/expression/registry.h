@@ -74,6 +74,7 @@ FunctionEntries ArrayFunctions();
 FunctionEntries SystemFunctions();
 FunctionEntries CatalogFunctions();
 FunctionEntries PartitionFunctions();
+FunctionEntries RoutineFunctions();
 FunctionEntries PrivilegeFunctions();
 FunctionEntries UnicodeFunctions();
 FunctionEntries RowIdFunctions();

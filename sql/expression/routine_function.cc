@@ -15,8 +15,10 @@
 namespace sql {
 namespace {
 
-struct KeptFunction final : DerivedList::Item {
-  Function function;
+struct KeptFunction final : DerivedList::Item, Function {
+  explicit KeptFunction(Function function) : Function(std::move(function)) {}
+
+  const uint64_t serial = NewExpressionId();
 };
 
 // Whether the output parameters are the fields of the result, and not the result itself.
@@ -56,13 +58,16 @@ const Function* FunctionOfRoutine(const Routine& routine, std::vector<Type> argu
   while (true) {
     const DerivedList::Item* const first = routine.functions.first();
     for (const DerivedList::Item* item = first; item != nullptr; item = item->next) {
-      const Function& known = static_cast<const KeptFunction*>(item)->function;
+      const Function& known = *static_cast<const KeptFunction*>(item);
       if (known.arguments == arguments && known.result == result) return &known;
     }
-    auto kept = std::make_unique<KeptFunction>();
-    kept->function = MakeFunctionOfRoutine(routine, arguments, result);
-    routine.functions.AddBefore(first, std::move(kept));
+    routine.functions.AddBefore(
+        first, std::make_unique<KeptFunction>(MakeFunctionOfRoutine(routine, arguments, result)));
   }
+}
+
+uint64_t SerialOf(const Function& function) {
+  return static_cast<const KeptFunction&>(function).serial;
 }
 
 absl::StatusOr<const Function*> DeclaredFunction(const Catalog& catalog, const Routine& routine) {

@@ -29,6 +29,8 @@ const Function* FunctionOfRoutine(const Routine& routine, std::vector<Type> argu
 // Returns the record with the declared types, as for a trigger. Polymorphic types are kUnknown.
 absl::StatusOr<const Function*> DeclaredFunction(const Catalog& catalog, const Routine& routine);
 
+// Returns a number that no other record has ever had in this process, as a key for caches.
+uint64_t SerialOf(const Function& function);
 // Returns the type of each of function.routine->parameters, inputs and outputs alike.
 std::vector<Type> ParameterTypesOf(const Function& function);
 

@@ -7,6 +7,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/routine.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/routine_call.h"
@@ -32,6 +33,7 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       statement_(statement),
       transaction_(transaction),
       notices_(parent->notices_),
+      in_stable_routine_(parent->in_stable_routine_),
       trigger_(parent->trigger()),
       trigger_depth_(parent->trigger_depth_),
       suppresses_triggers_(parent->suppresses_triggers_) {}
@@ -106,6 +108,18 @@ void Frame::HideWritesFromCallers() {
       frame->read_point_ = transaction_->TakeReadPoint();
     }
   }
+}
+
+void Frame::EnterRoutine(const Routine& routine) {
+  in_stable_routine_ = routine.volatility != Routine::Volatility::kVolatile;
+  if (routine.security_definer) ActAsOwnerOf(routine);
+}
+
+const Frame* Frame::CallingQuery() const {
+  for (const Frame* frame = this; frame->in_stable_routine_; frame = frame->parent_) {
+    if (frame->parent_->plan_ != nullptr) return frame->parent_;
+  }
+  return nullptr;
 }
 
 void Frame::Warn(absl::string_view sqlstate, absl::string_view message) const {

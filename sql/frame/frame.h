@@ -33,8 +33,8 @@ struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
 
 class Frame final : public SessionFacts {
  public:
-  // How many statements may run inside each other.
-  static constexpr int kDepthMax = 200;
+  // How many statements and routines may run inside each other.
+  static constexpr int kDepthMax = 1000;
 
   // Makes the base frame of a session.
   explicit Frame(SessionState* session);
@@ -100,6 +100,12 @@ class Frame final : public SessionFacts {
   void ActAsOwnerOf(const Object& object);
   bool acts_as_owner() const { return acting_user_ != nullptr; }
 
+  // Makes this the frame of a routine's body.
+  void EnterRoutine(const Routine& routine);
+  // Whether the innermost routine is stable or immutable. It must not write then, and its queries
+  // see the rows that the query that called it sees.
+  bool in_stable_routine() const { return in_stable_routine_; }
+
   std::vector<ErrorReport>& notices() const { return *notices_; }
   // Sends the notices of this frame and its inner frames to `notices` and not to the client.
   void DivertNotices(std::vector<ErrorReport>* notices) { notices_ = notices; }
@@ -142,6 +148,8 @@ class Frame final : public SessionFacts {
 
   // Gives each query that this frame runs inside a read point, unless it has one.
   void HideWritesFromCallers();
+  // Returns the frame of the query whose view of the rows this one shares, or null.
+  const Frame* CallingQuery() const;
 
   SessionState& session_;
   Frame& base_;
@@ -155,7 +163,9 @@ class Frame final : public SessionFacts {
   // Which of the transaction's writes the plan reads. A point keeps old versions of rows, so there
   // is none until something may be written that the plan must not see.
   txn::ReadPoint read_point_;
+  runtime::Timestamp snapshot_ = runtime::Timestamp::Min();  // The plan reads at it (TX-LEVELS).
   std::vector<ErrorReport>* notices_;
+  bool in_stable_routine_ = false;
   // In the frame of a QueryRun, the call whose transition tables the query can name.
   const TriggerCall* trigger_ = nullptr;
   int trigger_depth_ = 0;

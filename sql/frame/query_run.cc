@@ -11,6 +11,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/routine_call.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
@@ -87,10 +88,14 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   transaction.SetLockTimeout(session.settings.effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
   run->frame_.UseCatalog(std::move(catalog));
-  run->snapshot_ = transaction.query_snapshot();
+  const Frame* const calling = run->frame_.CallingQuery();
+  run->frame_.snapshot_ = calling != nullptr ? calling->snapshot_ : transaction.query_snapshot();
+  if (calling != nullptr) run->frame_.read_point_ = calling->read_point_;
   CO_RETURN_IF_ERROR(run->MakePlan(options));
 
   const PlannedStatement& plan = run->plan();
+  if (plan.writes && caller->in_stable_routine())
+    co_return WriteInStableRoutine(CommandThatWrites(plan.kind));
   if (plan.writes && transaction.read_only() &&
       (transaction.is_snapshot() || !WritesOnlyTemporaryTables(plan))) {
     co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
@@ -166,7 +171,7 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (const auto& compute_time = frame_.session().database.options().compute_time) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
   }
-  const runtime::Timestamp outer = transaction_.UseSnapshot(snapshot_);
+  const runtime::Timestamp outer = transaction_.UseSnapshot(frame_.snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   scope.MarkSelfContained();
   absl::StatusOr<Batch> batch = co_await runtime::Under(&scope, cursor_->Next());

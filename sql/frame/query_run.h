@@ -70,7 +70,6 @@ class QueryRun {
   Frame frame_;
   SqlTransaction& transaction_;
   PlannedPtr plan_;
-  runtime::Timestamp snapshot_ = runtime::Timestamp::Min();
   LoopRows rows_{&transaction_, &frame_.read_point_};
   LoopRows newest_rows_{&transaction_, /*read_point=*/nullptr};
   std::weak_ptr<const TransitionTables> transition_tables_;

@@ -1,24 +1,73 @@
 #include "sql/frame/routine_call.h"
 
 #include <utility>
+#include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/routine.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
+#include "sql/syntax/feature_names.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
 
 namespace sql {
+namespace {
+
+// A cached plan may have an older version of the routine, with other privileges.
+absl::Status CheckExecute(const Catalog& catalog, const Routine& routine) {
+  const Object* const present = catalog.Find(routine.id);
+  return Rights(catalog).Require(present != nullptr ? *present : routine, privilege::kExecute);
+}
+
+}  // namespace
 
 runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call) {
   const Routine& routine = *call.function->routine;
   Frame frame(caller, /*statement=*/nullptr);
-  if (frame.depth() > Frame::kDepthMax) {
-    co_return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
-  }
+  if (frame.depth() > Frame::kDepthMax) co_return StackDepthExceeded();
   CO_RETURN_IF_ERROR(CheckStackDepth());
+  // The right to run a trigger's function was checked when the trigger was created.
+  if (frame.stored_catalog()->enforces_rights() && frame.trigger() == nullptr)
+    CO_RETURN_IF_ERROR(CheckExecute(frame.catalog(), routine));
   if (frame.transaction() != nullptr) frame.transaction()->Use(routine.id);
+  frame.EnterRoutine(routine);
+  RoutineSettings settings(&frame.session(), &routine);
+  CO_RETURN_IF_ERROR(settings.Apply());
   co_return co_await frame.session().commands->RunBody(&frame, &call);
+}
+
+absl::Status RoutineSettings::Apply() {
+  if (routine_.settings.empty()) return absl::OkStatus();
+  before_ = session_.settings.Save();
+  for (const auto& [name, value] : routine_.settings) {
+    RETURN_IF_ERROR(session_.settings.Set(name, {{value}}, /*local=*/true));
+    applied_.push_back(name);
+  }
+  session_.ApplySettings();
+  return absl::OkStatus();
+}
+
+RoutineSettings::~RoutineSettings() {
+  if (applied_.empty()) return;
+  session_.settings.Restore(applied_, before_);
+  session_.ApplySettings();
+}
+
+absl::Status CheckInStableRoutine(const BoundStatement& statement) {
+  const syntax::Statement::Node& node = statement.statement->node;
+  // The plan of a query tells whether it writes.
+  if (statement.IsQuery() || std::holds_alternative<syntax::DeclareCursor>(node) ||
+      std::holds_alternative<syntax::Fetch>(node) ||
+      std::holds_alternative<syntax::CloseCursor>(node)) {
+    return absl::OkStatus();
+  }
+  return WriteInStableRoutine(syntax::FeatureOf(statement.statement->text));
+}
+
+absl::Status WriteInStableRoutine(absl::string_view command) {
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat(command, " is not allowed in a non-volatile function"));
 }
 
 }  // namespace sql

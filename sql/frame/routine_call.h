@@ -2,21 +2,26 @@
 #ifndef SQL_FRAME_ROUTINE_CALL_H_
 #define SQL_FRAME_ROUTINE_CALL_H_
 
+#include <string>
+#include <vector>
+
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
+#include "sql/catalog/routine.h"
 #include "sql/expression/function.h"
+#include "sql/frame/session_state.h"
 #include "sql/types/datum.h"
 
 namespace sql {
 
 class Frame;
-struct TriggerData;
+struct BoundStatement;
 
 struct RoutineCall {
   // The routine, and the types of this call (sql/expression/routine_function.h).
   const Function* function = nullptr;
-  Row arguments = {};                    // One for each input parameter.
-  const TriggerData* trigger = nullptr;  // Set if a trigger has fired.
+  Row arguments = {};  // One for each input parameter.
 };
 
 // Runs the routine in a frame of its own, with its SET clauses and, for SECURITY DEFINER, as its
@@ -26,6 +31,29 @@ struct RoutineCall {
 //              a `void` function is ignored.
 // Errors:      54001 if calls nest too deeply, and those of the body.
 runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call);
+
+// Applies the SET clauses of a routine, until it is destroyed.
+class RoutineSettings {
+ public:
+  // Both arguments must outlive this object.
+  RoutineSettings(SessionState* session, const Routine* routine)
+      : session_(*session), routine_(*routine) {}
+  ~RoutineSettings();
+  RoutineSettings(const RoutineSettings&) = delete;
+  RoutineSettings& operator=(const RoutineSettings&) = delete;
+
+  absl::Status Apply();
+
+ private:
+  SessionState& session_;
+  const Routine& routine_;
+  Settings::Mark before_;
+  std::vector<std::string> applied_;
+};
+
+// These give the error 0A000 for a command in a routine that is not volatile.
+absl::Status CheckInStableRoutine(const BoundStatement& statement);
+absl::Status WriteInStableRoutine(absl::string_view command);
 
 }  // namespace sql
 

@@ -10,6 +10,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
+#include "sql/frame/routine_call.h"
 #include "sql/frame/transact.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
@@ -70,6 +71,7 @@ Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement, 
     co_return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
   }
   if (frame.depth() > 1) CO_RETURN_IF_ERROR(CheckStackDepth());
+  if (frame.in_stable_routine()) CO_RETURN_IF_ERROR(CheckInStableRoutine(*statement));
   if (!statement->IsQuery()) co_return co_await frame.session().commands->Run(&frame, sink);
   BlockStep step{.work = &SendRowsOfQuery, .statement = statement};
   co_return co_await Transact(&frame, std::move(step), /*writes=*/!statement->IsPlainSelect(),

@@ -185,6 +185,11 @@ Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn:
       CO_ASSIGN_OR_RETURN(const Datum satisfied, check.TakeValue());
       if (!satisfied.is_null() && !satisfied.boolean()) co_return SqlError(condition.violation);
     }
+    for (Output& output : outputs_) {
+      if (!output.rows.waits()) continue;
+      CO_RETURN_IF_ERROR(co_await output.rows.Learn(
+          IndexRows::kToWrite, std::vector<const Row*>(1, &*row), context_.session.get()));
+    }
     CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(stored.key, &*row, &entries); }));
   }
   co_return entries;
@@ -201,7 +206,9 @@ Task<absl::StatusOr<Row>> TableJob::Rewrite(const Row* old) const {
     CO_ASSIGN_OR_RETURN(row[computed.column], value.TakeValue());
   }
   for (const Computed& computed : generated_) {
-    CO_ASSIGN_OR_RETURN(row[computed.column], Evaluate(*computed.value, On(&row)));
+    Evaluator value(*computed.value, On(&row));
+    if (!value.Run()) co_await value.Finish();
+    CO_ASSIGN_OR_RETURN(row[computed.column], value.TakeValue());
   }
   co_return row;
 }

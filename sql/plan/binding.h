@@ -133,6 +133,12 @@ class Binding {
   // The views that are being expanded, outermost first.
   std::vector<TableId>& open_views() { return open_views_; }
 
+  // The routines whose bodies are being inlined, outermost first, and all that were inlined.
+  std::vector<ObjectId>& open_routines() { return open_routines_; }
+  std::set<ObjectId>& inlined_routines() { return inlined_routines_; }
+  // The records that were made for this statement alone. Its plan must hold them.
+  std::vector<std::shared_ptr<const Function>>& own_functions() { return own_functions_; }
+
   // Where the binder reports its decisions while a definition is resolved. It is null otherwise,
   // and within the views that the definition uses.
   Resolution* resolution() const { return open_views_.empty() ? resolution_ : nullptr; }
@@ -158,6 +164,9 @@ class Binding {
   std::set<TableId> relations_;
   std::deque<syntax::Tree> views_;
   std::vector<TableId> open_views_;
+  std::vector<ObjectId> open_routines_;
+  std::set<ObjectId> inlined_routines_;
+  std::vector<std::shared_ptr<const Function>> own_functions_;
   Resolution* resolution_ = nullptr;
   bool reads_old_text_ = false;
   size_t working_tables_ = 0;

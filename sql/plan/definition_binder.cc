@@ -103,13 +103,17 @@ absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source,
                                            const std::string& text) {
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenQuery(*source.catalog, {.text = text}));
-  if (std::ranges::any_of(tree.query->with, [](const auto& with) { return !with.select; }))
+  return ResolveQuery(source, &tree);
+}
+
+absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, syntax::Tree* tree) {
+  if (std::ranges::any_of(tree->query->with, [](const auto& with) { return !with.select; }))
     return NotSupported("a data-modifying statement in a view or in CREATE TABLE AS");
-  Resolution resolution(&tree);
+  Resolution resolution(tree);
   Binding binding(*source.catalog, source.parameters);
   if (source.session == nullptr) binding.ReadsOldText();
   binding.set_resolution(&resolution);
-  ASSIGN_OR_RETURN(const Query query, BindWholeQuery(&binding, *tree.query));
+  ASSIGN_OR_RETURN(const Query query, BindWholeQuery(&binding, *tree->query));
   binding.set_resolution(nullptr);
   std::vector<OutputColumn> columns = PhysicalPlanner(&binding).OutputOf(query.columns);
   ASSIGN_OR_RETURN(Definition definition, resolution.Apply(source, nullptr, &binding));

@@ -27,7 +27,7 @@ struct DefinitionSource {
   const SessionFacts* session = nullptr;
   // Finds the relation of a regclass literal, which `catalog` may not have yet.
   std::function<absl::StatusOr<CatalogObject>(const syntax::Name&)> find_relation;
-  std::vector<Type> parameters = {};  // Only the query of CREATE TABLE AS has any.
+  std::vector<Type> parameters = {};  // Only CREATE TABLE AS and a routine's body have any.
 };
 
 struct ResolvedQuery {
@@ -35,6 +35,8 @@ struct ResolvedQuery {
   std::vector<OutputColumn> columns;
 };
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text);
+// The same for a parsed query, which it resolves in place.
+absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, syntax::Tree* tree);
 // Binds a stored query. Returns why a view with it takes no writes, or an empty string.
 absl::StatusOr<std::string> CheckQuery(const Catalog& catalog, const Definition& query);
 

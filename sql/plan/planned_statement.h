@@ -41,7 +41,10 @@ struct PlannedStatement {
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
   std::vector<TableId> targets;  // The tables that its INSERT, UPDATE and DELETE change.
-  unsigned traits = 0;           // The union of the FunctionTraits of its calls and system views.
+  // The routines that it may have inlined. Those that it calls are noted when they run.
+  std::vector<ObjectId> routines;
+  std::vector<std::shared_ptr<const Function>> own_functions;  // See Binding.
+  unsigned traits = 0;  // The union of the FunctionTraits of its calls and system views.
 
   // Whether it writes or locks rows, or calls a function that may.
   bool may_write() const { return writes || (traits & kWritesRows) != 0; }

@@ -39,6 +39,16 @@ absl::Status CheckParameters(const std::vector<Type>& types, size_t count) {
   return absl::OkStatus();
 }
 
+std::vector<ObjectId> RoutinesInPlan(Binding* binding) {
+  std::set<ObjectId>& ids = binding->inlined_routines();
+  for (const TableId target : binding->targets()) {
+    for (const ObjectId used : binding->catalog().FindTable(target)->UsedObjects()) {
+      if (binding->catalog().FindRoutine(used) != nullptr) ids.insert(used);
+    }
+  }
+  return {ids.begin(), ids.end()};
+}
+
 absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, Binding* binding,
                                         const PhysicalPlanner& planner,
                                         std::shared_ptr<const Catalog> catalog) {
@@ -66,6 +76,10 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();
   planned.traits = binding->resolver().traits();
+  // A function that reads must not see what the statement has written so far.
+  planned.needs_read_point |= planned.changes_rows && (planned.traits & kReadsRows) != 0;
+  planned.routines = RoutinesInPlan(binding);
+  planned.own_functions = std::move(binding->own_functions());
   planned.single_read = ReadsOneKey(*planned.plan) && (planned.traits & kReadsRows) == 0 &&
                         binding->inline_subqueries().empty();
   planned.relations.assign(binding->relations().begin(), binding->relations().end());

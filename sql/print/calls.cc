@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/routine.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
 
@@ -83,6 +84,10 @@ size_t FirstUntypedArgument(const std::string& function) {
 }
 
 std::string FunctionName(const PrintOptions& options, const syntax::FunctionCall& call) {
+  if (const Routine* const routine = options.catalog->FindRoutine(ObjectId(call.routine))) {
+    return options.portable ? QuoteQualified(routine->schema, routine->name)
+                            : ShownName(*options.catalog, *routine);
+  }
   const syntax::Name& written = call.name;
   const std::string& name = written.back();
   const std::string schema = written.size() > 1 ? written[written.size() - 2] : "";
@@ -99,7 +104,7 @@ std::string FunctionName(const PrintOptions& options, const syntax::FunctionCall
 
 std::string PrintArguments(Printer* printer, const syntax::FunctionCall& call, const Type& result) {
   const std::string& name = call.name.back();
-  const size_t untyped = FirstUntypedArgument(name);
+  const size_t untyped = call.routine != 0 ? SIZE_MAX : FirstUntypedArgument(name);
   const size_t positional = call.arguments.size() - call.argument_names.size();
   std::vector<std::string> texts;
   for (size_t i = 0; i < call.arguments.size(); ++i) {
@@ -112,6 +117,7 @@ std::string PrintArguments(Printer* printer, const syntax::FunctionCall& call, c
     const bool bare =
         i >= untyped && argument.shape == Shape::kConstant && argument.type == kTextType;
     texts.push_back(
+        (call.variadic && i + 1 == call.arguments.size() ? "VARIADIC " : "") +
         (i < positional ? "" : QuoteIdentifier(call.argument_names[i - positional]) + " => ") +
         (bare ? Unlabelled(argument) : argument.text));
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/catalog/routine.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
 #include "sql/types/type_definition.h"
@@ -72,6 +73,8 @@ class NodePrinter {
     return {absl::StrCat("ROW(", List(Fields(node)), ")")};
   }
 
+  Piece operator()(const syntax::DefaultValue&) const { return {"DEFAULT"}; }
+  Piece operator()(const syntax::Parameter& node) const;
   Piece operator()(const syntax::Operator& node) const;
   Piece operator()(const syntax::ArrayComparison& node) const;
   Piece operator()(const syntax::DistinctFrom& node) const;
@@ -88,8 +91,6 @@ class NodePrinter {
   Piece operator()(const syntax::Literal&) const { return {}; }
   Piece operator()(const syntax::ColumnName&) const { return {}; }
   Piece operator()(const syntax::Star&) const { return {}; }
-  Piece operator()(const syntax::Parameter&) const { return {}; }
-  Piece operator()(const syntax::DefaultValue&) const { return {}; }
 
  private:
   Piece Of(const syntax::Expression& expression) const { return Print(printer_, expression); }
@@ -113,6 +114,23 @@ class NodePrinter {
   const Joiner& join_;
   const Type& type_;
 };
+
+// Where columns are in sight, the routine's name keeps a parameter apart from them.
+Piece NodePrinter::operator()(const syntax::Parameter& node) const {
+  const Routine* const routine = printer_->options.routine;
+  std::string text = absl::StrCat("$", node.number);
+  if (routine == nullptr) return {text, Shape::kColumn};
+  bool sees_columns = false;
+  for (const Level* level = printer_->level; level != nullptr; level = level->outer)
+    sees_columns |=
+        level->ranges != nullptr && (level->query == nullptr || !level->query->from.empty());
+  for (int number = 0; const Routine::Parameter& parameter : routine->parameters) {
+    if (!parameter.is_input() || ++number != node.number || parameter.name.empty()) continue;
+    text = sees_columns ? QuoteQualified(routine->name, parameter.name)
+                        : QuoteIdentifier(parameter.name);
+  }
+  return {text, Shape::kColumn};
+}
 
 std::vector<Piece> NodePrinter::All(const syntax::Expressions& expressions) const {
   std::vector<Piece> pieces;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/routine.h"
 #include "sql/syntax/keywords.h"
 #include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
@@ -70,6 +71,22 @@ std::string ShownName(const Catalog& catalog, const Type& type) {
   return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
                                                     : QuoteQualified(defined.schema, defined.name),
                       OidOf(type) == defined.oid ? "" : "[]");
+}
+
+bool IsOnSearchPath(const Catalog& catalog, const Routine& routine) {
+  if (routine.temporary()) return false;
+  for (const std::string& schema : catalog.search_path()) {
+    if (schema == routine.schema) return true;
+    for (const Routine* const other : catalog.FindRoutines(schema, routine.name)) {
+      if (other->InputTypes() == routine.InputTypes()) return false;
+    }
+  }
+  return false;
+}
+
+std::string ShownName(const Catalog& catalog, const Routine& routine) {
+  return IsOnSearchPath(catalog, routine) ? QuoteIdentifier(routine.name)
+                                          : QuoteQualified(routine.schema, routine.name);
 }
 
 std::string CastName(const Catalog& catalog, const Type& type) {

@@ -11,6 +11,7 @@
 namespace sql {
 
 class Catalog;
+struct Routine;
 
 // Adds double quotes only if the name needs them.
 std::string QuoteIdentifier(absl::string_view name);
@@ -24,6 +25,10 @@ std::string CastName(const Catalog& catalog, const Type& type);
 std::string CollationName(const Catalog& catalog, uint32_t id, const std::string& built_in);
 // Returns "schema." for what an extension brings, or nothing if the search path finds it.
 std::string SchemaPrefix(const Catalog& catalog, absl::string_view extension);
+
+// A routine is not on the path if an earlier schema has one with the same name and arguments.
+bool IsOnSearchPath(const Catalog& catalog, const Routine& routine);
+std::string ShownName(const Catalog& catalog, const Routine& routine);
 
 }  // namespace sql
 

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "sql/catalog/routine.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
 
@@ -35,7 +36,10 @@ void ExposeOwnColumns(const Table& owner, uint32_t range, const std::string& nam
 
 std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
   print::Level outermost;
-  print::Printer printer{.options = options, .level = &outermost};
+  print::Printer printer{.options = options,
+                         .indent = options.routine != nullptr && options.routine->atomic ? 1 : 0,
+                         .level = &outermost};
+  if (tree.change != nullptr) return WithLineBreaks(print::PrintChange(&printer, *tree.change));
   if (tree.query != nullptr)
     return WithLineBreaks(print::PrintQuery(&printer, *tree.query, {.view = options.owner}));
   if (options.old_and_new) {

@@ -32,6 +32,8 @@ struct PrintOptions {
   // Returns the extension of the function or operator for these argument types, or an empty name.
   absl::string_view (*extension_of)(const Catalog& catalog, absl::string_view name,
                                     absl::Span<const Type> arguments) = nullptr;
+  // The routine whose body the tree belongs to. It names the parameters.
+  const Routine* routine = nullptr;
 };
 
 std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options);

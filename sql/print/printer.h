@@ -65,6 +65,7 @@ struct OutputNames {
   bool matter = true;           // If false, an output that has no name is not given one.
 };
 std::string PrintQuery(Printer* printer, const syntax::Select& query, OutputNames names);
+std::string PrintChange(Printer* printer, const syntax::ResolvedChange& change);
 
 }  // namespace sql::print
 

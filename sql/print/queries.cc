@@ -56,6 +56,8 @@ class QueryPrinter {
   QueryPrinter& operator=(const QueryPrinter&) = delete;
 
   std::string Print();
+  // The query must be the change's `clauses`.
+  std::string Change(const syntax::ResolvedChange& change);
 
  private:
   std::string Clause(const char* keyword, int blanks) const {
@@ -71,6 +73,8 @@ class QueryPrinter {
   std::string Values();
   std::string PlainSelect();
   void AppendItems(std::string* text);
+  std::string Inserted(const syntax::ResolvedChange& change, const Table& table);
+  std::string Assignments(const syntax::ResolvedChange& change, const Table& table);
   std::string Limits();
   std::string Locking();
   void AddLockable(const syntax::FromItem& item, std::vector<std::string>* names) const;
@@ -288,6 +292,79 @@ std::string QueryPrinter::Locking() {
   return text;
 }
 
+// --- INSERT, UPDATE and DELETE ---
+
+std::string QueryPrinter::Change(const syntax::ResolvedChange& change) {
+  using Kind = syntax::ResolvedChange::Kind;
+  const Table& table = *RelationOf(*options_.catalog, *query_.from[0]);
+  std::string text = With();
+  printer_->indent += kStep;
+  const std::string name = RelationName(table);
+  const std::string alias = FromItem(*query_.from[0]).substr(name.size());
+  std::string others;
+  for (size_t i = 1; i < query_.from.size(); ++i) {
+    others += i > 1 ? ", " : Clause(change.kind == Kind::kDelete ? "USING" : "FROM", 2);
+    others += FromItem(*query_.from[i]);
+  }
+  if (change.kind == Kind::kInsert) {
+    absl::StrAppend(&text, " INSERT INTO ", name, alias.empty() ? "" : " AS", alias,
+                    Inserted(change, table));
+  } else if (change.kind == Kind::kUpdate) {
+    absl::StrAppend(&text, " UPDATE ", name, alias, Assignments(change, table), others);
+  } else {
+    absl::StrAppend(&text, " DELETE FROM ", name, alias, others);
+  }
+  if (query_.where != nullptr) text += Clause("WHERE", 1) + WithoutCast(printer_, *query_.where);
+  if (query_.items.empty()) return text;
+  text += printer_->Line(-kStep, 1) + " RETURNING";
+  AppendItems(&text);
+  return text;
+}
+
+std::string QueryPrinter::Inserted(const syntax::ResolvedChange& change, const Table& table) {
+  constexpr const char* kOverridings[] = {"", " OVERRIDING SYSTEM VALUE", " OVERRIDING USER VALUE"};
+  const auto names_of = [&table](const std::vector<uint32_t>& ids) {
+    std::vector<std::string> names;
+    names.reserve(ids.size());
+    for (const uint32_t id : ids)
+      names.push_back(QuoteIdentifier(FindColumnByNumber(table, id)->name));
+    return names;
+  };
+  const Select* const source = change.source.get();
+  std::string text = source == nullptr
+                         ? " DEFAULT VALUES"
+                         : " " + Parenthesized(absl::StrJoin(names_of(change.columns), ", "));
+  text += kOverridings[static_cast<size_t>(change.overriding)];
+  if (source != nullptr && source->values.size() == 1 && !HasOuterClauses(*source)) {
+    std::vector<std::string> values;
+    for (const syntax::ExpressionPtr& value : source->values[0])
+      values.push_back(printer_->join.Hidden(PrintItem(printer_, *value)).text);
+    text += Clause("VALUES", 1) + Parenthesized(absl::StrJoin(values, ", "));
+  } else if (source != nullptr) {
+    text += " " + PrintQuery(printer_, *source, {.matter = false});
+  }
+  if (change.conflict == syntax::ResolvedChange::Conflict::kNone) return text;
+  std::vector<std::string> keys = names_of(change.key_columns);
+  for (const syntax::ExpressionPtr& key : change.key_expressions)
+    keys.push_back(Parenthesized(WithoutCast(printer_, *key)));
+  text += " ON CONFLICT" + (keys.empty() ? "" : Parenthesized(absl::StrJoin(keys, ", ")));
+  if (change.key_predicate != nullptr)
+    text += Clause("WHERE", 1) + WithoutCast(printer_, *change.key_predicate);
+  if (!change.constraint.empty()) text += " ON CONSTRAINT " + QuoteIdentifier(change.constraint);
+  return text +
+         (change.assigned.empty() ? " DO NOTHING" : " DO UPDATE" + Assignments(change, table));
+}
+
+std::string QueryPrinter::Assignments(const syntax::ResolvedChange& change, const Table& table) {
+  std::string text;
+  for (size_t i = 0; i < change.assigned.size(); ++i) {
+    absl::StrAppend(&text, i == 0 ? " SET " : ", ",
+                    QuoteIdentifier(FindColumnByNumber(table, change.assigned[i])->name), " = ",
+                    WithoutCast(printer_, *change.values[i]));
+  }
+  return text;
+}
+
 // --- FROM ---
 
 std::string QueryPrinter::FromItem(const syntax::FromItem& item) {
@@ -390,6 +467,10 @@ void QueryPrinter::Expose(const syntax::FromItem& item, const Range& range) {
 
 std::string PrintQuery(Printer* printer, const Select& query, OutputNames names) {
   return QueryPrinter(printer, &query, names).Print();
+}
+
+std::string PrintChange(Printer* printer, const syntax::ResolvedChange& change) {
+  return QueryPrinter(printer, &change.clauses, {}).Change(change);
 }
 
 // Deep levels are indented less, and start again at the margin, so the text stays short.

@@ -17,6 +17,7 @@ add_floor(
     resolved.cc
     pg_tree.cc
     convert_role.cc
+    convert_routine.cc
     convert_utility.cc
     convert_maintenance.cc
     feature_names.cc

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/convert_routine.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -120,10 +121,15 @@ absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::str
       return ToFetch(*node->fetch_stmt);
     case PG_QUERY__NODE__NODE_CLOSE_PORTAL_STMT:
       return CloseCursor{node->close_portal_stmt->portalname};
+    case PG_QUERY__NODE__NODE_CALL_STMT: {
+      ASSIGN_OR_RETURN(ExpressionPtr call, ToFunctionCall(*node->call_stmt->funccall, conversion));
+      return CallProcedure{std::move(call)};
+    }
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
       return ToExplain(*node->explain_stmt, text, conversion);
     default:
-      return ToSchemaChange(*node, text, conversion);
+      return ConcernsRoutines(*node) ? ToRoutineStatement(*node, text, conversion)
+                                     : ToSchemaChange(*node, text, conversion);
   }
 }
 

@@ -137,6 +137,8 @@ struct FunctionCall {
   std::unique_ptr<WindowDefinition> over = {};
   std::vector<std::string> argument_names = {};  // The names of the last arguments: f(1, b => 2).
   bool sql_syntax = false;  // Written with keywords, like EXTRACT(... FROM ...) or AT TIME ZONE.
+  bool variadic = false;    // The last argument follows the keyword VARIADIC.
+  uint64_t routine = 0;  // In a resolved tree, the id of a user's routine, which replaces the name.
 };
 
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,

@@ -15,7 +15,11 @@ namespace sql::syntax {
 namespace {
 
 // The stored members of each kind of node. The order is the format: add members only at the end.
-auto Members(Tree& n) { return std::tie(n.expression, n.query); }
+auto Members(Tree& n) { return std::tie(n.expression, n.query, n.change); }
+auto Members(ResolvedChange& n) {
+  return std::tie(n.kind, n.clauses, n.assigned, n.values, n.columns, n.source, n.overriding,
+                  n.conflict, n.key_columns, n.key_expressions, n.key_predicate, n.constraint);
+}
 auto Members(TypeName& n) { return std::tie(n.resolved); }
 auto Members(Literal& n) { return std::tie(n.kind, n.text); }
 auto Members(ColumnName& n) { return std::tie(n.name); }
@@ -32,7 +36,7 @@ auto Members(WindowDefinition& n) {
 }
 auto Members(FunctionCall& n) {
   return std::tie(n.name, n.arguments, n.star, n.distinct, n.order_by, n.filter, n.over,
-                  n.argument_names, n.sql_syntax);
+                  n.argument_names, n.sql_syntax, n.variadic, n.routine);
 }
 auto Members(Operator& n) { return std::tie(n.name, n.left, n.right); }
 auto Members(ArrayComparison& n) { return std::tie(n.operator_name, n.all, n.left, n.array); }

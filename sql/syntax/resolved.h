@@ -10,6 +10,8 @@
 //                (ColumnNumberOf() in sql/catalog/table.h), the field's id in the result of a
 //                function, and otherwise the position from 1. A join owns only the columns that
 //                USING has to compute.
+//                The name of a routine's parameter is a Parameter.
+//   FunctionCall Has the id of a user's routine, and otherwise the schema of the function.
 //   Star         Is expanded, or is the ColumnKey of a whole row. So is `(row).*`.
 //   Cast         Is added for each implicit conversion of an operand or an argument, so a name and
 //                the types of the arguments select exactly one function. A cast that changes
@@ -33,10 +35,37 @@ namespace sql::syntax {
 
 inline constexpr uint32_t kOwnRange = 1;
 
-// A query or an expression. Exactly one member is set.
+// An INSERT, UPDATE or DELETE in the body of a routine. It names its table's columns by id.
+struct ResolvedChange {
+  enum class Kind : uint8_t { kInsert, kUpdate, kDelete };
+  enum class Conflict : uint8_t { kNone, kDoNothing, kDoUpdate };
+
+  Kind kind = Kind::kInsert;
+  // It has WITH, WHERE, and RETURNING as its items. Its FROM starts with the table, and goes on
+  // with the statement's FROM or USING, or with `excluded`.
+  Select clauses = {};
+  // The SET of UPDATE or of DO UPDATE.
+  std::vector<uint32_t> assigned = {};
+  Expressions values = {};
+
+  // Only INSERT has the rest.
+  std::vector<uint32_t> columns = {};
+  std::unique_ptr<Select> source = {};
+  Insert::Overriding overriding = Insert::Overriding::kNone;
+  Conflict conflict = Conflict::kNone;
+  std::vector<uint32_t> key_columns = {};
+  Expressions key_expressions = {};
+  ExpressionPtr key_predicate = {};
+  std::string constraint = {};
+
+  const TableName& table() const { return std::get<TableName>(clauses.from[0]->node); }
+};
+
+// A query, an expression or a change. Exactly one member is set.
 struct Tree {
   ExpressionPtr expression = {};
   std::unique_ptr<Select> query = {};
+  std::unique_ptr<ResolvedChange> change = {};
 };
 
 // Walk() shows it each node after the node's children. It may change or replace the node.

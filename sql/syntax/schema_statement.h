@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sql/syntax/role_statement.h"
+#include "sql/syntax/routine_statement.h"
 #include "sql/syntax/statement.h"
 #include "sql/syntax/trigger_statement.h"
 
@@ -457,7 +458,8 @@ struct SchemaCommand {
                             Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
                             CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
                             CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
-                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment>;
+                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment, CreateRoutine,
+                            CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine>;
   Node node;
 };
 

@@ -22,8 +22,9 @@ struct TableName {
   Name name;
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
-  uint64_t id = 0;    // In a resolved tree, it replaces the name, except for a WITH query.
-  bool only = false;  // ONLY leaves out the partitions.
+  uint64_t id = 0;     // In a resolved tree, it replaces the name, except for a WITH query.
+  bool only = false;   // ONLY leaves out the partitions.
+  uint32_t range = 0;  // For the table of a resolved change, its FromItem::range.
 };
 
 struct SubqueryTable {
@@ -147,6 +148,7 @@ struct OnConflict {
   std::vector<Assignment> assignments = {};
   ExpressionPtr where = {};
   int position = -1;
+  uint32_t excluded_range = 0;  // Like TableName::range.
 };
 
 struct Insert {
@@ -315,6 +317,10 @@ struct Do {
   std::string body;  // In PL/pgSQL.
 };
 
+struct CallProcedure {
+  ExpressionPtr call;  // Always holds a FunctionCall.
+};
+
 struct LockTable {
   // In PostgreSQL's order, weakest first.
   enum class Mode : uint8_t {
@@ -359,10 +365,10 @@ struct Maintenance {
 // --- One statement ---
 
 struct Statement {
-  using Node =
-      std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl, Set,
-                   Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch, CloseCursor, Explain,
-                   Discard, ChannelCommand, LockTable, SetConstraints, Maintenance, Do>;
+  using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
+                            Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
+                            CloseCursor, Explain, Discard, ChannelCommand, LockTable,
+                            SetConstraints, Maintenance, Do, CallProcedure>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

@@ -5,6 +5,7 @@ add_floor(
     relation_views.cc
     role_views.cc
           search_views.cc
+    routine_views.cc
     server_views.cc
     catalog_builtins.cc
     catalog_rows.cc

@@ -78,9 +78,9 @@ const Builtins& CatalogBuiltins() {
   static const auto* const builtins = new Builtins(ExtendBuiltins(
       {.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
       {{"Catalog", UpdatableFunctions()}},
-      {RelationViews(), TypeViews(), ServerViews(), ConstraintViews(), TriggerViews(),
-       PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(), RoleViews(),
-       CommentViews(), SearchViews(), EmptyViews()}));
+      {RelationViews(), TypeViews(), RoutineViews(), ServerViews(), ConstraintViews(),
+       TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
+       RoleViews(), CommentViews(), SearchViews(), EmptyViews()}));
   return *builtins;
 }
 

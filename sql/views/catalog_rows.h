@@ -17,7 +17,8 @@
 namespace sql {
 
 SystemViews RelationViews();    // pg_class and other views of tables.
-SystemViews TypeViews();        // pg_type, pg_proc and related views.
+SystemViews TypeViews();        // pg_type and related views.
+SystemViews RoutineViews();     // pg_proc, pg_aggregate and pg_language.
 SystemViews ServerViews();      // Schemas, databases, tablespaces.
 SystemViews ConstraintViews();  // pg_constraint and its standard counterparts.
 SystemViews TriggerViews();

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -38,7 +39,7 @@ class DependencyRows {
   }
 
   // Adds what a definition uses, apart from the columns of its own table.
-  void AddUses(const ObjectAddress& object, const Table& owner, const Definition& definition) {
+  void AddUses(const ObjectAddress& object, const Object& owner, const Definition& definition) {
     for (const Dependency& used : definition.uses) {
       const Object* const needed = catalog_.Find(used.object);
       if (needed == nullptr || used.object == owner.id) continue;
@@ -127,6 +128,24 @@ class DependencyRows {
     AddUses(self, table, trigger.condition);
   }
 
+  void AddRoutine(const Routine& routine) {
+    const ObjectAddress self = AddressOf(routine);
+    AddSchemaOf(routine);
+    for (const ObjectId id : routine.used_types) {
+      const Object& used = *catalog_.Find(id);
+      Add(self,
+          used.is_relation() ? ObjectAddress{ObjectClass::kType, OidOf(used)} : AddressOf(used),
+          kNormal);
+    }
+    for (const Routine::Support& support :
+         {routine.aggregate.transition, routine.aggregate.final}) {
+      if (const Routine* const used = catalog_.FindRoutine(support.routine))
+        Add(self, AddressOf(*used), kNormal);
+    }
+    ForEachDefinitionOfRoutine(routine,
+                               [&](const Definition& each) { AddUses(self, routine, each); });
+  }
+
   void AddIndex(const Table& table, const Index& index) {
     const ObjectAddress self{ObjectClass::kRelation, OidOf(table, index)};
     if (index.constraint) Add(self, {ObjectClass::kConstraint, self.oid}, kInternal);
@@ -199,6 +218,7 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   dependencies.AddMembers();
   dependencies.AddSearchObjects();
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
+  for (const Routine* routine : catalog.routines()) dependencies.AddRoutine(*routine);
   for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
   for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);

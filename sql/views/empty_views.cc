@@ -18,14 +18,6 @@ constexpr SystemView kEmptyViews[] = {
      "oid oid, fdwname name, fdwowner oid, fdwhandler oid, fdwvalidator oid, fdwacl text[], "
      "fdwoptions text[]",
      kAlwaysEmpty},
-    {2600, "pg_catalog", "pg_aggregate",
-     "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, "
-     "aggfinalfn regproc, aggcombinefn regproc, aggserialfn regproc, aggdeserialfn regproc, "
-     "aggmtransfn regproc, aggminvtransfn regproc, aggmfinalfn regproc, aggfinalextra bool, "
-     "aggmfinalextra bool, aggfinalmodify char, aggmfinalmodify char, aggsortop oid, "
-     "aggtranstype oid, aggtransspace int4, aggmtranstype oid, aggmtransspace int4, "
-     "agginitval text, aggminitval text",
-     kAlwaysEmpty},
     {2607, "pg_catalog", "pg_conversion",
      "oid oid, conname name, connamespace oid, conowner oid, conforencoding int4, "
      "contoencoding int4, conproc regproc, condefault bool",

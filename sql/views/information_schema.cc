@@ -4,12 +4,15 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/routine_function.h"
+#include "sql/expression/routine_text.h"
 #include "sql/types/collation.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
@@ -282,7 +285,75 @@ void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
+void AddSpecificName(const SessionFacts& session, const Routine& routine, ViewRows* rows) {
+  rows->Add({{"specific_catalog", Text(session.database())},
+             {"specific_schema", Text(routine.schema)},
+             {"specific_name", Text(absl::StrCat(routine.name, "_", OidOf(routine)))}});
+}
+
+// Sets `data_type`, and the three columns whose names start with `prefix`.
+void AmendWithDeclaredType(const SessionFacts& session, uint32_t oid, const std::string& prefix,
+                           ViewRows* rows) {
+  const Catalog& catalog = session.catalog();
+  const bool pseudo = IsPolymorphic(oid) || oid == pseudo_type::kTrigger;
+  const Type type = DeclaredType(catalog, oid).value_or(kUnknownType);
+  const std::string name = DeclaredTypeName(catalog, oid);
+  const absl::string_view schema =
+      type.definition ? type.definition->schema : SchemaOfMember(catalog, ExtensionOf(type));
+  rows->Amend({{"data_type", Text(type.array && !IsDomain(type) ? "ARRAY"
+                                  : schema != "pg_catalog"      ? "USER-DEFINED"
+                                                                : name)},
+               {prefix + "catalog", Text(session.database())},
+               {prefix + "schema", Text(schema)},
+               {prefix + "name", Text(pseudo ? name : InternalNameOf(type))}});
+}
+
+void AddUsersRoutine(const SessionFacts& session, const Routine& routine, ViewRows* rows) {
+  const bool procedure = routine.form == Routine::Form::kProcedure;
+  const bool aggregate = routine.form == Routine::Form::kAggregate;
+  AddSpecificName(session, routine, rows);
+  rows->Amend(
+      {{"routine_catalog", Text(session.database())},
+       {"routine_schema", Text(routine.schema)},
+       {"routine_name", Text(routine.name)},
+       {"routine_type", aggregate ? Datum() : Datum(procedure ? "PROCEDURE" : "FUNCTION")},
+       {"dtd_identifier", procedure ? Datum() : Datum("0")},
+       {"routine_body", Datum(routine.language == Routine::Language::kSql ? "SQL" : "EXTERNAL")},
+       {"routine_definition", Text(aggregate ? "aggregate_dummy" : routine.source)},
+       {"external_language", Text(absl::AsciiStrToUpper(LanguageName(routine)))},
+       {"parameter_style", Datum("GENERAL")},
+       {"is_deterministic", YesOrNo(routine.volatility == Routine::Volatility::kImmutable)},
+       {"sql_data_access", Datum("MODIFIES")},
+       {"is_null_call", procedure ? Datum() : YesOrNo(routine.strict)},
+       {"schema_level_routine", YesOrNo(true)},
+       {"max_dynamic_result_sets", Number(0)},
+       {"security_type", Datum(routine.security_definer ? "DEFINER" : "INVOKER")},
+       {"as_locator", YesOrNo(false)},
+       {"is_udt_dependent", YesOrNo(false)}});
+  if (!procedure) AmendWithDeclaredType(session, routine.result, "type_udt_", rows);
+}
+
+void AddParametersOfRoutine(const SessionFacts& session, const Routine& routine, ViewRows* rows) {
+  for (int64_t position = 0; const Routine::Parameter& parameter : routine.parameters) {
+    ++position;
+    AddSpecificName(session, routine, rows);
+    rows->Amend({{"ordinal_position", Number(position)},
+                 {"parameter_mode", Datum(!parameter.is_output() ? "IN"
+                                          : parameter.is_input() ? "INOUT"
+                                                                 : "OUT")},
+                 {"is_result", YesOrNo(false)},
+                 {"as_locator", YesOrNo(false)},
+                 {"parameter_name", TextOrNull(parameter.name)},
+                 {"dtd_identifier", Text(absl::StrCat(position))}});
+    AmendWithDeclaredType(session, parameter.type, "udt_", rows);
+    if (!parameter.default_value.empty())
+      rows->Amend({{"parameter_default", Text(DefaultText(session, parameter).value_or(""))}});
+  }
+}
+
 void FillRoutines(const SessionFacts& session, ViewRows* rows) {
+  for (const Routine* const routine : session.catalog().routines())
+    AddUsersRoutine(session, *routine, rows);
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
     const absl::string_view schema = SchemaOf(session.catalog(), *function);
     if (schema.empty()) continue;
@@ -302,6 +373,8 @@ void FillRoutines(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillParameters(const SessionFacts& session, ViewRows* rows) {
+  for (const Routine* const routine : session.catalog().routines())
+    AddParametersOfRoutine(session, *routine, rows);
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
     const absl::string_view schema = SchemaOf(session.catalog(), *function);
     if (schema.empty()) continue;

@@ -1,4 +1,4 @@
-// pg_type, pg_proc and the related views of types, functions and operators.
+// pg_type and the related views of types and operators.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -10,7 +10,6 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
-#include "sql/expression/function_text.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/registered.h"
@@ -25,7 +24,6 @@ namespace {
 
 // pg_proc.oid of array_in(), by which drivers recognize array types.
 constexpr int64_t kArrayInput = 750;
-constexpr int64_t kInternalLanguage = 12;
 
 // A type's typcategory, typispreferred and typinput in pg_type.
 struct TypeUse {
@@ -293,44 +291,8 @@ void FillOperatorClasses(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-// Returns the function's volatility code for pg_proc.provolatile.
-const char* VolatilityOf(const Function* function) {
-  if (function->volatility == Volatility::kImmutable) return "i";
-  return function->volatility == Volatility::kStable ? "s" : "v";
-}
-
 const Object* SchemaObjectOf(const Catalog& catalog, const Function& function) {
   return catalog.FindSchema(std::string(SchemaOf(catalog, function)));
-}
-
-void FillProc(const SessionFacts& session, ViewRows* rows) {
-  for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
-    const Object* const schema = SchemaObjectOf(session.catalog(), *function);
-    if (schema == nullptr) continue;
-    std::vector<int64_t> types;
-    for (const Type& type : function->arguments) types.push_back(DeclaredTypeOid(*function, type));
-    Array names;
-    for (const Function::Parameter& parameter : function->parameters)
-      names.elements.emplace_back(parameter.name);
-    rows->Add({{"oid", Number(function->oid)},
-               {"proname", Text(function->name)},
-               {"pronamespace", Number(OidOf(*schema))},
-               {"proowner", Number(kOwnerOid)},
-               {"prolang", Number(kInternalLanguage)},
-               {"procost", Datum(1.0)},
-               {"prokind", Datum(function->is_aggregate() ? "a"
-                                 : function->is_window()  ? "w"
-                                                          : "f")},
-               {"proisstrict", Datum(function->strict)},
-               {"proretset", Datum(function->returns_set)},
-               {"provolatile", Datum(VolatilityOf(function))},
-               {"proparallel", Datum("s")},
-               {"pronargs", Number(static_cast<int64_t>(function->arguments.size()))},
-               {"prorettype", Number(DeclaredTypeOid(*function, function->result))},
-               {"proargtypes", Numbers(types)},
-               {"proargnames", names.elements.empty() ? Datum() : Datum(std::move(names))},
-               {"prosrc", Text(function->name)}});
-  }
 }
 
 void FillOperator(const SessionFacts& session, ViewRows* rows) {
@@ -423,12 +385,6 @@ void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
     rows->Add({{"oid", Number(method.oid)}, {"amname", Text(method.name)}, {"amtype", Datum("i")}});
 }
 
-void FillLanguages(const SessionFacts&, ViewRows* rows) {
-  rows->Add({{"oid", Number(kInternalLanguage)},
-             {"lanname", Datum("internal")},
-             {"lanowner", Number(kOwnerOid)}});
-}
-
 // clang-format off
 constexpr SystemView kTypeViews[] = {
     {1247, "pg_catalog", "pg_type",
@@ -440,15 +396,6 @@ constexpr SystemView kTypeViews[] = {
      "typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin text, "
      "typdefault text, typacl text[]",
      FillType, kReadsOwners, {{"oid", TypeWithOid}, {"typname", TypesNamed}}},
-    {1255, "pg_catalog", "pg_proc",
-     "oid oid, proname name, pronamespace oid, proowner oid, prolang oid, procost float4, "
-     "prorows float4, provariadic oid, prosupport regproc, prokind char, prosecdef bool, "
-     "proleakproof bool, proisstrict bool, proretset bool, provolatile char, proparallel char, "
-     "pronargs int2, pronargdefaults int2, prorettype oid, proargtypes oidvector, "
-     "proallargtypes oid[], proargmodes char[], proargnames text[], proargdefaults text, "
-     "protrftypes oid[], prosrc text, probin text, prosqlbody text, proconfig text[], "
-     "proacl text[]",
-     FillProc},
     {3456, "pg_catalog", "pg_collation",
      "oid oid, collname name, collnamespace oid, collowner oid, collprovider char, "
      "collisdeterministic bool, collencoding int4, collcollate text, collctype text, "
@@ -457,10 +404,6 @@ constexpr SystemView kTypeViews[] = {
     {2601, "pg_catalog", "pg_am",
      "oid oid, amname name, amhandler regproc, amtype char",
      FillAccessMethods},
-    {2612, "pg_catalog", "pg_language",
-     "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, "
-     "laninline oid, lanvalidator oid, lanacl text[]",
-     FillLanguages},
     {2617, "pg_catalog", "pg_operator",
      "oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind char, oprcanmerge bool, "
      "oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid, "

@@ -17,7 +17,10 @@
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/commands/interpreter/interpreter.h"
+#include "sql/commands/routines/sql_routine.h"
 #include "sql/commands/schema/table_lock.h"
+#include "sql/expression/routine_function.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/stored_defaults.h"
@@ -245,6 +248,18 @@ Task<absl::StatusOr<SchemaStep>> FireBeforeTruncate(Frame* frame, SchemaStep ste
   co_return step;
 }
 
+absl::Status CheckNewBody(Frame* frame, ObjectId id) {
+  if (frame->Setting("check_function_bodies") != "on") return absl::OkStatus();
+  const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
+  const Routine& routine = *catalog->FindRoutine(id);
+  ASSIGN_OR_RETURN(const Function* const function, DeclaredFunction(*catalog, routine));
+  RoutineSettings settings(&frame->session(), &routine);
+  RETURN_IF_ERROR(settings.Apply());
+  return routine.language == Routine::Language::kSql
+             ? CheckSqlRoutine(frame, *function)
+             : plpgsql::Interpreter::Check(frame, *function);
+}
+
 Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const syntax::Statement* const statement = frame->statement().statement;
@@ -276,6 +291,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
   if (!step.changes.empty() || !step.edit.annotations.empty() || !step.affected.empty() ||
       step.edit.placement) {
     CO_RETURN_IF_ERROR(co_await ExecuteStep(frame, &step));
+    if (step.edit.new_body) CO_RETURN_IF_ERROR(CheckNewBody(frame, *step.edit.new_body));
     if (const auto& population = step.edit.population) {
       CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await Populate(frame, population->insert.get()));
       if (population->reports_rows) tag = absl::StrCat("SELECT ", rows);

@@ -1,5 +1,7 @@
 #include "sql/exec/write/constraints.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -18,10 +20,15 @@ std::string TextOf(const Column& column, const Datum& value, const FormatOptions
   return value.is_null() ? "null" : ToText(column.type, value, format);
 }
 
+bool GenerationWaits(const ComputedColumn& generated) { return Waits(*generated.value); }
+
 }  // namespace
 
 RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* context)
-    : table_(*rules->table), rules_(*rules), context_(*context), waits_(AnyWaits(rules->checks)) {
+    : table_(*rules->table),
+      rules_(*rules),
+      context_(*context),
+      waits_(AnyWaits(rules->checks) || std::ranges::any_of(rules->generated, GenerationWaits)) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].not_null) not_null_.push_back(i);
   }
@@ -30,6 +37,7 @@ RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* 
 absl::Status RowConstraints::Apply(Row* row) const {
   if (row->size() < table_.columns.size())
     return InternalError("a row has fewer values than its table has columns");
+  if (waits_) return absl::OkStatus();
   for (const ComputedColumn& generated : rules_.generated) {
     ASSIGN_OR_RETURN((*row)[generated.column], Evaluate(*generated.value, On(&context_, row)));
   }
@@ -65,7 +73,13 @@ absl::Status RowConstraints::CheckBound(const Row& row) const {
                    .schema = table_.schema});
 }
 
-runtime::Task<absl::Status> RowConstraints::Finish(const Row* row) const {
+runtime::Task<absl::Status> RowConstraints::Finish(Row* row) const {
+  for (const ComputedColumn& generated : rules_.generated) {
+    Evaluator value(*generated.value, On(&context_, row));
+    if (!value.Run()) co_await value.Finish();
+    CO_ASSIGN_OR_RETURN((*row)[generated.column], value.TakeValue());
+  }
+  CO_RETURN_IF_ERROR(Guarded([&] { return Check(*row); }));
   for (size_t i = 0; i < rules_.checks.size(); ++i) {
     Evaluator check(*rules_.checks[i], On(&context_, row));
     if (!check.Run()) co_await check.Finish();

@@ -27,9 +27,9 @@ class RowConstraints {
   absl::Status Apply(Row* row) const;
   // The part of Apply() that tests the bound of a partition.
   absl::Status CheckBound(const Row& row) const;
-  // Whether a CHECK may wait. Apply() then leaves all CHECKs to Finish().
+  // Whether a generated column or a CHECK may wait. Apply() then leaves its work to Finish().
   bool waits() const { return waits_; }
-  runtime::Task<absl::Status> Finish(const Row* row) const;
+  runtime::Task<absl::Status> Finish(Row* row) const;
 
  private:
   absl::Status Check(const Row& row) const;

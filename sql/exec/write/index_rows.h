@@ -3,10 +3,17 @@
 #define SQL_EXEC_WRITE_INDEX_ROWS_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/catalog/catalog.h"
+#include "sql/expression/evaluate.h"
 #include "sql/plan/table_rules.h"
 
 namespace sql {
@@ -15,7 +22,15 @@ class IndexRows {
  public:
   static absl::StatusOr<IndexRows> Make(const Catalog& catalog, const Table& table,
                                         const Index& index);
-  explicit IndexRows(IndexRules rules) : rules_(std::move(rules)) {}
+  explicit IndexRows(IndexRules rules);
+
+  // Whether the predicate or an expression calls a routine that is not inlined. The methods below
+  // then know only the rows that were last given to Learn() for one of its uses.
+  bool waits() const { return waits_; }
+  enum Use : uint8_t { kToWrite, kToFindConflicts };
+  // Null rows are skipped.
+  runtime::Task<absl::Status> Learn(Use use, std::vector<const Row*> rows,
+                                    const SessionFacts* session);
 
   // Returns whether the index has an entry for the row. If so, sets the row's hidden columns for
   // the index's expressions, which IndexCodec needs.
@@ -28,8 +43,13 @@ class IndexRows {
 
  private:
   absl::StatusOr<bool> Includes(const Row& row) const;
+  std::string InputsOf(const Row& row) const;
+  absl::StatusOr<bool> CompleteAsLearned(Row* row) const;
 
   IndexRules rules_;
+  bool waits_ = false;
+  // For each use, the values of the expressions by InputsOf(). They are unset without an entry.
+  std::map<std::string, std::optional<Row>> learned_[2];
 };
 
 }  // namespace sql

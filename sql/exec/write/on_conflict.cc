@@ -139,6 +139,7 @@ absl::Status OnConflict::Capture(const std::vector<TableWriter::Change>& changes
 
 Task<absl::Status> OnConflict::WriteToTable(std::vector<Row>* rows) {
   const Isolation isolation = context_.rows->isolation();
+  if (writer_.index_waits()) CO_RETURN_IF_ERROR(co_await writer_.LearnProposed(rows));
   if (!rows->empty() && ExcludesRows()) {
     CO_ASSIGN_OR_RETURN(const bool excluded,
                         co_await writer_.IsExcluded(&rows->front(), conflict_.index));

@@ -41,6 +41,7 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
                                           .primary = &index == &table_.primary()});
     part.touched = assigned == nullptr || IsTouched(part, changing);
     needs_old_rows_ = needs_old_rows_ || part.touched;
+    index_waits_ |= part.rows.waits();
     moves_unique_keys_ |= part.touched && (index.unique || part.primary);
   }
 }
@@ -112,8 +113,34 @@ void TableWriter::AddInvertedEntries(const Part& part, const Change& change, con
   }
 }
 
+Task<absl::Status> TableWriter::LearnChanges(const std::vector<Change>* changes) {
+  for (Part& part : parts_) {
+    if (!part.rows.waits()) continue;
+    std::vector<const Row*> rows;
+    for (const Change& change : *changes) {
+      if (change.before == nullptr || change.after == nullptr || part.touched)
+        rows.insert(rows.end(), {change.before, change.after});
+    }
+    CO_RETURN_IF_ERROR(
+        co_await part.rows.Learn(IndexRows::kToWrite, std::move(rows), context_.session));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableWriter::LearnProposed(const std::vector<Row>* proposed) {
+  std::vector<const Row*> rows;
+  for (const Row& row : *proposed) rows.push_back(&row);
+  for (Part& part : parts_) {
+    if (!part.rows.waits() || !(part.index->unique || part.index->excludes())) continue;
+    CO_RETURN_IF_ERROR(
+        co_await part.rows.Learn(IndexRows::kToFindConflicts, rows, context_.session));
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bool notes) {
   CO_RETURN_IF_ERROR(rules_.writable);
+  if (index_waits_) CO_RETURN_IF_ERROR(co_await LearnChanges(&changes));
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {

@@ -54,6 +54,9 @@ class TableWriter {
 
   // --- For ON CONFLICT, before Write() ---
 
+  // If this holds, the rows must first be passed to LearnProposed() (IndexRows::waits()).
+  bool index_waits() const { return index_waits_; }
+  runtime::Task<absl::Status> LearnProposed(const std::vector<Row>* proposed);
   // Removes the rows that conflict in `index` with a row that a plain read finds. A null `index`
   // means all unique indexes.
   runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows,
@@ -90,6 +93,7 @@ class TableWriter {
     bool is_checked = false;  // The key of `added` must be checked for uniqueness.
   };
 
+  runtime::Task<absl::Status> LearnChanges(const std::vector<Change>* changes);
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
   static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
@@ -116,6 +120,7 @@ class TableWriter {
   bool needs_old_rows_ = false;
   bool moves_unique_keys_ = false;
   bool reads_ahead_ = false;
+  bool index_waits_ = false;
   LockedRows locked_;
 };
 

@@ -11,7 +11,6 @@
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/function_library.h"
-#include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
@@ -188,37 +187,6 @@ absl::StatusOr<Datum> ActualCollationVersion(const Evaluation& in, int64_t oid) 
       VersionOfLocale(created != nullptr ? created->locale : built_in->spec.locale));
 }
 
-// --- Functions ---
-
-std::optional<bool> FunctionIsVisible(const Evaluation& in, int64_t oid) {
-  const Function* const function = LibraryOf(in).Find(oid);
-  if (function == nullptr) return std::nullopt;
-  return std::ranges::count(in.session->catalog().lookup_path(),
-                            SchemaOf(in.session->catalog(), *function)) > 0;
-}
-
-std::optional<std::string> FunctionArguments(const Evaluation& in, int64_t oid) {
-  const Function* const function = LibraryOf(in).Find(oid);
-  if (function == nullptr) return std::nullopt;
-  return ArgumentsText(*function);
-}
-
-std::optional<std::string> FunctionResult(const Evaluation& in, int64_t oid) {
-  const Function* const function = LibraryOf(in).Find(oid);
-  if (function == nullptr) return std::nullopt;
-  return ResultText(*function);
-}
-
-absl::StatusOr<Datum> FunctionDefinition(const Evaluation& in, int64_t oid) {
-  const Function* const function = LibraryOf(in).Find(oid);
-  if (function == nullptr) return Datum();
-  if (function->is_aggregate()) {
-    return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("\"", function->name, "\" is an aggregate function"));
-  }
-  return Datum(DefinitionText(*function));
-}
-
 // --- Definitions ---
 
 // Returns the definition of one index column, or of the whole index if `number` is 0.
@@ -382,7 +350,6 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_type_is_visible(oid) bool", Wrap<TypeIsVisible>, kStable},
     {"pg_my_temp_schema() oid", Wrap<OwnTemporarySchema>, kStable},
     {"pg_is_other_temp_schema(oid) bool", Wrap<IsOtherTemporarySchema>, kStable},
-    {"pg_function_is_visible(oid) bool", Wrap<FunctionIsVisible>, kStable},
     {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},
@@ -413,11 +380,6 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_triggerdef(oid) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_triggerdef(oid, bool) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
-    {"pg_get_function_arguments(oid) text", Wrap<FunctionArguments>, kStable},
-    {"pg_get_function_identity_arguments(oid) text", Wrap<FunctionArguments>, kStable},
-    {"pg_get_function_result(oid) text", Wrap<FunctionResult>, kStable},
-    {"pg_get_functiondef(oid) text", Wrap<FunctionDefinition>, kStable},
-    {"pg_get_function_sqlbody(oid) text", Wrap<Unknown>, kStable},
     {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
     {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable | kReadsRoles},
     {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable | kReadsRoles},

@@ -58,8 +58,12 @@ class CatalogLeaves final : public syntax::LeafCoding {
   std::string Encode(const Type& type, const Datum& value) const override {
     ColumnWriter writer;
     if (NamesFunction(type) && !value.is_null()) {
-      writer.Append(ColumnId(1), kTextType,
-                    Datum(WriteRegistered(TypeId::kRegprocedure, value.integer(), catalog_)));
+      const bool built_in =
+          catalog_.FindRoutine(ObjectId(static_cast<uint64_t>(value.integer()))) == nullptr;
+      writer.Append(
+          ColumnId(1), kTextType,
+          Datum(built_in ? WriteRegistered(TypeId::kRegprocedure, value.integer(), catalog_)
+                         : std::to_string(value.integer())));
     } else {
       writer.Append(ColumnId(1), StoredAs(type), value);
     }
@@ -118,6 +122,12 @@ class UseCollector final : public syntax::TreeVisitor {
   }
   void Visit(syntax::TypeName* type) override { Add(type->resolved); }
 
+  void AddWrittenColumns(const syntax::ResolvedChange& change) {
+    for (const auto* columns : {&change.assigned, &change.columns, &change.key_columns}) {
+      for (const uint32_t column : *columns) keys_.insert({change.clauses.from[0]->range, column});
+    }
+  }
+
   std::vector<Dependency> Finish(const std::vector<Dependency>& known) {
     for (const syntax::ColumnKey& key : keys_) {
       const auto table = tables_.find(key.range);
@@ -156,6 +166,7 @@ class UseCollector final : public syntax::TreeVisitor {
     std::vector<Type> types;
     if (const auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
       for (const syntax::ExpressionPtr& argument : call->arguments) types.push_back(argument->type);
+      if (call->routine != 0) Add(ObjectId(call->routine));
       if (call->name.front() == "pg_catalog")
         AddExtension(ExtensionOfCall(catalog_, call->name.back(), types));
     } else if (const auto* const operation = std::get_if<syntax::Operator>(&node)) {
@@ -168,8 +179,10 @@ class UseCollector final : public syntax::TreeVisitor {
     Add(constant.type);
     if (constant.type.array || constant.value.is_null() || !IsRegistered(constant.type.id)) return;
     const auto oid = static_cast<uint32_t>(constant.value.integer());
-    if (constant.type.id == TypeId::kRegnamespace || IsSearchName(constant.type.id))
+    if (constant.type.id == TypeId::kRegnamespace || constant.type.id == TypeId::kRegproc ||
+        constant.type.id == TypeId::kRegprocedure || IsSearchName(constant.type.id)) {
       Add(ObjectId(oid));
+    }
     if (constant.type.id == TypeId::kRegtype) Add(TypeOfOid(catalog_, oid).value_or(kUnknownType));
     if (constant.type.id != TypeId::kRegclass) return;
     const Table* const relation = FindObject(catalog_, oid).table;
@@ -205,6 +218,7 @@ Definition StoreTree(const Catalog& catalog, syntax::Tree* tree, const Table* ta
                      const std::vector<Dependency>& known) {
   UseCollector uses(&catalog, table);
   syntax::Walk(tree, &uses);
+  if (tree->change != nullptr) uses.AddWrittenColumns(*tree->change);
   return {.tree = syntax::EncodeTree(tree, CatalogLeaves(&catalog)), .uses = uses.Finish(known)};
 }
 

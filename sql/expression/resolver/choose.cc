@@ -149,4 +149,8 @@ Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arg
   return chooser.Best();
 }
 
+Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments) {
+  return Chooser(signatures, arguments).Best();
+}
+
 }  // namespace sql

@@ -33,6 +33,8 @@ struct Choice {
 // assumed to have the other operand's type.
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
               bool is_operator);
+// The same for a caller that has found no exact match.
+Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments);
 
 }  // namespace sql
 

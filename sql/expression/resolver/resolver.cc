@@ -20,6 +20,7 @@
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/missing_functions.h"
+#include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -37,22 +38,10 @@ std::vector<Type> TypesOf(const std::vector<ExpressionPtr>& expressions) {
   return types;
 }
 
-// `names` belong to the last arguments.
-std::string JoinKinds(const std::vector<Type>& types, const std::vector<std::string>& names) {
-  std::string list;
-  for (size_t i = 0; i < types.size(); ++i) {
-    if (i > 0) list += ", ";
-    if (i + names.size() >= types.size())
-      absl::StrAppend(&list, names[i + names.size() - types.size()], " => ");
-    list += KindName(types[i]);
-  }
-  return list;
-}
-
 absl::Status FunctionError(Choice::Result result, absl::string_view name,
                            const std::vector<Type>& types, int position,
                            const std::vector<std::string>& names = {}) {
-  const std::string call = absl::StrCat("function ", name, "(", JoinKinds(types, names), ")");
+  const std::string call = "function " + CallText(std::string(name), {types, names});
   if (result == Choice::Result::kAmbiguous) {
     return SqlError({.sqlstate = sqlstate::kAmbiguousFunction,
                      .message = absl::StrCat(call, " is not unique"),
@@ -311,6 +300,9 @@ absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> 
     Overloads found{last, {}};
     for (const std::string& schema : catalog_->lookup_path()) {
       if (found.functions.empty()) found.functions = Copied(library_.Named(schema, last));
+      // A temporary routine is found only with its schema.
+      if (schema == "pg_catalog" || schema == catalog_->scope().temporary_schema) continue;
+      std::ranges::copy(catalog_->FindRoutines(schema, last), std::back_inserter(found.routines));
     }
     AddExtensionFunctions(*catalog_, "", last, &found.functions);
     return found;
@@ -319,15 +311,18 @@ absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> 
   Overloads found{schema == "pg_catalog" ? last : absl::StrCat(schema, ".", last),
                   Copied(library_.Named(schema, last))};
   if (catalog_ != nullptr) AddExtensionFunctions(*catalog_, schema, last, &found.functions);
-  if (!found.functions.empty()) return found;
+  if (catalog_ != nullptr) found.routines = catalog_->FindRoutines(schema, last);
+  if (!found.functions.empty() || !found.routines.empty()) return found;
   if (StandsForPgCatalog(catalog_, schema)) return BuiltIn(last);
   if (catalog_ == nullptr || !catalog_->HasSchema(schema)) {
     return SqlError(sqlstate::kInvalidSchema,
                     absl::StrCat("schema \"", schema, "\" does not exist"), position);
   }
+  const std::string hint = FunctionsHint(library_, schema);
+  if (hint.empty()) return found;
   return SqlError({.sqlstate = sqlstate::kUndefinedFunction,
                    .message = absl::StrCat("function ", found.name, " does not exist"),
-                   .hint = FunctionsHint(library_, schema),
+                   .hint = hint,
                    .position = position});
 }
 
@@ -464,7 +459,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
 absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
                                                  std::vector<ExpressionPtr> arguments,
                                                  int position) {
-  const auto& [name, candidates] = overloads;
+  const auto& [name, candidates, routines] = overloads;
   const unsigned traits = candidates.empty() ? 0 : candidates[0]->traits;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   if (traits & kCommonType) {
@@ -552,7 +547,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
 
 absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     const Overloads& overloads, std::vector<ExpressionPtr> arguments, int position, bool distinct) {
-  const auto& [name, candidates] = overloads;
+  const auto& [name, candidates, routines] = overloads;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
   const Choice choice = ChooseAmong(candidates, types, false);

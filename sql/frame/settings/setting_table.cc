@@ -281,7 +281,7 @@ constexpr SettingDefinition PlannerNumber(absl::string_view name, absl::string_v
 constexpr SettingDefinition kSettings[] = {
     {"application_name", "", "The name of the client application", Text, true},
     {"bytea_output", "hex", "How bytea is written: hex or escape", Choice, false, "escape, hex"},
-    {"check_function_bodies", "on", "No effect; accepted for pg_dump", Boolean},
+    {"check_function_bodies", "on", "Checks the body of a routine when it is created", Boolean},
     {"client_encoding", "UTF8", "Always UTF8", Encoding, true},
     {"client_min_messages", "notice", "The lowest severity of notices sent to the client",
      MessageLevel, false, "debug5, debug4, debug3, debug2, debug1, log, notice, warning, error"},

@@ -226,6 +226,25 @@ void Settings::RollBackTo(const Mark& mark) {
   session_ = mark.session_;
 }
 
+void Settings::Restore(const std::vector<std::string>& names, const Mark& mark) {
+  const auto value_in = [](const Values& values, const std::string& name) {
+    if (const std::optional<size_t> index = FindSetting(name)) return values.known[*index];
+    const auto found = values.made_up.find(name);
+    return found != values.made_up.end() ? found->second : std::string();
+  };
+  auto restored = std::make_shared<Values>(*current_);
+  for (const std::string& name : names) {
+    const bool was_set = value_in(*session_, name) != value_in(*mark.session_, name);
+    const Values& source = was_set ? *session_ : *mark.current_;
+    const std::optional<size_t> index = FindSetting(name);
+    (index ? restored->known[*index] : restored->made_up[name]) = value_in(source, name);
+    restored->sources[absl::AsciiStrToLower(name)] = SourceOf(source, name);
+  }
+  restored->effects =
+      restored->known == mark.current_->known ? mark.current_->effects : EffectsOf(restored->known);
+  current_ = std::move(restored);
+}
+
 std::vector<std::pair<std::string, std::string>> Settings::TakeChanges() {
   std::vector<std::pair<std::string, std::string>> changes;
   if (told_ == current_) return changes;

@@ -109,6 +109,8 @@ class Settings {
   };
   Mark Save() const;
   void RollBackTo(const Mark& mark);
+  // Gives these settings the values that they had at `mark`, unless a plain SET has changed them.
+  void Restore(const std::vector<std::string>& names, const Mark& mark);
   // Discards the values of SET LOCAL.
   void Commit() { current_ = session_; }
 

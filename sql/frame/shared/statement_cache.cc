@@ -92,21 +92,31 @@ std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> 
 }
 
 absl::StatusOr<std::shared_ptr<const ParsedText>> StatementCache::Parse(const std::string& text) {
-  if (const auto found = by_text_.find(text); found != by_text_.end()) {
-    entries_.splice(entries_.begin(), entries_, found->second);
-    return entries_.front().parsed;
+  if (!text.starts_with('\0')) {
+    if (std::shared_ptr<const ParsedText> known = Find(text)) return known;
   }
   ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, ParseBesideLoop(text));
   std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements));
+  Keep(text, parsed);
+  return parsed;
+}
+
+std::shared_ptr<const ParsedText> StatementCache::Find(const std::string& key) {
+  const auto found = by_text_.find(key);
+  if (found == by_text_.end()) return nullptr;
+  entries_.splice(entries_.begin(), entries_, found->second);
+  return entries_.front().parsed;
+}
+
+void StatementCache::Keep(const std::string& key, std::shared_ptr<const ParsedText> parsed) {
   // Another session may have parsed the same text meanwhile.
-  if (text.size() > kTextBytesMax || by_text_.contains(text)) return parsed;
+  if (key.size() > kTextBytesMax || by_text_.contains(key)) return;
   if (entries_.size() >= kTextsMax) {
     by_text_.erase(entries_.back().text);
     entries_.pop_back();
   }
-  entries_.push_front({text, parsed});
+  entries_.push_front({key, std::move(parsed)});
   by_text_.emplace(entries_.front().text, entries_.begin());
-  return parsed;
 }
 
 }  // namespace sql

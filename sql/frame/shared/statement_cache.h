@@ -64,6 +64,10 @@ std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> 
 class StatementCache {
  public:
   absl::StatusOr<std::shared_ptr<const ParsedText>> Parse(const std::string& text);
+  // These keep statements that do not come from one text, such as the body of a routine. The key
+  // must start with a zero byte, which no text has. Find() returns null for an unknown key.
+  std::shared_ptr<const ParsedText> Find(const std::string& key);
+  void Keep(const std::string& key, std::shared_ptr<const ParsedText> parsed);
 
  private:
   struct Entry {

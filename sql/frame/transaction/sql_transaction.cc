@@ -164,6 +164,7 @@ Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
   query_only_reads_ = !plan->writes && !several_;
   if (plan->writes || !takes_snapshots()) {
     for (const TableId relation : plan->relations) Use(relation);
+    for (const ObjectId routine : plan->routines) Use(routine);
   }
   if (!block_snapshot_.has_value()) co_return absl::OkStatus();
   std::shared_ptr<const sql::Catalog> newest = catalog_.committed();

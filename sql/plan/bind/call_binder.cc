@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/routine_aggregate.h"
+#include "sql/plan/bind/routine_binder.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/placement.h"
 #include "sql/types/error.h"
@@ -151,9 +153,8 @@ void MoveBehind(std::vector<T>* target, std::vector<T> source) {
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionCall& node,
                                                          int position) {
-  ASSIGN_OR_RETURN(const Overloads overloads,
-                   binding_.resolver().FindFunctions(node.name, position));
-  if (!node.argument_names.empty() && (node.over != nullptr || overloads.are_aggregates()))
+  ASSIGN_OR_RETURN(const Overloads overloads, FindOverloads(node, position));
+  if (!node.argument_names.empty() && overloads.are_windows())
     return NotSupported("an argument by name in this function", position);
   if (node.over != nullptr) return BindWindow(node, overloads, position);
   if (overloads.are_aggregates()) return BindAggregate(node, overloads, position);
@@ -163,13 +164,45 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
                     absl::StrCat("window function ", overloads.name, " requires an OVER clause"),
                     position);
   }
-  return BindCall(node, overloads, position);
+  return BindCall(node, overloads, position, /*inlines=*/true);
+}
+
+// The kind decides how the arguments are bound, and their types decide the kind. So if the
+// candidates differ in kind, the arguments are first bound only to learn their types.
+absl::StatusOr<Overloads> ExpressionBinder::FindOverloads(const syntax::FunctionCall& node,
+                                                          int position) {
+  ASSIGN_OR_RETURN(Overloads overloads, FindCalled(&binding_, node, position));
+  if (!overloads.are_mixed()) return overloads;
+  Found unused;
+  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> arguments,
+                   ExpressionBinder(&binding_, &scope_, clause_, &unused).BindAll(node.arguments));
+  ASSIGN_OR_RETURN(const std::optional<RoutineMatch> match,
+                   ChooseRoutine(binding_.catalog(), overloads,
+                                 ShapeOfCall(&binding_, node, arguments, position)));
+  if (match) return Overloads{overloads.name, {}, {match->routine}};
+  overloads.routines.clear();
+  return overloads;
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCall(const syntax::FunctionCall& node,
-                                                         const Overloads& overloads, int position) {
+                                                         const Overloads& overloads, int position,
+                                                         bool inlines) {
   RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  if (!overloads.routines.empty()) {
+    ASSIGN_OR_RETURN(
+        const std::optional<RoutineMatch> match,
+        MatchCall(&binding_, node, overloads, ShapeOfCall(&binding_, node, arguments, position)));
+    if (match) {
+      ASSIGN_OR_RETURN(ExpressionPtr call,
+                       CallOfRoutine(&binding_, *match, std::move(arguments), position));
+      if (inlines) call = Inlined(&binding_, call);
+      if (IsVolatile(call)) binding_.CountVolatileCall();
+      return binding_.Use(std::move(call));
+    }
+  }
+  if (node.variadic)
+    return CallWithSpreadArray(&binding_, overloads, std::move(arguments), position);
   ASSIGN_OR_RETURN(ExpressionPtr bound,
                    binding_.resolver().MakeNamedCall(overloads, std::move(arguments),
                                                      node.argument_names, position));
@@ -207,11 +240,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
   RETURN_IF_ERROR(CheckStar(node, position));
-  ASSIGN_OR_RETURN(
-      Resolver::AggregateCall call,
-      binding_.resolver().MakeAggregate(overloads, arguments, position, node.distinct));
-  AggregateCallPlan plan{.aggregate = call.aggregate,
-                         .arguments = std::move(call.arguments),
+  ASSIGN_OR_RETURN(BoundAggregate bound,
+                   BindAggregateCall(&binding_, node, overloads, arguments, position));
+  AggregateCallPlan plan{.aggregate = bound.call.aggregate,
+                         .arguments = std::move(bound.call.arguments),
                          .distinct = node.distinct};
   ASSIGN_OR_RETURN(plan.order, binder.BindOrder(node.order_by));
   if (node.filter != nullptr) {
@@ -227,7 +259,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   if (plan.filter != nullptr) AddAttributes(*plan.filter, &used);
   ASSIGN_OR_RETURN(ExpressionBinder* const owner,
                    OwnerOfAggregate(DependenciesOf(inside, std::move(used)), position));
-  return owner->AddAggregate(std::move(plan), call.result, std::move(inside.subqueries), position);
+  ASSIGN_OR_RETURN(const ExpressionPtr result,
+                   owner->AddAggregate(std::move(plan), bound.call.result,
+                                       std::move(inside.subqueries), position));
+  return bound.Finished(result);
 }
 
 // An aggregate belongs to the innermost query whose columns it uses (PostgreSQL's manual, 4.2.7).
@@ -288,13 +323,14 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
     return NotSupported("FILTER for non-aggregate window functions", position);
   if (!node.order_by.empty())
     return NotSupported("aggregate ORDER BY for window functions", position);
-  WindowCallPlan plan;
-  Type type;
   ExpressionBinder binder(&binding_, &scope_,
                           {.name = "a window", .aggregates = clause_.aggregates}, &found_);
   const Found::Reach reach = found_.reach;
   if (node.filter != nullptr) found_.reach = Found::Reach::kSometimes;
-  RETURN_IF_ERROR(binder.BindWindowFunction(node, overloads, position, &plan, &type));
+  ASSIGN_OR_RETURN(BoundAggregate bound, binder.BindWindowFunction(node, overloads, position));
+  WindowCallPlan plan;
+  plan.function = bound.call.aggregate;
+  plan.arguments = std::move(bound.call.arguments);
   found_.reach = reach;
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
@@ -306,11 +342,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
   }
   for (const logical::Window::Call& other : found_.windows) {
-    if (SameCall(other.plan, plan)) return binding_.Ref(other.result);
+    if (SameCall(other.plan, plan)) return bound.Finished(binding_.Ref(other.result));
   }
-  const Attribute result = binding_.Add(node.name.back(), type);
+  const Attribute result = binding_.Add(node.name.back(), bound.call.result);
   found_.windows.push_back({.result = result, .plan = std::move(plan)});
-  return binding_.Ref(result);
+  return bound.Finished(binding_.Ref(result));
 }
 
 absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
@@ -346,38 +382,30 @@ absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
   return absl::OkStatus();
 }
 
-absl::Status ExpressionBinder::BindWindowFunction(const syntax::FunctionCall& node,
-                                                  const Overloads& overloads, int position,
-                                                  WindowCallPlan* plan, Type* type) {
+absl::StatusOr<BoundAggregate> ExpressionBinder::BindWindowFunction(
+    const syntax::FunctionCall& node, const Overloads& overloads, int position) {
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   if (overloads.are_aggregates()) {
     RETURN_IF_ERROR(CheckStar(node, position));
-    ASSIGN_OR_RETURN(Resolver::AggregateCall call,
-                     binding_.resolver().MakeAggregate(overloads, std::move(arguments), position));
-    plan->function = call.aggregate;
-    plan->arguments = std::move(call.arguments);
-    *type = call.result;
-    return absl::OkStatus();
+    return BindAggregateCall(&binding_, node, overloads, std::move(arguments), position);
   }
-  ASSIGN_OR_RETURN(const ExpressionPtr call,
-                   binding_.resolver().MakeCall(overloads, std::move(arguments), position));
-  if (!overloads.are_windows()) {
-    return SqlError(sqlstate::kWrongObjectType,
-                    absl::StrCat("OVER specified, but ", overloads.name,
-                                 " is not a window function nor an aggregate function"),
-                    position);
+  if (overloads.routines.empty()) {
+    ASSIGN_OR_RETURN(const ExpressionPtr call,
+                     binding_.resolver().MakeCall(overloads, std::move(arguments), position));
+    if (overloads.are_windows())
+      return BoundAggregate{{As<Call>(call)->function, As<Call>(call)->arguments, call->type}};
   }
-  plan->function = As<Call>(call)->function;
-  plan->arguments = As<Call>(call)->arguments;
-  *type = call->type;
-  return absl::OkStatus();
+  return SqlError(sqlstate::kWrongObjectType,
+                  absl::StrCat("OVER specified, but ", overloads.name,
+                               " is not a window function nor an aggregate function"),
+                  position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindRowFunction(const syntax::FunctionCall& node,
                                                                 const Overloads& overloads,
                                                                 int position) {
-  // A function that waits may also stand where only one value can.
-  if (overloads.functions[0]->waits() &&
+  // A built-in function that waits may also stand where only one value can.
+  if (overloads.routines.empty() && overloads.functions[0]->waits() &&
       (!clause_.row_functions || found_.reach == Found::Reach::kSometimes)) {
     ASSIGN_OR_RETURN(const ExpressionPtr call, BindCall(node, overloads, position));
     return OnlyRowOf(call);
@@ -415,8 +443,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::WithoutRowFunctions(Bound condit
   if (!conditional.ok() || found_.row_functions.empty()) return conditional;
   const AttributeSet used = DependenciesOf(found_, AttributesOf(**conditional));
   for (const logical::FunctionScan& function : found_.row_functions) {
+    const Call* const call = As<Call>(function.arguments[0]);
+    if (Waits(*function.arguments[0]) && (call == nullptr || call->function->routine == nullptr))
+      continue;
     for (const Attribute column : function.columns) {
-      if (!used.Has(column) || Waits(*function.arguments[0])) continue;
+      if (!used.Has(column)) continue;
       return SqlError(sqlstate::kFeatureNotSupported,
                       absl::StrCat("set-returning functions are not allowed in ", name), position);
     }

@@ -231,6 +231,7 @@ absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
       binding_->Define(first + i, columns[i].value);
   }
   RETURN_IF_ERROR(AddTableTo(scope, name, *relation, first, -1));
+  if (name.range != 0) scope->SetRange(name.range);
   return scopes;
 }
 

@@ -21,7 +21,8 @@
 
 namespace sql {
 
-struct Query;  // Defined in query_binder.h.
+struct BoundAggregate;  // Defined in routine_aggregate.h.
+struct Query;           // Defined in query_binder.h.
 
 // The clause that contains an expression, and the constructs that it allows.
 struct Clause {
@@ -71,9 +72,12 @@ class ExpressionBinder {
       : binding_(*binding), scope_(*scope), clause_(clause), found_(*found) {}
 
   absl::StatusOr<ExpressionPtr> Bind(const syntax::Expression& expression);
+  // Returns the functions that a call may mean, all of one kind.
+  absl::StatusOr<Overloads> FindOverloads(const syntax::FunctionCall& node, int position);
   // Binds the arguments and chooses the overload. It is not for aggregates or window functions.
   absl::StatusOr<ExpressionPtr> BindCall(const syntax::FunctionCall& node,
-                                         const Overloads& overloads, int position);
+                                         const Overloads& overloads, int position,
+                                         bool inlines = false);
   // Binds an expression that must be boolean. Fails with 42804 otherwise.
   absl::StatusOr<ExpressionPtr> BindCondition(const syntax::Expression& expression);
   absl::StatusOr<std::vector<SortKey>> BindOrder(const std::vector<syntax::OrderBy>& order);
@@ -172,8 +176,8 @@ class ExpressionBinder {
   // skip.
   Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
   Bound BindWindow(const syntax::FunctionCall& node, const Overloads& overloads, int position);
-  absl::Status BindWindowFunction(const syntax::FunctionCall& node, const Overloads& overloads,
-                                  int position, WindowCallPlan* plan, Type* type);
+  absl::StatusOr<BoundAggregate> BindWindowFunction(const syntax::FunctionCall& node,
+                                                    const Overloads& overloads, int position);
   absl::Status BindFrame(const syntax::WindowDefinition& window, WindowCallPlan* plan);
   Bound BindRowFunction(const syntax::FunctionCall& node, const Overloads& overloads, int position);
   Bound RowValue(const std::vector<Attribute>& columns);

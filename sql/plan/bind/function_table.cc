@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/routine_function.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
@@ -19,14 +20,34 @@ namespace {
 absl::StatusOr<RowFunction> BindTableCall(Binding* binding, ExpressionBinder* binder,
                                           const syntax::Expression& written) {
   const auto& call = std::get<syntax::FunctionCall>(written.node);
-  ASSIGN_OR_RETURN(const Overloads overloads,
-                   binding->resolver().FindFunctions(call.name, written.position));
-  if (call.over != nullptr || !overloads.return_sets()) {
+  ASSIGN_OR_RETURN(const Overloads overloads, binder->FindOverloads(call, written.position));
+  if (call.over != nullptr || overloads.are_aggregates() ||
+      (!overloads.return_sets() && overloads.routines.empty())) {
     ASSIGN_OR_RETURN(const ExpressionPtr value, binder->Bind(written));
     return RowFunction{.arguments = {value}, .columns = {{call.name.back(), value->type}}};
   }
   ASSIGN_OR_RETURN(const ExpressionPtr bound, binder->BindCall(call, overloads, written.position));
-  return RowFunctionOf(binding, bound);
+  if (overloads.return_sets()) return RowFunctionOf(binding, bound);
+  const Call* const called = As<Call>(bound);
+  const bool named = called != nullptr && !called->function->column.empty();
+  return RowFunction{
+      .arguments = {bound},
+      .columns = {{named ? called->function->column : call.name.back(), bound->type}},
+      .named_columns = named};
+}
+
+// A routine that returns `record` learns the fields that its caller expects.
+absl::StatusOr<ExpressionPtr> RoutineCallReturning(const Type& record, const Call& call,
+                                                   int position) {
+  const Function& function = *call.function;
+  if (function.result.definition) {
+    return SqlError(sqlstate::kSyntaxError,
+                    "a column definition list is redundant for a function with OUT parameters",
+                    position);
+  }
+  return MakeExpression(
+      function.returns_set ? ArrayTypeOf(record) : record,
+      Call{FunctionOfRoutine(*function.routine, function.arguments, record), call.arguments});
 }
 
 // Gives a function that returns `record` the fields of its column definition list.
@@ -42,12 +63,23 @@ absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
   };
   if (node.column_types.empty())
     return record && !type.definition ? mismatch("required") : absl::OkStatus();
-  if (!record || IdentityOf(type) != 0 || function->columns.size() > 1)
-    return mismatch("only allowed");
+  if (record && IdentityOf(type) != 0) {
+    return SqlError(
+        sqlstate::kSyntaxError,
+        "a column definition list is redundant for a function returning a named composite type",
+        node.call->position);
+  }
+  if (!record || function->columns.size() > 1) return mismatch("only allowed");
   std::vector<RecordField> fields;
   for (size_t i = 0; i < node.column_types.size(); ++i) {
     ASSIGN_OR_RETURN(Type field, BindType(binding->catalog(), node.column_types[i]));
     fields.push_back({.name = node.column_aliases[i], .type = std::move(field)});
+  }
+  ExpressionPtr& call = function->arguments[0];
+  if (const Call* const called = As<Call>(call); called && called->function->routine != nullptr) {
+    type = AnonymousRecordType(std::move(fields));
+    ASSIGN_OR_RETURN(call, RoutineCallReturning(type, *called, node.call->position));
+    return absl::OkStatus();
   }
   if (type.definition && !std::ranges::equal(FieldsOf(type), fields, SameKind, &RecordField::type,
                                              &RecordField::type)) {
@@ -55,7 +87,6 @@ absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
                     "function return row and query-specified return row do not match");
   }
   type = AnonymousRecordType(std::move(fields));
-  ExpressionPtr& call = function->arguments[0];
   ASSIGN_OR_RETURN(call, binding->resolver().WithDomainChecks(
                              Relabelled(call, call->type.array ? ArrayTypeOf(type) : type)));
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/routine.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -106,6 +107,7 @@ class Resolution::Rewriter final : public syntax::TreeVisitor {
                                                     const ValueNote& note);
   absl::StatusOr<Datum> ReadRegclass(const std::string& text);
   absl::Status ResolveCall(syntax::FunctionCall* call);
+  void ResolveVariable(syntax::Expression* expression) const;
   void ResolveParts(syntax::Expression* expression);
   // Appends the values that a star stands for, or else the item itself.
   void Expand(syntax::SelectItem item, std::vector<syntax::SelectItem>* items);
@@ -167,12 +169,34 @@ absl::Status Resolution::Rewriter::ResolveCall(syntax::FunctionCall* call) {
   if (call->over != nullptr) {
     for (syntax::OrderBy& key : call->over->order_by) RemoveImplicitCast(&key.expression);
   }
+  for (const auto& [node, routine] : notes_.routines_) {
+    if (node != call) continue;
+    call->routine = routine->id.value();
+    call->name = {routine->schema, routine->name};
+    return absl::OkStatus();
+  }
   if (call->name.front() == "information_schema") return absl::OkStatus();
   ASSIGN_OR_RETURN(const Overloads found, binding_.resolver().FindFunctions(call->name, -1));
   // A call of a type's name has no function.
   if (!found.functions.empty())
     call->name = {std::string(found.functions[0]->schema), call->name.back()};
   return absl::OkStatus();
+}
+
+// The name of a parameter becomes $n, or a field of it. A star that is expanded has no type.
+void Resolution::Rewriter::ResolveVariable(syntax::Expression* expression) const {
+  const auto* const name = std::get_if<syntax::ColumnName>(&expression->node);
+  const auto* const star = std::get_if<syntax::Star>(&expression->node);
+  const syntax::VariableUse* const use = name ? &name->variable : star ? &star->variable : nullptr;
+  if (std::ranges::count(notes_.variables_, use) == 0) return;
+  const syntax::Parameter parameter{use->parameter};
+  if (name != nullptr ? name->name.size() == use->parts : expression->type != kUnknownType) {
+    expression->node = parameter;
+    return;
+  }
+  syntax::Field field{TypedNode(parameter, source_.parameters[parameter.number - 1]),
+                      name != nullptr ? name->name.back() : ""};
+  expression->node = std::move(field);
 }
 
 void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
@@ -206,6 +230,7 @@ void Resolution::Rewriter::Visit(syntax::ExpressionPtr* expression) {
   const uint32_t serial = (*expression)->serial;
   const ValueNote& note = notes_.values_[serial];
   (*expression)->type = note.type.value_or(kUnknownType);
+  ResolveVariable(expression->get());
   ResolveParts(expression->get());
   if (!note.type || !status_.ok()) return;
 
@@ -309,10 +334,12 @@ ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope&
   ValueNote& note = values_[node.serial];
   note.type = WithCollation(value->type, {});  // Binding the tree derives it again.
   note.name = ColumnNameOf(node);
-  if (const auto* const name = std::get_if<syntax::ColumnName>(&node.node)) {
+  const auto* const name = std::get_if<syntax::ColumnName>(&node.node);
+  const auto* const star = std::get_if<syntax::Star>(&node.node);
+  if (name != nullptr && std::ranges::count(variables_, &name->variable) == 0) {
     const absl::StatusOr<const Scope::Column*> column = scope.Find(name->name, -1);
     note.key = column.ok() ? (*column)->key : syntax::ColumnKey{scope.FindRange(name->name)->range};
-  } else if (const auto* const star = std::get_if<syntax::Star>(&node.node)) {
+  } else if (star != nullptr && std::ranges::count(variables_, &star->variable) == 0) {
     note.key = {scope.FindRange(star->table)->range};
   }
   auto marked = std::make_shared<Expression>(*value);

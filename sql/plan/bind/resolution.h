@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -38,6 +39,11 @@ class Resolution {
   // Records a pair of USING columns of the join whose left input is `input`.
   void NoteJoinColumn(const syntax::FromItem& input, size_t place, const Scope::Column& left,
                       const Scope::Column& right);
+  void NoteRoutine(const syntax::FunctionCall& call, const Routine& routine) {
+    routines_.emplace_back(&call, &routine);
+  }
+  // Records that a name means a parameter of the routine whose body is resolved.
+  void NoteVariable(const syntax::VariableUse& use) { variables_.push_back(&use); }
   // Records that a GROUP BY is valid only because the table has its primary key.
   void NotePrimaryKey(const Table& table) { uses_.push_back({table.id, {}, true}); }
 
@@ -77,7 +83,9 @@ class Resolution {
   std::vector<ValueNote> values_;  // By Expression::serial.
   std::vector<RangeNote> ranges_;  // By FromItem::range.
   std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.
-  std::set<int> used_;             // The positions of WITH queries.
+  std::vector<std::pair<const syntax::FunctionCall*, const Routine*>> routines_;
+  std::vector<const syntax::VariableUse*> variables_;
+  std::set<int> used_;  // The positions of WITH queries.
 };
 
 }  // namespace sql

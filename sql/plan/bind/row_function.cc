@@ -22,6 +22,8 @@ const Call& SetCallOf(const ExpressionPtr& call) {
 }
 
 Type RowTypeOf(const ExpressionPtr& call) {
+  if (const Function& function = *SetCallOf(call).function; function.routine != nullptr)
+    return function.result;
   return SetCallOf(call).function->result.array ? call->type : ElementTypeOf(call->type);
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -69,6 +70,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Colum
     if (use.conflict == NameConflict::kUseColumn) return nullptr;
     return VariableOrColumn(absl::StrJoin(node.name, "."), position);
   }
+  if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
   ASSIGN_OR_RETURN(ExpressionPtr value, BindNode(syntax::Parameter{use.parameter}, position));
   return fields == 0 ? value : Resolver::MakeField(value, node.name.back(), position);
 }
@@ -83,6 +85,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Star&
     return VariableOrColumn(absl::StrJoin(node.table, ".") + ".*", position);
   }
   if (!type->definition) return RecordNotAssigned(node.table.back());
+  if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
   return BindNode(syntax::Parameter{use.parameter}, position);
 }
 

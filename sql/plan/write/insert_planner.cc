@@ -240,7 +240,8 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
 
   ASSIGN_OR_RETURN(plan.views, target_->BindConditions(views, &found));
   Scope proposed;
-  const syntax::TableName excluded_name{.name = {"excluded"}, .alias = "excluded"};
+  const syntax::TableName excluded_name{
+      .name = {"excluded"}, .alias = "excluded", .range = conflict.excluded_range};
   RETURN_IF_ERROR(target_->AddTo(&proposed, excluded_name, excluded, &found).status());
   // Unqualified names refer to the existing row.
   scope.AppendQualified(proposed);

@@ -45,8 +45,8 @@ INSTANTIATE_TEST_SUITE_P(
 INSTANTIATE_TEST_SUITE_P(
     Lacking, ErrorTest,
     testing::Values(
-        WrongCase{"create function f() returns int language sql as ''", "0A000",
-                  "CREATE FUNCTION is not supported yet", 0},
+        WrongCase{"create foreign table f (a int) server s", "0A000",
+                  "CREATE FOREIGN TABLE is not supported yet", 0},
         WrongCase{"select 1; create or replace rule r as on insert to t do nothing", "0A000",
                   "CREATE RULE is not supported yet", 0},
         WrongCase{"grant select on t to u", "0A000", "GRANT is not supported yet", 0},

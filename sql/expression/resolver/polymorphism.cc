@@ -1,0 +1,107 @@
+#include "sql/expression/resolver/polymorphism.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/catalog/routine.h"
+#include "sql/expression/function.h"
+#include "sql/expression/registered.h"
+#include "sql/expression/routine_function.h"
+#include "sql/expression/type_category.h"
+#include "sql/types/error.h"
+#include "sql/types/range.h"
+
+namespace sql {
+namespace {
+
+// A domain keeps the modifier of its base type.
+Type WithoutOwnModifier(Type type) {
+  if (!type.definition) type.modifier = -1;
+  return type;
+}
+
+absl::StatusOr<Type> ArrayFor(const Type& element) {
+  if (!element.array) return ArrayTypeOf(element);
+  return SqlError(sqlstate::kUndefinedObject,
+                  absl::StrCat("could not find array type for data type ", KindName(element)));
+}
+
+}  // namespace
+
+void PolymorphicTypes::SetElement(const Type& type) {
+  fits_ = fits_ && (!element_ || OidOf(*element_) == OidOf(type));
+  if (!element_) element_ = WithoutOwnModifier(type);
+}
+
+void PolymorphicTypes::SetRange(const Type& given, std::optional<Type>* range) {
+  fits_ = fits_ && IsRange(given.id) && !given.array && range->value_or(given).id == given.id;
+  if (fits_) *range = Type{given.id};
+}
+
+void PolymorphicTypes::Add(uint32_t declared, const Type& given) {
+  declared_.push_back(declared);
+  if (IsUnknown(given)) return;
+  const bool is_array =
+      declared == pseudo_type::kAnyArray || declared == pseudo_type::kAnyCompatibleArray;
+  if (is_array && !given.array) {
+    fits_ = false;
+    return;
+  }
+  Type element = is_array ? ElementTypeOf(BaseTypeOf(given)) : given;
+  if (declared == pseudo_type::kAnyRange || declared == pseudo_type::kAnyCompatibleRange) {
+    SetRange(given, declared == pseudo_type::kAnyRange ? &range_ : &compatible_range_);
+    if (!fits_) return;
+    element = SubtypeOf(given.id);
+  }
+  if (declared < pseudo_type::kAnyCompatible) return SetElement(element);
+  compatible_.push_back(WithoutOwnModifier(std::move(element)));
+}
+
+std::optional<Type> PolymorphicTypes::Compatible() const {
+  std::vector<ExpressionPtr> samples;
+  samples.reserve(compatible_.size());
+  for (const Type& type : compatible_) samples.push_back(MakeConstant(type, Datum()));
+  ParameterTypes none;
+  const absl::StatusOr<Type> common = Resolver(&none).CommonType(samples, "", -1);
+  const auto converts = [&common](const Type& type) {
+    return Resolver::CanCast(type, *common, CastContext::kImplicit);
+  };
+  if (!common.ok() || !std::ranges::all_of(compatible_, converts)) return std::nullopt;
+  return *common;
+}
+
+bool PolymorphicTypes::Agree() const {
+  const auto has = [this](uint32_t type) { return std::ranges::count(declared_, type) > 0; };
+  if (!fits_ || (has(pseudo_type::kAnyNonArray) && element_ && element_->array)) return false;
+  if (has(pseudo_type::kAnyEnum) &&
+      (!element_ || element_->id != TypeId::kEnum || element_->array || IsDomain(*element_))) {
+    return false;
+  }
+  if (compatible_.empty()) return true;
+  const std::optional<Type> common = Compatible();
+  return common && !(has(pseudo_type::kAnyCompatibleNonArray) && common->array) &&
+         (!compatible_range_ || SameKind(SubtypeOf(compatible_range_->id), *common));
+}
+
+absl::StatusOr<Type> PolymorphicTypes::Actual(const Catalog& catalog, uint32_t declared) const {
+  if (!IsPolymorphic(declared)) return DeclaredType(catalog, declared);
+  const bool compatible = declared >= pseudo_type::kAnyCompatible;
+  std::optional<Type> type = compatible ? Compatible() : element_;
+  std::string which;
+  if (type &&
+      (declared == pseudo_type::kAnyRange || declared == pseudo_type::kAnyCompatibleRange)) {
+    type = compatible ? compatible_range_ : range_;
+    which = absl::StrCat(FindSignatureType(declared)->name, " ");
+  }
+  if (!type) {
+    return SqlError(sqlstate::kDatatypeMismatch,
+                    absl::StrCat("could not determine polymorphic type ", which,
+                                 "because input has type unknown"));
+  }
+  const bool is_array =
+      declared == pseudo_type::kAnyArray || declared == pseudo_type::kAnyCompatibleArray;
+  return is_array ? ArrayFor(*type) : *type;
+}
+
+}  // namespace sql

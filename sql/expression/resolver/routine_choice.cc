@@ -1,0 +1,200 @@
+#include "sql/expression/resolver/routine_choice.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/resolver/choose.h"
+#include "sql/expression/resolver/polymorphism.h"
+#include "sql/expression/routine_function.h"
+#include "sql/expression/type_category.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+// A routine or a built-in function that takes the call's number of arguments.
+struct CallCandidate {
+  RoutineMatch match = {};  // Has no routine for a built-in function.
+  // For each argument, the OID and the type of its parameter. A polymorphic type is kUnknown.
+  std::vector<uint32_t> oids = {};
+  std::vector<Type> types = {};
+  size_t rank = 0;         // The position of its schema in the lookup path.
+  bool ambiguous = false;  // Another candidate is just as good for every call of this shape.
+};
+
+size_t RankOfSchema(const Catalog& catalog, absl::string_view schema) {
+  const std::vector<std::string>& path = catalog.lookup_path();
+  return std::ranges::find(path, schema) - path.begin();
+}
+
+// Assigns each argument to a parameter, by position or by name.
+std::optional<RoutineMatch> AssignArguments(const Routine& routine, const CallShape& call) {
+  std::vector<size_t> open;
+  for (size_t i = 0; i < routine.parameters.size(); ++i) {
+    if (routine.parameters[i].is_input() || call.of_procedure) open.push_back(i);
+  }
+  const bool variadic = routine.is_variadic() && !call.variadic;
+  if (variadic && !call.names.empty()) return std::nullopt;
+  RoutineMatch match{.routine = &routine, .gathers = variadic && call.types.size() >= open.size()};
+  const size_t positional = call.types.size() - call.names.size();
+  if (positional > open.size() && !match.gathers) return std::nullopt;
+  for (size_t i = 0; i < positional; ++i)
+    match.parameters.push_back(open[std::min(i, open.size() - 1)]);
+  open.erase(open.begin(), open.begin() + std::min(std::ssize(match.parameters), std::ssize(open)));
+  for (const std::string& name : call.names) {
+    const auto named = std::ranges::find_if(
+        open, [&](size_t parameter) { return routine.parameters[parameter].name == name; });
+    if (named == open.end()) return std::nullopt;
+    match.parameters.push_back(*named);
+    open.erase(named);
+  }
+  const auto is_needed = [&](size_t i) { return routine.parameters[i].default_value.empty(); };
+  if (std::ranges::any_of(open, is_needed)) return std::nullopt;
+  return match;
+}
+
+absl::StatusOr<CallCandidate> CandidateOfRoutine(const Catalog& catalog, RoutineMatch match) {
+  const Routine& routine = *match.routine;
+  CallCandidate candidate{.match = std::move(match), .rank = RankOfSchema(catalog, routine.schema)};
+  for (const size_t position : candidate.match.parameters) {
+    const Routine::Parameter& parameter = routine.parameters[position];
+    uint32_t oid = parameter.type;
+    ASSIGN_OR_RETURN(Type type, DeclaredType(catalog, oid));
+    if (candidate.match.gathers && parameter.mode == Routine::Parameter::Mode::kVariadic) {
+      type = ElementTypeOf(type);
+      oid = IsPolymorphic(oid) ? PolymorphicElementOf(oid) : OidOf(type);
+    }
+    candidate.oids.push_back(oid);
+    candidate.types.push_back(std::move(type));
+  }
+  return candidate;
+}
+
+// If two candidates have the same types, the one in the earlier schema stays, or else the one that
+// is not variadic.
+void AddCandidate(CallCandidate added, std::vector<CallCandidate>* candidates) {
+  const auto same = std::ranges::find(*candidates, added.oids, &CallCandidate::oids);
+  if (same == candidates->end()) return candidates->push_back(std::move(added));
+  const auto order = [](const CallCandidate& one) {
+    return std::pair(one.rank, one.match.gathers);
+  };
+  if (order(added) < order(*same)) {
+    *same = std::move(added);
+  } else if (order(added) == order(*same) && added.match.routine != nullptr) {
+    same->ambiguous = true;
+  }
+}
+
+std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overloads& overloads,
+                                             const CallShape& call) {
+  std::vector<CallCandidate> candidates;
+  if (!call.names.empty() || call.of_procedure) return candidates;
+  for (const Function* const function : overloads.functions) {
+    const Signature signature{function->arguments, function->variadic};
+    if (!signature.Takes(call.types.size())) continue;
+    CallCandidate& candidate = candidates.emplace_back();
+    candidate.rank = RankOfSchema(catalog, SchemaOf(catalog, *function));
+    for (size_t i = 0; i < call.types.size(); ++i) {
+      // One function serves all enums or all records, where PostgreSQL's is polymorphic.
+      const bool generic = signature[i].id == TypeId::kUnknown || signature[i].id == TypeId::kEnum;
+      candidate.oids.push_back(generic ? 0 : OidOf(signature[i]));
+      candidate.types.push_back(signature[i]);
+    }
+  }
+  return candidates;
+}
+
+bool ConvertsImplicitly(const Type& given, const Type& taken) {
+  if (IsUnknown(given)) return true;
+  if (taken.id == TypeId::kUnknown) return given.array || !taken.array;
+  if (given.id == taken.id && (given.id == TypeId::kRecord || given.id == TypeId::kEnum)) {
+    return given.array == taken.array && (IdentityOf(given) == IdentityOf(taken) ||
+                                          IdentityOf(given) == 0 || IdentityOf(taken) == 0);
+  }
+  return Resolver::CanCast(given, taken, CastContext::kImplicit);
+}
+
+bool AcceptsTypes(const CallCandidate& candidate, const std::vector<Type>& given) {
+  PolymorphicTypes polymorphic;
+  for (size_t i = 0; i < given.size(); ++i) {
+    if (IsPolymorphic(candidate.oids[i])) {
+      polymorphic.Add(candidate.oids[i], given[i]);
+    } else if (!ConvertsImplicitly(given[i], candidate.types[i])) {
+      return false;
+    }
+  }
+  return polymorphic.Agree();
+}
+
+// Applies the rules for candidates that all accept the call. Returns null if none is best.
+const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
+                                   std::vector<Type> given) {
+  const auto has_oid = [](const Type& type, uint32_t oid) { return OidOf(type) == oid; };
+  for (const CallCandidate& candidate : candidates) {
+    if (std::ranges::equal(given, candidate.oids, has_oid)) return &candidate;
+  }
+  std::vector<std::vector<Type>> taken;
+  for (const CallCandidate& candidate : candidates) {
+    std::vector<Type>& types = taken.emplace_back(candidate.types);
+    // From here on the arguments count as their base types, so a domain never matches exactly.
+    for (size_t i = 0; i < types.size(); ++i) {
+      if (IsDomain(types[i]) && !IsUnknown(given[i])) types[i] = kUnknownType;
+      if (candidate.oids[i] == pseudo_type::kRecord) types[i] = kUnknownType;
+      types[i].definition = {};
+    }
+  }
+  std::vector<Signature> signatures;
+  signatures.reserve(taken.size());
+  for (const std::vector<Type>& types : taken) signatures.push_back({types});
+  for (Type& type : given) type.definition = {};
+  const Choice choice = ChooseInexact(signatures, given);
+  return choice.result == Choice::Result::kFound ? &candidates[choice.index] : nullptr;
+}
+
+}  // namespace
+
+absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,
+                                                          const Overloads& overloads,
+                                                          const CallShape& call) {
+  std::vector<CallCandidate> candidates = BuiltInCandidates(catalog, overloads, call);
+  for (const Routine* const routine : overloads.routines) {
+    std::optional<RoutineMatch> match = AssignArguments(*routine, call);
+    if (!match) continue;
+    ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));
+    AddCandidate(std::move(candidate), &candidates);
+  }
+  std::erase_if(candidates, [&](const auto& one) { return !AcceptsTypes(one, call.types); });
+  const auto is_routine = [](const CallCandidate& one) { return one.match.routine != nullptr; };
+  if (std::ranges::none_of(candidates, is_routine)) return std::nullopt;
+  const CallCandidate* const best = BestCandidate(candidates, call.types);
+  if (best != nullptr && !best->ambiguous)
+    return is_routine(*best) ? std::optional(best->match) : std::nullopt;
+  const char* const kind = call.of_procedure ? "procedure" : "function";
+  return SqlError(
+      {.sqlstate = sqlstate::kAmbiguousFunction,
+       .message = absl::StrCat(kind, " ", CallText(overloads.name, call), " is not unique"),
+       .hint = absl::StrCat("Could not choose a best candidate ", kind,
+                            ". You might need to add explicit type casts."),
+       .position = call.position});
+}
+
+uint32_t PolymorphicElementOf(uint32_t array) {
+  if (array == pseudo_type::kAnyArray) return pseudo_type::kAnyElement;
+  return array == pseudo_type::kAnyCompatibleArray ? pseudo_type::kAnyCompatible : array;
+}
+
+std::string CallText(const std::string& name, const CallShape& call) {
+  const size_t positional = call.types.size() - call.names.size();
+  std::string text = name + "(";
+  for (size_t i = 0; i < call.types.size(); ++i) {
+    absl::StrAppend(&text, i > 0 ? ", " : "",
+                    i < positional ? "" : call.names[i - positional] + " => ",
+                    KindName(call.types[i]));
+  }
+  return text + ")";
+}
+
+}  // namespace sql

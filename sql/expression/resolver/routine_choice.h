@@ -1,0 +1,48 @@
+// Chooses among the routines and the built-in functions of a name (PostgreSQL's manual, 10.3).
+#ifndef SQL_EXPRESSION_RESOLVER_ROUTINE_CHOICE_H_
+#define SQL_EXPRESSION_RESOLVER_ROUTINE_CHOICE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/routine.h"
+#include "sql/expression/function.h"
+
+namespace sql {
+
+// What a call looks like.
+struct CallShape {
+  std::vector<Type> types;
+  std::vector<std::string> names = {};  // Those of the last arguments.
+  bool variadic = false;                // The last argument follows the keyword VARIADIC.
+  bool of_procedure = false;            // It is a CALL, which lists the output parameters too.
+  int position = -1;
+};
+
+struct RoutineMatch {
+  const Routine* routine = nullptr;
+  // For each argument, the position of its parameter in Routine::parameters.
+  std::vector<size_t> parameters = {};
+  // The arguments for the variadic parameter are the elements of its array.
+  bool gathers = false;
+};
+
+// Returns nullopt if no routine fits, or if a built-in function fits better. Fails with 42725 if
+// the call is ambiguous.
+absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,
+                                                          const Overloads& overloads,
+                                                          const CallShape& call);
+
+// Returns the polymorphic type of the elements of a polymorphic array. Other types stay.
+uint32_t PolymorphicElementOf(uint32_t array);
+// Returns the call as errors show it: f(integer, b => text).
+std::string CallText(const std::string& name, const CallShape& call);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_RESOLVER_ROUTINE_CHOICE_H_
