@@ -33,7 +33,7 @@ struct Partitioning {
 
 // A position among the keys of a range-partitioned table: just below or just above all keys that
 // start with `values`. So (1, MAXVALUE) is the position above (1).
-struct RangeBound {
+struct PartitionEnd {
   Row values = {};
   bool above = false;
 };
@@ -44,8 +44,8 @@ struct PartitionBound {
   std::vector<Type> types = {};  // Those of the parent's key.
   // The parent's strategy decides which of these are set.
   Row values = {};  // As written, without duplicates. One may be null.
-  RangeBound lower = {};
-  RangeBound upper = {};
+  PartitionEnd lower = {};
+  PartitionEnd upper = {};
   uint32_t modulus = 0;
   uint32_t remainder = 0;
 };

@@ -21,7 +21,7 @@ std::vector<Type> PartitionKeyTypes(const Table& table) {
   return types;
 }
 
-int CompareBounds(const std::vector<Type>& types, const RangeBound& a, const RangeBound& b) {
+int CompareBounds(const std::vector<Type>& types, const PartitionEnd& a, const PartitionEnd& b) {
   for (size_t i = 0; i < std::min(a.values.size(), b.values.size()); ++i) {
     if (const int order = Compare(types[i], a.values[i], b.values[i]); order != 0) return order;
   }
@@ -112,14 +112,15 @@ std::optional<size_t> PartitionMap::FindOverlap(const PartitionBound& bound) con
   return std::nullopt;
 }
 
-PartitionMap::Span PartitionMap::Between(const RangeBound& lower, const RangeBound& upper) const {
+PartitionMap::Span PartitionMap::Between(const PartitionEnd& lower,
+                                         const PartitionEnd& upper) const {
   if (CompareBounds(types_, lower, upper) >= 0) return {};
   const size_t count = default_.value_or(partitions_.size());
   const auto first = std::partition_point(
       partitions_.begin(), partitions_.begin() + static_cast<ptrdiff_t>(count),
       [&](const Table* each) { return CompareBounds(types_, each->partition->upper, lower) <= 0; });
   Span span{.first = static_cast<size_t>(first - partitions_.begin())};
-  const RangeBound* reached = &lower;
+  const PartitionEnd* reached = &lower;
   for (span.end = span.first; span.end < count; ++span.end) {
     const PartitionBound& bound = BoundAt(span.end);
     if (CompareBounds(types_, bound.lower, upper) >= 0) break;

@@ -19,7 +19,7 @@ std::vector<size_t> PartitionKeyColumns(const Table& table);
 std::vector<Type> PartitionKeyTypes(const Table& table);
 
 // The result is negative, zero or positive.
-int CompareBounds(const std::vector<Type>& types, const RangeBound& a, const RangeBound& b);
+int CompareBounds(const std::vector<Type>& types, const PartitionEnd& a, const PartitionEnd& b);
 
 class PartitionMap {
  public:
@@ -46,7 +46,7 @@ class PartitionMap {
     size_t end = 0;
     bool has_gap = false;  // Some keys between the bounds belong to none of them.
   };
-  Span Between(const RangeBound& lower, const RangeBound& upper) const;
+  Span Between(const PartitionEnd& lower, const PartitionEnd& upper) const;
 
  private:
   const PartitionBound& BoundAt(size_t position) const { return *partitions_[position]->partition; }

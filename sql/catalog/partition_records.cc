@@ -18,7 +18,7 @@ absl::Status InvalidPartitioning() {
   return absl::DataLossError("the catalog has an invalid partition key or bound");
 }
 
-void EncodeRangeBound(const std::vector<Type>& types, const RangeBound& bound,
+void EncodeRangeBound(const std::vector<Type>& types, const PartitionEnd& bound,
                       BoundRecord::Range* out) {
   for (size_t i = 0; i < bound.values.size(); ++i)
     out->add_values(ToText(types[i], bound.values[i], {}));
@@ -52,7 +52,7 @@ absl::Status AppendBoundValue(const std::vector<Type>& types, size_t key, const 
 }
 
 absl::Status DecodeRangeBound(const std::vector<Type>& types, const BoundRecord::Range& in,
-                              RangeBound* bound) {
+                              PartitionEnd* bound) {
   bound->above = in.above();
   for (const std::string& text : in.values())
     RETURN_IF_ERROR(AppendBoundValue(types, bound->values.size(), text, &bound->values));

@@ -169,13 +169,13 @@ class BoundReader {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<RangeBound> ReadEnd(const char* keyword,
-                                     const std::vector<std::string>& texts) const {
+  absl::StatusOr<PartitionEnd> ReadEnd(const char* keyword,
+                                       const std::vector<std::string>& texts) const {
     if (texts.size() != siblings_.types().size()) {
       return Error(sqlstate::kInvalidTableDefinition, keyword,
                    " must specify exactly one value per partitioning column");
     }
-    RangeBound end;
+    PartitionEnd end;
     for (const std::string& text : texts) {
       if (text == "minvalue" || text == "maxvalue") break;
       ASSIGN_OR_RETURN(Datum value, ReadValue(text, end.values.size()));

@@ -218,13 +218,13 @@ class LevelPruner {
   }
 
   // Returns the narrowest range of the keys that start with `prefix` and fit `next`.
-  std::pair<RangeBound, RangeBound> RangeOf(const Row& prefix, const KeyFacts& next) const {
-    RangeBound lower{prefix};
-    RangeBound upper{prefix, /*above=*/true};
+  std::pair<PartitionEnd, PartitionEnd> RangeOf(const Row& prefix, const KeyFacts& next) const {
+    PartitionEnd lower{prefix};
+    PartitionEnd upper{prefix, /*above=*/true};
     for (const auto& [comparison, value] : next.tests) {
       if (comparison == Comparison::kNotEqual) continue;
-      RangeBound bound{prefix,
-                       comparison == Comparison::kGreater || comparison == Comparison::kLessEqual};
+      PartitionEnd bound{
+          prefix, comparison == Comparison::kGreater || comparison == Comparison::kLessEqual};
       bound.values.push_back(value);
       if (Satisfies(comparison, /*order=*/1)) {
         if (CompareBounds(map_.types(), bound, lower) > 0) lower = std::move(bound);

@@ -98,7 +98,7 @@ class BoundPrinter {
   }
 
   // Compares the keys from `first` on with one end of a range.
-  void AddEnd(const RangeBound& end, bool is_lower, size_t first, Texts* terms) const {
+  void AddEnd(const PartitionEnd& end, bool is_lower, size_t first, Texts* terms) const {
     Texts choices;
     for (size_t last = first; last < end.values.size(); ++last) {
       Texts tests;
@@ -165,7 +165,7 @@ std::string ShownPartitionKey(const Display& display, const Table& table) {
 }
 
 std::string ShownRangeBound(const Display& display, const std::vector<Type>& types,
-                            const RangeBound& bound) {
+                            const PartitionEnd& bound) {
   Texts values(types.size(), bound.above ? "MAXVALUE" : "MINVALUE");
   for (size_t i = 0; i < bound.values.size(); ++i)
     values[i] = BoundValueText(display, types[i], bound.values[i]);

@@ -16,7 +16,7 @@ std::string ShownPartitionKey(const Display& display, const Table& table);
 std::string ShownBound(const Display& display, const PartitionBound& bound);
 // Returns a list such as (1, MAXVALUE).
 std::string ShownRangeBound(const Display& display, const std::vector<Type>& types,
-                            const RangeBound& bound);
+                            const PartitionEnd& bound);
 // Returns the condition that all rows of a partition satisfy. It is empty if any row will do.
 std::string ShownPartitionConstraint(const Display& display, const Table& partition);
 
