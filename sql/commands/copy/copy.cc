@@ -45,10 +45,6 @@ absl::StatusOr<std::vector<Column>> FindCopyColumns(const Table& table,
                        .message = absl::StrCat("column \"", name, "\" is a generated column"),
                        .detail = "Generated columns cannot be used in COPY."});
     }
-    if (std::ranges::count(columns, name, &Column::name) > 0) {
-      return SqlError(sqlstate::kDuplicateColumn,
-                      absl::StrCat("column \"", name, "\" specified more than once"));
-    }
     columns.push_back(table.columns[*index]);
   }
   if (names.empty()) {
