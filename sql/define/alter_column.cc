@@ -97,7 +97,8 @@ bool KeepsValues(const Type& old_type, const Type& new_type) {
 absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const Column& column) {
   for (const Dependent& dependent :
        DependentsOf(editor, {Part::Kind::kColumn, table.id, column.name})) {
-    if (dependent.automatic) continue;
+    // A domain's check on an attribute is bound again by CheckDependentDefinitions().
+    if (dependent.automatic || dependent.part.kind == Part::Kind::kCheck) continue;
     const bool view = dependent.part.kind == Part::Kind::kObject;
     return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                      .message = absl::StrCat("cannot alter type of a column used by a ",
