@@ -325,6 +325,17 @@ Step JoinPlanner::Add(Step left, Input* input, const AttributeSet& wanted) {
 
 // --- Joins of two inputs ---
 
+JoinPlanner::Right JoinPlanner::RightSide(const logical::Relation& relation) {
+  const auto* const filter = std::get_if<logical::Join>(&relation.node);
+  if (filter == nullptr || filter->inputs.size() != 1 ||
+      !logical::As<logical::Scan>(filter->inputs[0])) {
+    return {.relation = &relation, .scan = AsStoredTable(relation)};
+  }
+  return {.relation = filter->inputs[0].get(),
+          .scan = AsStoredTable(*filter->inputs[0]),
+          .conditions = filter->conditions};
+}
+
 Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   order_ = wanted.order;
   // A RIGHT join is a LEFT join with its sides swapped.
@@ -334,14 +345,7 @@ Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   const logical::Relation& inner = turned ? *join.left : *join.right;
 
   Conditions conditions = join.conditions;
-  Right right{.relation = &inner, .scan = AsStoredTable(inner)};
-  if (const auto* filter = std::get_if<logical::Join>(&inner.node);
-      filter != nullptr && filter->inputs.size() == 1 &&
-      logical::As<logical::Scan>(filter->inputs[0])) {
-    right = {.relation = filter->inputs[0].get(),
-             .scan = AsStoredTable(*filter->inputs[0]),
-             .conditions = filter->conditions};
-  }
+  Right right = RightSide(inner);
   const bool lateral =
       kind == JoinKind::kInner || OuterAttributesOf(inner).HasAnyOf(outer.attributes);
   if (kind != JoinKind::kFull && kind != JoinKind::kNullAnti && !lateral)
@@ -453,15 +457,24 @@ logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, 
                                                const Conditions& conditions) const {
   // After many lookups the scan hashes the whole view, so a wrong estimate does little harm.
   constexpr double kLeftRowsMax = 1000;
-  const auto* const scan = std::get_if<logical::Scan>(&right.relation->node);
+  if ((kind != JoinKind::kInner && kind != JoinKind::kLeft) || left.rows > kLeftRowsMax)
+    return nullptr;
+  // On the nullable side of an outer join, a constant marks the rows that are present.
+  const auto* const marked = std::get_if<logical::Extend>(&right.relation->node);
+  const Right view = marked != nullptr ? RightSide(*marked->input) : right;
+  const auto* const scan = std::get_if<logical::Scan>(&view.relation->node);
   const Catalog& catalog = planner_.binding().catalog();
-  if (scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft) ||
-      left.rows > kLeftRowsMax || !ChooseViewLookup(catalog, scan->table, conditions) ||
-      ChooseViewLookup(catalog, scan->table, right.conditions))
+  if (scan == nullptr || !ChooseViewLookup(catalog, scan->table, conditions) ||
+      ChooseViewLookup(catalog, scan->table, view.conditions))
     return nullptr;
   logical::Join filtered{.inputs = {logical::Make(logical::Scan(*scan))}, .conditions = conditions};
-  MoveBehind(&filtered.conditions, Conditions(right.conditions));
-  return logical::Make(std::move(filtered));
+  MoveBehind(&filtered.conditions, Conditions(view.conditions));
+  if (marked == nullptr) return logical::Make(std::move(filtered));
+  const AttributeSet read = AttributesOf(conditions);
+  const auto is_read = [&read](const logical::Computed& mark) { return read.Has(mark.attribute); };
+  if (!right.conditions.empty() || std::ranges::any_of(marked->columns, is_read)) return nullptr;
+  return logical::Make(
+      logical::Extend{.input = logical::Make(std::move(filtered)), .columns = marked->columns});
 }
 
 Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,

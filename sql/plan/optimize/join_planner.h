@@ -70,6 +70,8 @@ class JoinPlanner {
             const AttributeSet& wanted);
   Step Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
               const AttributeSet& wanted);
+  // Parts a filtered scan into the scan and its conditions.
+  static Right RightSide(const logical::Relation& relation);
   // If the right side is a system view that should be looked up for each left row, returns the rows
   // that match one left row. Otherwise returns null.
   logical::RelationPtr ViewToLookUp(JoinKind kind, const Plan& left, const Right& right,
