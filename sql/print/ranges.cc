@@ -6,6 +6,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "sql/types/type_definition.h"
 
 namespace sql::print {
 namespace {
@@ -41,6 +42,19 @@ std::string WrittenName(const syntax::FromItem& item, const Table* relation) {
   const auto* const function = std::get_if<syntax::FunctionTable>(&item.node);
   return function == nullptr ? ""
                              : std::get<syntax::FunctionCall>(function->call->node).name.back();
+}
+
+// A function that returns a composite type has the present attributes of that type as its columns.
+std::vector<syntax::RangeColumn> PresentColumnsOf(const syntax::FromItem& item) {
+  const auto* const function = std::get_if<syntax::FunctionTable>(&item.node);
+  if (function == nullptr) return item.columns;
+  const Type& type = function->call->type;
+  if (type.id != TypeId::kRecord || type.array || IdentityOf(type) == 0) return item.columns;
+  std::vector<syntax::RangeColumn> columns;
+  for (const RecordField& field : FieldsOf(type))
+    columns.push_back({{item.range, field.id}, field.name});
+  if (function->with_ordinality) columns.push_back(item.columns.back());
+  return columns;
 }
 
 }  // namespace
@@ -101,7 +115,7 @@ const Range& Ranges::Add(const syntax::FromItem& item) {
         range.columns.push_back({{item.range, ColumnNumberOf(*relation, column)}, column.name});
     }
   } else {
-    range.columns = item.columns;
+    range.columns = PresentColumnsOf(item);
   }
   if (join == nullptr || !join->alias.empty()) {
     range.name = FreeName(range.written, [this](const std::string& name) { return Has(name); });
