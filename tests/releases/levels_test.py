@@ -135,7 +135,10 @@ class Levels(unittest.TestCase):
                  "FROM pg_class WHERE relname = 'parent'")
         self.assertEqual(["for sale|r_group|owns|t"], node.sql(facts))
         self.check_level(node, 1)
+        view = "CREATE VIEW level AS SELECT level FROM isochron.cluster_level"
+        self.assertRaisesRegex(RuntimeError, "needs level 2", node.sql, view)
         self.assertEqual(0, finalize(node)[0])
+        node.sql(view)
         node.sql("ALTER ROLE r_group RENAME TO r_team")
         node.stop()
         node.start()

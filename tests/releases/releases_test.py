@@ -62,7 +62,8 @@ class Releases(unittest.TestCase):
         self.assertEqual(sold, node.sql("SELECT * FROM store.sold"))
         self.assertEqual(["t|6.00"], node.sql(
             "INSERT INTO store.items (cost) VALUES (3) RETURNING id > 110, twice"))
-        self.assertEqual(["(cost * (2)::numeric)", "nextval('store.ids'::regclass)"], node.sql(
+        defaults = ["((cost)::numeric * (2)::numeric)", "nextval('store.ids'::regclass)"]
+        self.assertEqual(defaults, node.sql(
             "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef "
             "WHERE adrelid = 'store.items'::regclass ORDER BY 1"))
         node.sql("REFRESH MATERIALIZED VIEW store.totals")

@@ -2,6 +2,7 @@
 // nodes is counted as allocated bytes, because every copy or list of objects allocates.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -24,14 +25,18 @@ class ChangeCost : public testing::Test {
     ASSERT_EQ(cluster_.Run(name, text).status(), absl::OkStatus()) << text.substr(0, 80);
   }
 
-  // Runs the statement a few times, with a new number for #. Another node reads after each.
+  // Runs the statement a few times, with a new number for #. Another node reads after each. Returns
+  // the median, because a periodic sweep of the whole catalog may fall into one run.
   uint64_t CostOf(const std::string& statement) {
-    const WorkMeter meter;
-    for (int i = 0; i < 6; ++i) {
+    std::vector<uint64_t> costs;
+    for (int i = 0; i < 7; ++i) {
+      const WorkMeter meter;
       Run(absl::StrReplaceAll(statement, {{"#", absl::StrCat(++number_)}}));
       Run("TABLE seen", 2);
+      costs.push_back(meter.work().allocated_bytes);
     }
-    return meter.work().allocated_bytes;
+    std::ranges::sort(costs);
+    return costs[costs.size() / 2];
   }
 
   void CreateOthers(const std::string& kind) {

@@ -2,7 +2,10 @@
 // level 2 the catalog stores it.
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <istream>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,52 +20,70 @@
 namespace sql {
 namespace {
 
+constexpr char kDefinitions[] = ISOCHRON_LOGIC_FOLDER "/printed_definitions.slt";
+
 class PrintedViewTest : public testing::Test {
  protected:
   // Runs the file that defines a view for each construct, and checks its results.
   void Define() {
-    LogicStory story(&cluster_);
-    tests::TellAgain(std::string(ISOCHRON_LOGIC_FOLDER) + "/printed_definitions.slt",
-                     [&](std::istream& file) { return story.Retell(file); });
+    LogicStory story(cluster_.get());
+    tests::TellAgain(kDefinitions, [&](std::istream& file) { return story.Retell(file); });
   }
 
   void StayAtLevel1() {
     for (int node = 1; node <= txn::TransactionCluster::kNodes; ++node)
-      cluster_.cluster().world(node).level().Set(runtime::Level::k1);
+      cluster_->cluster().world(node).level().Set(runtime::Level::k1);
   }
 
   std::vector<std::string> Rows(const std::string& text) {
-    Client& client = cluster_.Run("reader", text);
+    Client& client = cluster_->Run("reader", text);
     EXPECT_TRUE(client.status().ok()) << text << "\n" << client.status();
     return client.TakeRows();
   }
 
-  SqlCluster cluster_;
+  std::vector<std::string> ContentsOf(const std::string& view) {
+    return Rows(
+        absl::Substitute("SELECT to_jsonb(whole)::text FROM \"$0\" whole ORDER BY 1", view));
+  }
+
+  std::map<std::string, std::vector<std::string>> ContentsOfViews() {
+    std::map<std::string, std::vector<std::string>> contents;
+    for (const std::string& view :
+         Rows("SELECT viewname FROM pg_views WHERE schemaname = 'public'"))
+      contents[view] = ContentsOf(view);
+    return contents;
+  }
+
+  std::unique_ptr<SqlCluster> cluster_ = std::make_unique<SqlCluster>();
 };
 
 TEST_F(PrintedViewTest, TheTextDefinesTheSameView) {
   Define();
-  const std::vector<std::string> views =
-      Rows("SELECT viewname FROM pg_views WHERE schemaname = 'public'");
+  const std::map<std::string, std::vector<std::string>> views = ContentsOfViews();
   ASSERT_GT(views.size(), 20U);
-  const auto contents = [this](const std::string& view) {
-    return Rows(
-        absl::Substitute("SELECT to_jsonb(whole)::text FROM \"$0\" whole ORDER BY 1", view));
-  };
-  for (const std::string& view : views) {
+  for (const auto& [view, contents] : views) {
     for (const char* const pretty : {"false", "true"}) {
       const std::string text =
           Rows(absl::Substitute("SELECT pg_get_viewdef('\"$0\"', $1)", view, pretty)).at(0);
       Rows(absl::StrCat("CREATE VIEW again AS ", text));
-      EXPECT_EQ(contents("again"), contents(view)) << text;
+      EXPECT_EQ(ContentsOf("again"), contents) << text;
       Rows("DROP VIEW again");
     }
   }
 }
 
-TEST_F(PrintedViewTest, TheTextOfLevel1GivesTheSameDefinitions) {
-  StayAtLevel1();
+TEST_F(PrintedViewTest, TheTextOfLevel1GivesTheSameViews) {
   Define();
+  std::map<std::string, std::vector<std::string>> expected = ContentsOfViews();
+  ASSERT_EQ(expected.erase("windows"), 1U);  // Its frame has EXCLUDE, which needs level 2.
+
+  cluster_.reset();
+  cluster_ = std::make_unique<SqlCluster>();
+  StayAtLevel1();
+  // As after a dump and restore, some casts are printed in another place. So only rows are compared.
+  std::ifstream file(kDefinitions);
+  LogicStory(cluster_.get()).Retell(file);
+  EXPECT_EQ(ContentsOfViews(), expected);
 }
 
 TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
@@ -72,7 +93,7 @@ TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
        {"CREATE TABLE t (at timestamp REFERENCES days)",
         "CREATE TABLE t (b bytea CHECK (bit_count(b) > 0))", "CREATE TABLE t (owner regrole)",
         "CREATE VIEW v AS SELECT 10::regrole::text"}) {
-    EXPECT_TRUE(HasState(cluster_.Run("reader", statement).status(), "55000")) << statement;
+    EXPECT_TRUE(HasState(cluster_->Run("reader", statement).status(), "55000")) << statement;
   }
 }
 

@@ -119,11 +119,15 @@ TEST_P(RolesAtEachLevel, ASavepointUndoesOnlyOwnChanges) {
 TEST_P(RolesAtEachLevel, AChangeWaitsOnlyForChangesOfTheSameRole) {
   const auto state_after_waiting = [this](const std::string& first, const std::string& second) {
     Do("a", "BEGIN; " + first);
-    cluster_.Begin("b", second);
+    // The session is new, because at level 1 the age of an earlier attempt would let it wound `a`.
+    const std::string& waiter = second;
+    cluster_.client(waiter, 2);
+    cluster_.Begin(waiter, second);
     cluster_.cluster().RunFor(std::chrono::milliseconds(500));
     Do("a", "COMMIT");
-    EXPECT_TRUE(cluster_.Await("b"));
-    return ReportOf(cluster_.client("b")->status()).sqlstate;
+    EXPECT_TRUE(cluster_.Await(waiter));
+    const absl::Status& status = cluster_.client(waiter)->status();
+    return status.ok() ? std::string() : std::string(ReportOf(status).sqlstate);
   };
   EXPECT_EQ(state_after_waiting("CREATE ROLE ada LOGIN; CREATE ROLE ben", "CREATE ROLE ada"),
             "42710");

@@ -130,8 +130,8 @@ TEST_F(StoredDefaults, NeedLevel2) {
   EXPECT_EQ(Ask("CREATE TABLE t (s text CHECK (s IS NORMALIZED))"), "55000");
   for (const std::string query :
        {"SELECT usename FROM pg_shadow", "SELECT 1 FROM pg_catalog.pg_stat_database",
-        "SELECT level FROM isochron.cluster_level", "SELECT replays FROM isochron.sessions",
-        "SELECT '1 2'::oidvector::text", "SELECT pg_blocking_pids(1)"}) {
+        "SELECT replays FROM isochron.sessions", "SELECT '1 2'::oidvector::text",
+        "SELECT pg_blocking_pids(1)"}) {
     EXPECT_EQ(Ask("CREATE VIEW v AS " + query), "55000") << query;
   }
   EXPECT_EQ(Ask("CREATE VIEW v AS SELECT state AS replays FROM isochron.sessions; SELECT 1"), "1");
