@@ -90,7 +90,7 @@ struct SessionState {
   std::optional<txn::Age> lost_age;
   std::optional<runtime::Timestamp> last_commit;
   std::optional<txn::TransactionId> last_transaction;
-  std::vector<txn::TimelineStep> timeline;  // Of the last commit that recorded one.
+  std::vector<txn::TimelineStep> timeline;  // The steps of the last commit that recorded them.
 
   TransactionBlock block{&database, &settings, &record};
   HeldLocks locks{&database.coordination().advisory_locks()};

@@ -195,7 +195,8 @@ Task<absl::Status> ReadWrite::LockReadAhead(std::vector<Lock> others, MonotonicT
 Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   const bool interrupted = cancel != nullptr && cancel->cancelled() && error == cancel->reason();
-  // Rows that were read ahead, or from a commit in progress, need a successful end of the call.
+  // A transaction that has read rows before it locked them, or rows of a commit in progress, cannot
+  // go on: only the end of this call would have confirmed them.
   if (!interrupted || !patient() || state_ != State::kOpen || !unlocked_.empty() ||
       !followed_.empty() || !core_.world().level().Allows(runtime::Level::k2)) {
     co_return Fail(error);
