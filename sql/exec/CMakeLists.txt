@@ -1,15 +1,15 @@
 add_floor(
   sql/exec
   SOURCES aggregate_calls.cc execute.cc function_scan.cc groups.cc joined_rows.cc kept_rows.cc
-          key_table.cc lock_rows.cc projection.cc recursion.cc row_access.cc row_order.cc
-          row_steps.cc sort.cc subquery.cc
+          key_table.cc lock_rows.cc projection.cc read_ahead.cc recursion.cc rehearsal.cc
+          row_access.cc row_order.cc row_steps.cc sort.cc subquery.cc
           group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
           group/frame_finder.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/nested_loop.cc join/partitioned_join.cc
-          scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc scan/long_scan.cc
-          scan/parallel_scan.cc scan/program_coding.cc scan/scan.cc scan/scan_hints.cc
-          scan/scan_passes.cc scan/scan_program.cc scan/shard_sums.cc
+          scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
+          scan/long_scan.cc scan/parallel_scan.cc scan/program_coding.cc scan/scan.cc
+          scan/scan_hints.cc scan/scan_passes.cc scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
           spill/sort_rows.cc
           write/constraint_queue.cc write/constraints.cc

@@ -9,6 +9,7 @@
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/rehearsal.h"
 #include "sql/exec/step.h"
 #include "sql/exec/subquery.h"
 #include "sql/exec/write/constraint_queue.h"
@@ -135,6 +136,8 @@ CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) 
 }  // namespace
 
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
+  if (context->rehearsal != nullptr && !Rehearsal::CanRun(plan))
+    return std::make_unique<FailedCursor>(Rehearsal::Stop());
   CursorPtr step;
   absl::Status opened = Guarded([&] {
     step = std::visit([&](const auto& node) { return OpenStep(node, context); }, plan.node);

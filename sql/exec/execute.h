@@ -32,6 +32,8 @@ namespace sql {
 
 class ConstraintQueue;
 class KeptRows;
+class ReadAhead;
+class Rehearsal;
 class RowStore;
 struct JoinFilter;  // Defined in scan_hints.h.
 struct TopRows;
@@ -85,6 +87,10 @@ struct ExecutionContext {
   Subqueries* subqueries = nullptr;
   ArrayCache* arrays = nullptr;
   bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
+  // Set it if reads may go to other nodes, so that saving some is worth work (read_ahead.h).
+  bool reads_ahead = false;
+  ReadAhead* ahead = nullptr;      // The innermost step that is within ReadAhead::Run().
+  Rehearsal* rehearsal = nullptr;  // Null in the real run.
 };
 
 // `statement` and `context` outlive the cursor. If the statement needs a read point,

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
@@ -83,9 +84,9 @@ class HashedScanCursor final : public Cursor {
 
  private:
   Task<absl::Status> Begin() {
-    CO_ASSIGN_OR_RETURN(const bool loaded, co_await rows_.BeginRun());
+    CO_ASSIGN_OR_RETURN(const bool loaded, co_await rows_.BeginRun(&context_));
     // If a probe fails, the scan decides whether the other conditions let that error occur.
-    if (loaded) candidates_ = rows_.Candidates();
+    if (loaded) candidates_ = rows_.Candidates(&context_);
     if (!candidates_.ok()) {
       const PlanPtr& lookup = plan_.hashed->lookup;
       scan_ = plan_.index != nullptr ? OpenScan(plan_, &context_)
@@ -138,9 +139,14 @@ Task<absl::Status> MaterializedQuery::RunToEnd() {
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<bool>> HashedRows::BeginRun() {
+Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
+  if (context->rehearsal != nullptr) {
+    // The real run is about to load the table, so it will not read what a single scan would.
+    if (!loaded_ && runs_ >= plan_.after_runs) co_return Rehearsal::Stop();
+    co_return loaded_;
+  }
   if (runs_++ != plan_.after_runs) co_return loaded_;
-  const absl::Status status = co_await Load();
+  const absl::Status status = co_await Load(context);
   loaded_ = status.ok();
   if (loaded_) co_return true;
   rows_.Clear();
@@ -152,14 +158,14 @@ Task<absl::StatusOr<bool>> HashedRows::BeginRun() {
   co_return status;
 }
 
-Task<absl::Status> HashedRows::Load() {
+Task<absl::Status> HashedRows::Load(ExecutionContext* context) {
   const SortColumn by_hash{.slot = plan_.all->output.size(), .type = kBigintType};
-  RowSorter sorter({by_hash}, context_.memory);
-  for (const CursorPtr all = OpenPlan(*plan_.all, &context_);;) {
+  RowSorter sorter({by_hash}, context->memory);
+  for (const CursorPtr all = OpenPlan(*plan_.all, context);;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await all->Next());
     if (batch.empty()) break;
     for (Row& row : batch) {
-      CO_ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.keys, &row));
+      CO_ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.keys, On(context, &row)));
       if (!hash) continue;
       row.emplace_back(static_cast<int64_t>(*hash));
       CO_RETURN_IF_ERROR(sorter.Add(std::move(row)));
@@ -180,18 +186,18 @@ Task<absl::Status> HashedRows::Load() {
 }
 
 absl::StatusOr<std::optional<size_t>> HashedRows::HashOf(const std::vector<ExpressionPtr>& values,
-                                                         const Row* row) const {
+                                                         const Evaluation& in) const {
   size_t hash = 0;
   for (size_t i = 0; i < values.size(); ++i) {
-    ASSIGN_OR_RETURN(const Datum value, Evaluate(*values[i], On(&context_, row)));
+    ASSIGN_OR_RETURN(const Datum value, Evaluate(*values[i], in));
     if (value.is_null()) return std::nullopt;
     hash = 1'000'003 * hash + Hash(plan_.keys[i]->type, value);
   }
   return hash;
 }
 
-absl::StatusOr<HashedRows::Bucket> HashedRows::Candidates() const {
-  ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.probes, nullptr));
+absl::StatusOr<HashedRows::Bucket> HashedRows::Candidates(const ExecutionContext* context) const {
+  ASSIGN_OR_RETURN(const std::optional<size_t> hash, HashOf(plan_.probes, On(context, nullptr)));
   const auto bucket = hash ? buckets_.find(*hash) : buckets_.end();
   return bucket == buckets_.end() ? Bucket() : bucket->second;
 }

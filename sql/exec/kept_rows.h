@@ -41,27 +41,27 @@ class MaterializedQuery {
 class HashedRows {
  public:
   HashedRows(const HashedScan* plan, ExecutionContext* context)
-      : plan_(*plan), context_(*context), rows_(context->memory), memory_(context) {}
+      : plan_(*plan), rows_(context->memory), memory_(context) {}
 
-  // Counts a run of the scan, and returns whether this table can answer it.
-  runtime::Task<absl::StatusOr<bool>> BeginRun();
+  // Counts a run of the scan, and returns whether this table can answer it. A rehearsal does not
+  // count.
+  runtime::Task<absl::StatusOr<bool>> BeginRun(ExecutionContext* context);
   // The positions of the rows that may match the current outer row, in the order of the plan.
   struct Bucket {
     size_t begin = 0;
     size_t end = 0;
   };
-  absl::StatusOr<Bucket> Candidates() const;
+  absl::StatusOr<Bucket> Candidates(const ExecutionContext* context) const;
   // The result is valid until the next call.
   absl::StatusOr<const Row*> At(size_t position) { return reader_.Get(position); }
 
  private:
-  runtime::Task<absl::Status> Load();
+  runtime::Task<absl::Status> Load(ExecutionContext* context);
   // Returns nullopt if a value is null.
   absl::StatusOr<std::optional<size_t>> HashOf(const std::vector<ExpressionPtr>& values,
-                                               const Row* row) const;
+                                               const Evaluation& in) const;
 
   const HashedScan& plan_;
-  ExecutionContext& context_;
   size_t runs_ = 0;
   bool loaded_ = false;
   RowStore rows_;

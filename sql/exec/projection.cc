@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/read_ahead.h"
+#include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
 #include "sql/expression/value_budget.h"
@@ -17,7 +19,7 @@ namespace {
 class ProjectCursor final : public Cursor {
  public:
   ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends, CursorPtr input,
-                const ExecutionContext* context);
+                ExecutionContext* context);
 
   Task<absl::StatusOr<Batch>> Next() override;
   void Expect(size_t rows) override {
@@ -41,6 +43,11 @@ class ProjectCursor final : public Cursor {
 
   // Adds the plain columns of `*row` to `made`, which then replaces the row.
   absl::Status Replace(Row made, ValueBudget budget, Row* row) const;
+  // Finishes an evaluation on the row at `done` in `*batch`, which must outlive the task.
+  Task<> Finish(Evaluator* evaluator, const Batch* batch, size_t done);
+  Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
+    return RehearseExpressions(&expressions_, (*input_rows_)[row], appends_, context);
+  }
 
   const std::vector<ExpressionPtr>& expressions_;
   const bool appends_;
@@ -56,11 +63,17 @@ class ProjectCursor final : public Cursor {
   Batch rest_;  // Input rows for which the last batch had no room.
   size_t next_ = 0;
   bool ended_ = false;
+  const Batch* input_rows_ = nullptr;  // During Finish(), the batch that holds the later rows.
+  ReadAhead ahead_;
 };
 
 ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends,
-                             CursorPtr input, const ExecutionContext* context)
-    : expressions_(*expressions), appends_(appends), input_(std::move(input)), context_(*context) {
+                             CursorPtr input, ExecutionContext* context)
+    : expressions_(*expressions),
+      appends_(appends),
+      input_(std::move(input)),
+      context_(*context),
+      ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
   for (size_t i = 0; i < expressions_.size(); ++i) {
     const auto* const column = appends ? nullptr : As<ColumnRef>(expressions_[i]);
     keeps_all_ = keeps_all_ && column != nullptr && column->slot == i;
@@ -84,6 +97,7 @@ Task<absl::StatusOr<Batch>> ProjectCursor::Next() {
   for (BatchMeter meter; !ended_ && done < rows_max_ && !meter.IsFull(batch, done); ++done) {
     if (done == batch.size() && next_ == rest_.size()) {
       if (done > 0 && !gathers_) break;
+      ahead_.Reset();
       CO_ASSIGN_OR_RETURN(rest_, co_await input_->Next());
       next_ = 0;
       ended_ = rest_.empty();
@@ -98,15 +112,26 @@ Task<absl::StatusOr<Batch>> ProjectCursor::Next() {
     Row made(appends_ ? 0 : expressions_.size());
     for (const size_t i : computed_) {
       Evaluator evaluator(*expressions_[i], On(&context_, &row));
-      if (!evaluator.Run()) co_await evaluator.Finish();
+      if (!evaluator.Run()) co_await Finish(&evaluator, &batch, done);
       CO_ASSIGN_OR_RETURN(Datum value, evaluator.TakeValue());
       if (!budget.Add(value)) co_return ValueBudget::Exceeded();
       (appends_ ? row.emplace_back() : made[i]) = std::move(value);
     }
     if (!appends_) CO_RETURN_IF_ERROR(Replace(std::move(made), budget, &row));
   }
-  if (done < batch.size()) rest_ = SplitBatch(&batch, done);
+  if (done < batch.size()) {
+    rest_ = SplitBatch(&batch, done);
+    ahead_.Reset();
+  }
   co_return batch;
+}
+
+Task<> ProjectCursor::Finish(Evaluator* evaluator, const Batch* batch, size_t done) {
+  const bool in_place = next_ == 0;
+  input_rows_ = in_place ? batch : &rest_;
+  const size_t row = in_place ? done : next_ - 1;
+  return ahead_.Run(row, std::min(input_rows_->size(), row + rows_max_ - done),
+                    evaluator->Finish());
 }
 
 absl::Status ProjectCursor::Replace(Row made, ValueBudget budget, Row* row) const {

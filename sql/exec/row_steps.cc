@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/read_ahead.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
@@ -76,8 +77,11 @@ class ValuesCursor final : public Cursor {
 // tests no more rows than its reader takes.
 class FilterCursor final : public Cursor {
  public:
-  FilterCursor(const FilterPlan* plan, CursorPtr input, const ExecutionContext* context)
-      : condition_(plan->condition), input_(std::move(input)), context_(*context) {
+  FilterCursor(const FilterPlan* plan, CursorPtr input, ExecutionContext* context)
+      : condition_(plan->condition),
+        input_(std::move(input)),
+        context_(*context),
+        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
     if (!HasEffects(condition_)) return;
     rows_max_ = 1;
     input_->Alternate();
@@ -87,13 +91,14 @@ class FilterCursor final : public Cursor {
     Batch kept;
     while (kept.empty()) {
       if (next_ == rows_.size()) {
+        ahead_.Reset();
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
         next_ = 0;
         if (rows_.empty()) break;
       }
       for (; next_ < rows_.size() && kept.size() < rows_max_; ++next_) {
         Evaluator condition(*condition_, On(&context_, &rows_[next_]), Evaluator::Use::kFilter);
-        if (!condition.Run()) co_await condition.Finish();
+        if (!condition.Run()) co_await ahead_.Run(next_, rows_.size(), condition.Finish());
         CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
         if (!holds) continue;
         if (kept.empty()) kept.reserve(std::min(rows_max_, rows_.size() - next_));
@@ -104,17 +109,25 @@ class FilterCursor final : public Cursor {
   }
   void Expect(size_t rows) override {
     if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
+    ahead_.Expect(rows);
     input_->Expect(rows);
   }
   bool Alternate() override { return input_->Alternate(); }
 
  private:
+  Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
+    Evaluator condition(*condition_, On(context, &rows_[row]), Evaluator::Use::kFilter);
+    if (!condition.Run()) co_await condition.Finish();
+    co_return condition.TakeIsTrue().status();
+  }
+
   const ExpressionPtr& condition_;
   const CursorPtr input_;
   const ExecutionContext& context_;
   size_t rows_max_ = kBatchRows;
   Batch rows_;
   size_t next_ = 0;
+  ReadAhead ahead_;
 };
 
 class LimitCursor final : public Cursor {

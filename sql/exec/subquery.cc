@@ -8,6 +8,8 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/read_ahead.h"
+#include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
 #include "sql/types/array_shape.h"
@@ -65,25 +67,29 @@ Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan
 class SubqueryCursor final : public Cursor {
  public:
   SubqueryCursor(const SubqueryPlan* plan, ExecutionContext* context)
-      : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
+      : plan_(*plan),
+        input_(OpenPlan(*plan->input, context)),
+        context_(*context),
+        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    Batch batch = std::exchange(rest_, {});
-    if (batch.empty()) {
-      CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
+    if (rows_.empty()) {
+      CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
     }
     size_t done = 0;
-    for (BatchMeter meter; done < batch.size() && !meter.IsFull(batch, done); ++done) {
-      Row& row = batch[done];
+    for (BatchMeter meter; done < rows_.size() && !meter.IsFull(rows_, done); ++done) {
+      Row& row = rows_[done];
       // An uncorrelated subquery runs only once.
       if (!value_ || !plan_.arguments.empty()) {
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
-        CO_ASSIGN_OR_RETURN(value_, co_await (plan_.shared ? SharedResult() : Result()));
+        CO_ASSIGN_OR_RETURN(
+            value_,
+            co_await (plan_.shared ? SharedResult() : ahead_.Run(done, rows_.size(), Result())));
       }
       row.push_back(*value_);
     }
-    rest_ = SplitBatch(&batch, done);
-    co_return batch;
+    ahead_.Reset();
+    co_return std::exchange(rows_, SplitBatch(&rows_, done));
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
   bool Alternate() override { return input_->Alternate(); }
@@ -92,10 +98,15 @@ class SubqueryCursor final : public Cursor {
   Task<absl::StatusOr<Datum>> Result() const {
     return ResultOfSubquery(plan_.kind, plan_.subquery.get(), &context_);
   }
+  Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
+    CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, rows_[row], context));
+    co_return (co_await ResultOfSubquery(plan_.kind, plan_.subquery.get(), context)).status();
+  }
   Task<absl::StatusOr<Datum>> SharedResult() const {
     KeptRows& kept = *context_.kept;
     KeptRows::Result& result = kept.Of(plan_);
     if (!result.value || !kept.Reuse(result.dependence)) {
+      if (context_.rehearsal != nullptr) co_return Rehearsal::Stop();
       const KeptRows::Dependence outer = kept.BeginResult();
       CO_ASSIGN_OR_RETURN(result.value, co_await Result());
       result.dependence = kept.EndResult(outer);
@@ -107,7 +118,8 @@ class SubqueryCursor final : public Cursor {
   const CursorPtr input_;
   ExecutionContext& context_;
   std::optional<Datum> value_;  // The result of the last run.
-  Batch rest_;                  // Input rows for which the last batch had no room.
+  Batch rows_;                  // The input rows that were not yet returned.
+  ReadAhead ahead_;
 };
 
 class LateralJoinCursor final : public Cursor {
@@ -117,7 +129,8 @@ class LateralJoinCursor final : public Cursor {
         input_(OpenPlan(*plan->input, context)),
         context_(*context),
         joined_(plan->kind, plan->condition.get(), plan->input->output.size(),
-                plan->subquery->output.size(), context) {}
+                plan->subquery->output.size(), context),
+        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
@@ -127,6 +140,7 @@ class LateralJoinCursor final : public Cursor {
         if (next_left_ == left_rows_.size()) {
           // Return the rows at hand before reading more.
           if (!batch.empty()) break;
+          ahead_.Reset();
           CO_ASSIGN_OR_RETURN(left_rows_, co_await input_->Next());
           next_left_ = 0;
           if (left_rows_.empty()) break;
@@ -137,7 +151,8 @@ class LateralJoinCursor final : public Cursor {
         subquery_ = OpenPlan(*plan_.subquery, &context_);
       }
       if (next_right_ == right_rows_.size()) {
-        CO_ASSIGN_OR_RETURN(right_rows_, co_await subquery_->Next());
+        CO_ASSIGN_OR_RETURN(
+            right_rows_, co_await ahead_.Run(next_left_ - 1, left_rows_.size(), subquery_->Next()));
         next_right_ = 0;
         if (right_rows_.empty()) {
           joined_.End(&batch);
@@ -156,10 +171,23 @@ class LateralJoinCursor final : public Cursor {
   }
   void Expect(size_t rows) override {
     expected_ = std::max<size_t>(rows, 1);
+    ahead_.Expect(rows);
     input_->Expect(rows);
   }
 
  private:
+  Task<absl::Status> Rehearse(size_t left, ExecutionContext* context) const {
+    CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[left], context));
+    const CursorPtr subquery = OpenPlan(*plan_.subquery, context);
+    // The subquery may have no end.
+    for (size_t rows = 0; rows < kBatchRows;) {
+      CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
+      if (batch.empty()) break;
+      rows += batch.size();
+    }
+    co_return absl::OkStatus();
+  }
+
   const LateralJoinPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
@@ -171,12 +199,14 @@ class LateralJoinCursor final : public Cursor {
   Batch right_rows_;
   size_t next_right_ = 0;
   size_t expected_ = kBatchRows;  // The number of rows wanted in the next batch.
+  ReadAhead ahead_;
 };
 
 }  // namespace
 
 const Datum* SubqueryRunner::Find(const SubqueryExpression& subquery, const Row& arguments) {
   if (subquery.is_volatile) return nullptr;
+  if (real_ != nullptr) return arguments.empty() ? real_->Find(subquery, arguments) : nullptr;
   const auto last = last_runs_.find(subquery.number);
   if (last == last_runs_.end() ||
       !std::ranges::equal(last->second.arguments, arguments, AreIdentical) ||
@@ -190,6 +220,10 @@ Task<absl::StatusOr<Datum>> SubqueryRunner::Run(const SubqueryExpression* subque
   LastRun run{.arguments = arguments};
   for (size_t i = 0; i < arguments.size(); ++i)
     context_.variables[plan.variables[i]] = std::move(arguments[i]);
+  if (real_ != nullptr) {
+    if (arguments.empty()) co_return Rehearsal::Stop();
+    co_return co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_);
+  }
   const KeptRows::Dependence outer = context_.kept->BeginResult();
   CO_ASSIGN_OR_RETURN(run.result,
                       co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_));

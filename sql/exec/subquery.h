@@ -21,8 +21,10 @@ namespace sql {
 // and the whole statement if the subquery has none.
 class SubqueryRunner final : public Subqueries {
  public:
-  // `context` must outlive this object.
-  explicit SubqueryRunner(ExecutionContext* context) : context_(*context), memory_(context) {}
+  // The runner of a rehearsal keeps nothing, and asks `real` for subqueries without arguments. Both
+  // arguments must outlive this object.
+  explicit SubqueryRunner(ExecutionContext* context, Subqueries* real = nullptr)
+      : context_(*context), real_(real), memory_(context) {}
 
   const Datum* Find(const SubqueryExpression& subquery, const Row& arguments) override;
   runtime::Task<absl::StatusOr<Datum>> Run(const SubqueryExpression* subquery,
@@ -37,6 +39,7 @@ class SubqueryRunner final : public Subqueries {
   };
 
   ExecutionContext& context_;
+  Subqueries* const real_;
   MemoryHold memory_;
   std::map<size_t, LastRun> last_runs_;  // By SubqueryExpression::number.
 };

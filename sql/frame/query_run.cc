@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
+#include "runtime/network.h"
 #include "runtime/pacer.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -75,7 +76,11 @@ QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
                .session = &frame_,
                .parameters = query != nullptr ? query->parameters : Row(),
                .memory = &memory_,
-               .writes = &newest_rows_} {}
+               .writes = &newest_rows_} {
+  // Only a node with peers has measured a round trip.
+  context_.reads_ahead =
+      caller->session().database.world().network().round_trip() > runtime::Duration(0);
+}
 
 runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* caller,
                                                                         const BoundStatement* query,

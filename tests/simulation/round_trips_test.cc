@@ -141,6 +141,115 @@ TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
   }
 }
 
+// --- Reads for many rows (sql/exec/read_ahead.h) ---
+
+// User i has the posts i, 2000 + i and 4000 + i, and each post has one note with the same id.
+class TripsForManyRows : public RoundTrips {
+ protected:
+  TripsForManyRows() {
+    zones_.CreateTable("users (id int PRIMARY KEY, v int)", 2);
+    zones_.CreateTable("posts (id int PRIMARY KEY, author int, score int)", 2);
+    zones_.CreateTable("notes (post int, id int, body text, PRIMARY KEY (post, id))", 3);
+    Must("CREATE INDEX ON posts (author); CREATE SEQUENCE calls");
+    Must("INSERT INTO users SELECT generate_series(1, 2000), 0");
+    Must("INSERT INTO posts SELECT i, (i - 1) % 2000 + 1, i FROM generate_series(1, 6000) i");
+    Must("INSERT INTO notes SELECT i, i, 'n' || i FROM generate_series(1, 6000) i");
+    zones_.AwaitLeaders();
+  }
+  // In `text`, $u is a condition that selects the first `users` users.
+  ZonedCluster::Answer RunFor(int users, const std::string& mode, const std::string& text) {
+    zones_.universe().RunFor(1s);
+    const std::string first = absl::StrCat("u.id <= ", users);
+    return zones_.Run(1, {"SET isochron.isolation_levels = on", "BEGIN ISOLATION LEVEL " + mode,
+                          absl::StrReplaceAll(text, {{"$u", first}}), "ROLLBACK"});
+  }
+};
+
+TEST_F(TripsForManyRows, DoNotDependOnTheirNumber) {
+  struct Shape {
+    const char* text;
+    const char* value;  // For 30 users.
+  };
+  const Shape shapes[] = {
+      {"SELECT (SELECT score FROM posts WHERE id = u.id) FROM users u WHERE $u", "30"},
+      {"SELECT (SELECT count(*) FROM posts WHERE author = u.id) FROM users u WHERE $u", "3"},
+      {"SELECT (SELECT json_agg(score) FROM posts WHERE author = u.id) FROM users u WHERE $u",
+       "[30, 2030, 4030]"},
+      {"SELECT (SELECT score FROM posts WHERE author = u.id ORDER BY id DESC LIMIT 1) "
+       "FROM users u WHERE $u",
+       "4030"},
+      {"SELECT ARRAY(SELECT body FROM notes WHERE post = u.id) FROM users u WHERE $u", "{n30}"},
+      {"SELECT u.id IN (SELECT score FROM posts WHERE author = u.id) FROM users u WHERE $u", "t"},
+      {"SELECT count(*) FROM users u WHERE $u "
+       "AND (v = 1 OR EXISTS (SELECT FROM posts WHERE author = u.id AND score > 4020))",
+       "10"},
+      {"SELECT CASE WHEN id > 1 THEN (SELECT score / (u.id - 1) FROM posts WHERE id = u.id) END "
+       "FROM users u WHERE $u",
+       "1"},
+      {"SELECT sum(p.score) FROM users u, "
+       "LATERAL (SELECT score FROM posts WHERE author = u.id ORDER BY id LIMIT 2) p WHERE $u",
+       "60930"},
+      {"SELECT (SELECT sum((SELECT score FROM posts q WHERE q.id = p.id)) FROM posts p "
+       "WHERE author = u.id) FROM users u WHERE $u",
+       "6090"},
+      {"SELECT count(*) FROM posts WHERE author = ANY (ARRAY(SELECT id FROM users u WHERE $u))",
+       "90"},
+      {"UPDATE users u SET v = (SELECT max(score) FROM posts WHERE author = u.id) WHERE $u "
+       "RETURNING v",
+       "4030"},
+      {"UPDATE users u SET v = CASE WHEN v = 0 THEN (SELECT score FROM posts WHERE id = u.id) END "
+       "WHERE $u RETURNING v",
+       "30"},
+      {"UPDATE posts SET score = 0 WHERE author = ANY (ARRAY(SELECT id FROM users u WHERE $u)) "
+       "RETURNING id",
+       "4030"},
+  };
+  for (const std::string mode :
+       {"SERIALIZABLE READ ONLY", "SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    for (const auto& [text, value] : shapes) {
+      if (mode.ends_with("ONLY") && std::string(text).starts_with("UPDATE")) continue;
+      SCOPED_TRACE(absl::StrCat(mode, ": ", text));
+      const ZonedCluster::Answer few = RunFor(5, mode, text);
+      const ZonedCluster::Answer many = RunFor(30, mode, text);
+      EXPECT_EQ(many.status, absl::OkStatus());
+      EXPECT_EQ(many.value, value);
+      // After some runs, a subquery may read its table into a hash table, which takes three trips.
+      EXPECT_LE(zones_.TripsOf(many), zones_.TripsOf(few) + 3);
+      if (mode == "SERIALIZABLE") EXPECT_LE(zones_.TripsOf(RunFor(1000, mode, text)), 12);
+    }
+  }
+}
+
+TEST_F(TripsForManyRows, ReadingAheadHasNoEffectsAndRaisesNoErrors) {
+  EXPECT_EQ(RunFor(10, "SERIALIZABLE",
+                   "SELECT string_agg((SELECT nextval('calls') || ':' || score FROM posts "
+                   "WHERE id = u.id), ' ') FROM users u WHERE $u")
+                .value,
+            "1:1 2:2 3:3 4:4 5:5 6:6 7:7 8:8 9:9 10:10");
+  // The runs for later users would fail.
+  const ZonedCluster::Answer first =
+      RunFor(10, "SERIALIZABLE",
+             "SELECT p.x FROM users u, LATERAL (SELECT score / (4002 - score) AS x "
+             "FROM posts WHERE author = u.id OFFSET 0) p WHERE $u LIMIT 3");
+  EXPECT_EQ(first.status, absl::OkStatus());
+  EXPECT_EQ(first.value, "4001");
+}
+
+TEST_F(TripsForManyRows, RowsBehindALimitOrAGuardAreNotLocked) {
+  zones_.KeepBusy(2, "BEGIN; UPDATE posts SET score = 0 WHERE id = 12; SELECT pg_sleep(100)");
+  zones_.universe().RunFor(1s);
+  const auto run = [this](const std::string& text) {
+    return RunFor(30, "SERIALIZABLE", "SET lock_timeout = '2s'; " + text);
+  };
+  const std::string score = "(SELECT score FROM posts WHERE id = u.id)";
+  EXPECT_FALSE(run("SELECT " + score + " FROM users u WHERE $u").status.ok());
+  EXPECT_EQ(run("SELECT " + score + " FROM users u WHERE $u LIMIT 5").value, "5");
+  EXPECT_EQ(run("SELECT id FROM users u WHERE $u AND (v = 1 OR " + score + " > 2) LIMIT 3").value,
+            "5");
+  EXPECT_EQ(run("SELECT CASE WHEN id <> 12 THEN " + score + " END FROM users u WHERE $u").value,
+            "30");
+}
+
 // --- A hot row (TX-FOLLOW) ---
 
 class HotRowTrips : public RoundTrips {

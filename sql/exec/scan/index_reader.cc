@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
@@ -15,17 +16,6 @@ namespace sql {
 using runtime::Task;
 
 namespace {
-
-// The target size of one reply from the store. Large rows are fetched in smaller batches.
-constexpr size_t kFetchBytes = 1 << 20;
-// The first read of values that may be large, and the growth of later reads.
-constexpr size_t kFirstFetchKeys = 32;
-constexpr size_t kFetchGrowth = 8;
-
-bool MayBeLarge(const Column& column) {
-  const Datum::Kind kind = RepresentationOf(column.type);
-  return kind == Datum::Kind::kText || kind == Datum::Kind::kArray || kind == Datum::Kind::kRecord;
-}
 
 void AddSlots(const Expression& expression, std::vector<size_t>* slots) {
   if (const auto* const column = std::get_if<ColumnRef>(&expression.node)) {
@@ -43,25 +33,6 @@ bool CanFilterEntries(const ScanPlan& plan, const IndexCodec& codec) {
 }
 
 }  // namespace
-
-IndexReader::FetchSize::FetchSize(const Table& table, const Index& index) {
-  const bool has_values = index.id == table.primary().id || !index.include.empty();
-  if (has_values && std::ranges::any_of(table.columns, MayBeLarge)) keys_ = kFirstFetchKeys;
-}
-
-size_t IndexReader::FetchSize::Learn(const txn::Values& values) {
-  size_t bytes = 0;
-  size_t found = 0;
-  for (const std::optional<std::string>& value : values) {
-    if (!value) continue;
-    bytes += value->size();
-    ++found;
-  }
-  // Missing rows say nothing about the size of the others.
-  const size_t fitting = bytes == 0 ? 2 * keys_ : kFetchBytes * found / bytes;
-  keys_ = std::clamp<size_t>(fitting, 1, std::min(kFetchGrowth * keys_, kBatchRows));
-  return bytes;
-}
 
 IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
     : plan_(*plan),
@@ -88,7 +59,8 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
               std::back_inserter(unread_keys_));
     keys.resize(count);
   }
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(keys, plan_.lock));
+  const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await ReadAhead::Get(&context_, source, keys));
   entry_fetch_.Learn(values);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!values[i]) continue;
@@ -104,9 +76,10 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
   for (txn::KeyRange& range : ranges) {
     queries.push_back({.range = std::move(range), .backward = backward, .rows_max = rows_max});
   }
+  const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(
       std::vector<txn::ScanPage> stored,
-      co_await context_.rows->ScanEach(std::move(queries), plan_.lock, filter_at_shards_));
+      co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_));
   Page page;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
@@ -148,6 +121,7 @@ absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
 }
 
 Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* found) {
+  const ReadAhead::Source source{plan_.table, &plan_.table->primary(), plan_.lock};
   size_t kept = 0;
   size_t begin = 0;
   for (size_t fetched = 0; begin < row_keys.size() && fetched < kBatchBytes;) {
@@ -155,7 +129,7 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
     CO_ASSIGN_OR_RETURN(const txn::Values values,
-                        co_await context_.rows->Get(std::move(keys), plan_.lock));
+                        co_await ReadAhead::Get(&context_, source, std::move(keys)));
     fetched += row_fetch_.Learn(values);
     for (size_t i = begin; i < end; ++i) {
       const std::optional<std::string>& value = values[i - begin];

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/scan/fetch_size.h"
 #include "sql/exec/scan/key_spans.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
@@ -52,18 +53,6 @@ class IndexReader {
   runtime::Task<absl::StatusOr<Found>> More();
 
  private:
-  // Chooses how many keys to read at once, from the sizes of the values so far.
-  class FetchSize {
-   public:
-    FetchSize(const Table& table, const Index& index);
-    size_t keys() const { return keys_; }
-    // Returns the size of `values`.
-    size_t Learn(const txn::Values& values);
-
-   private:
-    size_t keys_ = kBatchRows;
-  };
-
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
   // to `row_keys`.
   absl::Status Add(txn::Key key, std::string value, Found* found,

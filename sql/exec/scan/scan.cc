@@ -1,10 +1,12 @@
 // Scans of tables and their indexes.
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/scan/long_scan.h"
@@ -35,7 +37,10 @@ class ScanCursor final : public Cursor {
     }
     co_return Batch();
   }
-  void Expect(size_t rows) override { page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  void Expect(size_t rows) override {
+    page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows);
+    may_stop_early_ = may_stop_early_ || rows < kBatchRows;
+  }
   // Under a limit, dropping a row would bring another one in.
   void ExpectMatches(const JoinFilter& filter) override {
     if (plan_.limit == nullptr) hints_.joins.push_back(filter);
@@ -47,10 +52,18 @@ class ScanCursor final : public Cursor {
  private:
   absl::Status Begin();
   Task<absl::StatusOr<Batch>> Read() {
-    if (reader_.has_more()) return RestOfRead();
+    if (reader_.has_more()) return WithLaterRanges(RestOfRead());
     if (is_long_) return NextOfLongScan();
-    return points_.empty() ? NextPage() : NextPoints();
+    range_ = next_;
+    return points_.empty() ? WithLaterRanges(NextPage()) : NextPoints();
   }
+  // Lets the first pages of the later ranges travel with a read of the current one.
+  Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
+    if (ahead_ == nullptr || page_rows_ < kBatchRows) return read;
+    return ahead_->Run(range_, ranges_.size(), std::move(read));
+  }
+  void PrepareReadAhead();
+  Task<absl::Status> Rehearse(size_t range, ExecutionContext* context) const;
   Task<absl::StatusOr<Batch>> RestOfRead() {
     CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
     co_return std::move(found.rows);
@@ -69,7 +82,10 @@ class ScanCursor final : public Cursor {
   std::vector<txn::Key> points_;
   std::vector<txn::KeyRange> ranges_;
   size_t next_ = 0;
+  size_t range_ = 0;  // The range of the last page.
   size_t page_rows_ = kBatchRows;
+  bool may_stop_early_ = false;
+  std::unique_ptr<ReadAhead> ahead_;  // Null unless there are several ranges.
   ScanHints hints_;
   bool is_long_ = false;
   CursorPtr long_scan_;
@@ -80,6 +96,7 @@ absl::Status ScanCursor::Begin() {
   ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
   if (limit) {
     left_ = *limit;
+    may_stop_early_ = true;
     page_rows_ = std::clamp<uint64_t>(*limit, 1, page_rows_);
   }
   const Evaluation in = On(&context_, nullptr);
@@ -96,8 +113,28 @@ absl::Status ScanCursor::Begin() {
   if (ranges_.size() > 1) {
     Unite(&ranges_);
     if (plan_.backward) std::reverse(ranges_.begin(), ranges_.end());
+    PrepareReadAhead();
   }
   return absl::OkStatus();
+}
+
+void ScanCursor::PrepareReadAhead() {
+  // FOR UPDATE with a LIMIT must leave the other rows free.
+  const bool locks_all =
+      !may_stop_early_ && (IsShared(plan_.lock) || plan_.lock == RowLock::kExclusive);
+  if (plan_.lock != RowLock::kPlain && !locks_all) return;
+  ahead_ = std::make_unique<ReadAhead>(
+      &context_, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); },
+      plan_.lock);
+  if (may_stop_early_) ahead_->Expect(1);
+}
+
+Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context) const {
+  IndexReader reader(&plan_, context);
+  std::vector<txn::KeyRange> one = {ranges_[range]};
+  CO_RETURN_IF_ERROR((co_await reader.Scan(std::move(one), plan_.backward, kBatchRows)).status());
+  while (reader.has_more()) CO_RETURN_IF_ERROR((co_await reader.More()).status());
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {

@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/read_ahead.h"
+#include "sql/exec/rehearsal.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
@@ -146,12 +148,15 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
   // Replaces rows with their new versions until those fill a batch, and moves the others to `rest`.
   // Returns the old versions if the writer needs them.
   Task<absl::StatusOr<Batch>> Assign(Batch* rows, Batch* rest) {
+    ReadAhead ahead(&context_, [this, rows](size_t item, ExecutionContext* in) {
+      return RehearseExpressions(&plan_.values, (*rows)[item], /*appends=*/false, in);
+    });
     Batch old;
     size_t done = 0;
     for (BatchMeter meter; done < rows->size() && !meter.IsFull(*rows, done); ++done) {
       Row& row = (*rows)[done];
       RowEvaluator evaluator(&plan_.values, On(&context_, &row));
-      if (!evaluator.Run()) co_await evaluator.Finish();
+      if (!evaluator.Run()) co_await ahead.Run(done, rows->size(), evaluator.Finish());
       CO_ASSIGN_OR_RETURN(Row values, evaluator.TakeRow());
       if (writer_.needs_old_rows())
         old.emplace_back(row.begin(), row.begin() + std::ssize(plan_.table->columns));

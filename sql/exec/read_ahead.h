@@ -1,0 +1,100 @@
+// ReadAhead: joins the reads that a step makes for its items, one item after the other, into few
+// round trips. An item is an outer row of a subquery or of LATERAL, or a range of a scan.
+//
+// When the work for one item must read from the store, the step first rehearses its later items
+// (rehearsal.h). Each rehearsal runs up to the first read whose result is not at hand. If that read
+// goes to the same index, it joins the request, and its result is kept for the item.
+//
+// Guarantees:  the items still run in order, and only these runs have results, errors and effects.
+//              A kept result equals a later read, because a statement does not see its own writes.
+//              A step whose items read nothing rehearses nothing.
+// Memory:      about kBatchBytes for each index that the items read.
+// Place:       a member of the step. It does nothing unless ExecutionContext::reads_ahead is set.
+#ifndef SQL_EXEC_READ_AHEAD_H_
+#define SQL_EXEC_READ_AHEAD_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/exec/execute.h"
+
+namespace sql {
+
+class ReadAhead {
+ public:
+  // Does the work for one item in a rehearsal's context, and drops the result.
+  using Rehearse = std::function<runtime::Task<absl::Status>(size_t item, ExecutionContext*)>;
+
+  // Only reads with `lock` are made ahead. `context` must outlive this object.
+  ReadAhead(ExecutionContext* context, Rehearse rehearse, RowLock lock = RowLock::kPlain);
+  ~ReadAhead();
+
+  // Says that the caller may stop after this many items. The step then looks ahead by that number,
+  // or by as many items as it has passed.
+  void Expect(size_t items) { expected_ = items; }
+  // Drops what was read ahead. Call it when the items are numbered anew.
+  void Reset();
+  // Runs `work` for `item`. The items after it and before `end` may be rehearsed meanwhile.
+  template <typename T>
+  runtime::Task<T> Run(size_t item, size_t end, runtime::Task<T> work) {
+    if (!context_.reads_ahead || !MoveTo(item, end)) return work;
+    return RunAsInnermost(std::move(work));
+  }
+
+  // The index that a read goes to.
+  struct Source {
+    const Table* table = nullptr;
+    const Index* index = nullptr;
+    RowLock lock = RowLock::kPlain;
+
+    friend bool operator==(const Source&, const Source&) = default;
+  };
+  // These stand for the calls of `context->rows`, and serve the steps that are within Run().
+  static runtime::Task<absl::StatusOr<txn::Values>> Get(ExecutionContext* context, Source source,
+                                                        std::vector<txn::Key> keys);
+  static runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
+      ExecutionContext* context, Source source, std::vector<txn::ScanQuery> queries,
+      txn::RowProgramPtr program);
+
+  class Request;  // A read of the store that the reads of rehearsals join.
+
+ private:
+  struct Kept;
+
+  // Returns whether the step has anything to read ahead, or has done so.
+  bool MoveTo(size_t item, size_t end);
+  template <typename T>
+  runtime::Task<T> RunAsInnermost(runtime::Task<T> work) {
+    outer_ = std::exchange(context_.ahead, this);
+    if constexpr (std::is_void_v<T>) {
+      co_await std::move(work);
+      context_.ahead = outer_;
+    } else {
+      T result = co_await std::move(work);
+      context_.ahead = outer_;
+      co_return result;
+    }
+  }
+
+  ExecutionContext& context_;
+  const Rehearse rehearse_;
+  const RowLock lock_;
+  size_t expected_ = SIZE_MAX;
+  size_t passed_ = 0;  // The number of items before the last Reset().
+  size_t item_ = 0;
+  size_t end_ = 0;
+  ReadAhead* outer_ = nullptr;  // The step within whose Run() this one runs.
+  std::unique_ptr<Kept> kept_;  // Null until the first request.
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_READ_AHEAD_H_

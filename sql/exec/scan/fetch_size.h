@@ -1,0 +1,29 @@
+// FetchSize: chooses how many keys or ranges to read at once, from the sizes of the replies so far.
+#ifndef SQL_EXEC_SCAN_FETCH_SIZE_H_
+#define SQL_EXEC_SCAN_FETCH_SIZE_H_
+
+#include <cstddef>
+
+#include "sql/catalog/table.h"
+#include "sql/exec/spill/batch_meter.h"
+#include "txn/kernel/rows.h"
+
+namespace sql {
+
+class FetchSize {
+ public:
+  FetchSize(const Table& table, const Index& index);
+
+  size_t keys() const { return keys_; }
+  // Returns the size of `values`.
+  size_t Learn(const txn::Values& values);
+  // `found` is the number of keys or ranges that had rows.
+  void Learn(size_t found, size_t bytes);
+
+ private:
+  size_t keys_ = kBatchRows;
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_SCAN_FETCH_SIZE_H_
