@@ -73,7 +73,8 @@ bool KeepsValues(const Type& old_type, const Type& new_type) {
 absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const Column& column) {
   for (const Dependent& dependent :
        DependentsOf(editor, {Part::Kind::kColumn, table.id, column.name})) {
-    if (dependent.automatic) continue;
+    // A domain's check on an attribute is bound again by CheckDependentDefinitions().
+    if (dependent.automatic || dependent.part.kind == Part::Kind::kCheck) continue;
     const char* use = "by a generated column";
     if (dependent.part.kind == Part::Kind::kObject) use = "by a view or rule";
     if (dependent.part.kind == Part::Kind::kTrigger) use = "in a trigger definition";
