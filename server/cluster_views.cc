@@ -61,11 +61,11 @@ constexpr ClusterView kClusterViews[] = {
     {{15001, "isochron", "nodes",
       "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
       "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8",
-      FillFromCluster},
+      FillFromCluster, sql::kForEveryRole},
      &ShardViews::Nodes},
     {{15032, "isochron", "cluster_level",
       "level int8, release text, newest_level int8, nodes_behind int8[], advice text",
-      FillFromCluster, sql::kSinceLevel2},
+      FillFromCluster, sql::kSinceLevel2 | sql::kForEveryRole},
      &ShardViews::ClusterLevel},
     {{15002, "isochron", "shards",
       "shard int8, start_key text, end_key text, tables text, nodes int8[], leader int8, "
@@ -91,7 +91,7 @@ constexpr ClusterView kClusterViews[] = {
     {{15004, "isochron", "truetime",
       "node int8, state text, earliest timestamptz, latest timestamptz, epsilon interval, "
       "source text, reason text, liars int8[], tainted_commits int8, system_clock timestamptz",
-      FillFromCluster},
+      FillFromCluster, sql::kForEveryRole},
      &NodeViews::TrueTime},
     {{15030, "isochron", "tainted_commits",
       "node int8, commit_timestamp timestamptz",

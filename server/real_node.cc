@@ -453,6 +453,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.console = node->options_.console;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
+  options.front.database.enforce_rights = node->options_.enforce_rights;
   options.front.clients.access = node->options_.access;
   options.front.clients.database_names = node->options_.database_names;
   options.front.clients.connections_max = node->budget_.sessions;

@@ -68,6 +68,7 @@ struct RealNodeOptions {
   sql::wire::AccessRules access;
   // See ClientServerOptions. If empty, the default of the cluster's edition applies.
   std::vector<std::string> database_names;
+  bool enforce_rights = false;  // See sql::DatabaseOptions.
   int max_connections = 1000;
   // The number of event loops for SQL sessions, or 0 for one per core.
   int sql_loops = 0;

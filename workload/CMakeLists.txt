@@ -14,6 +14,7 @@ add_floor(
     row_values.cc
     sql_appends.cc
     sql_audit.cc
+    sql_rights.cc
     sql_bank.cc
     sql_constraints.cc
     sql_isolation.cc

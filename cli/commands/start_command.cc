@@ -137,6 +137,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Limit on SQL sessions; 5 more are reserved for psql and isochron sql");
   start_->add_option("--database-names", options_.database_names,
                      "Other names of the database isochron; '*' accepts any name");
+  start_->add_flag("--enforce-rights", options_.enforce_rights,
+                   "Make the cluster enforce privileges for good, as the first GRANT would");
   add("--log", &options_.log_file, "Log file (default: standard error)");
   start_->add_flag("--experiments", options_.experiments,
                    "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");

@@ -15,7 +15,9 @@
 #include "server/console/page_files.h"
 #include "server/experiments/supervisor.h"
 #include "server/node_builtins.h"
+#include "sql/catalog/rights.h"
 #include "sql/session/database.h"
+#include "sql/session/session.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
 
@@ -101,6 +103,11 @@ json ValueToJson(const sql::Type& type, const sql::Datum& value) {
   }
 }
 
+bool IsKnownSuperuser(const sql::Catalog& catalog, const Login& login) {
+  if (catalog.version() == 0 && login.role) return login.role->attributes.superuser;
+  return sql::Rights(catalog, login.user).is_superuser();
+}
+
 void CancelStatement(Login* login) {
   if (login->busy == nullptr) return;
   login->busy->Cancel(
@@ -150,7 +157,17 @@ Task<HttpResponse> Console::Answer(Action action, HttpRequest request) {
 Console::Reply Console::Dispatch(Action action, HttpRequest request) {
   CO_ASSIGN_OR_RETURN(const ConsoleAccess access,
                       CheckConsoleAccess(request, access_, base_.directory->self()));
-  Login* const login = logins_.Find(request.Header("x-isochron-token"));
+  const std::string token(request.Header("x-isochron-token"));
+  Login* login = logins_.Find(token);
+  if (login != nullptr) {
+    const absl::StatusOr<std::optional<sql::Role>> role = co_await ReadRole(login->user);
+    login = logins_.Find(token);
+    if (login != nullptr && role.ok()) Logins::Confirm(*role, catalog_->enforces_rights(), login);
+    // Only a superuser can go on while a REVOKE may be unknown here.
+    if (login != nullptr && !role.ok() && !IsKnownSuperuser(*catalog_, *login))
+      co_return role.status();
+    login = logins_.Find(token);
+  }
   const bool admitted =
       login != nullptr && (login->gave_password || access == ConsoleAccess::kTrusted);
   if (!admitted && action != &Console::LogIn) co_return absl::UnauthenticatedError("Log in first.");
@@ -158,23 +175,47 @@ Console::Reply Console::Dispatch(Action action, HttpRequest request) {
   co_return co_await (this->*action)({std::move(fields), access, request.client->peer(), login});
 }
 
+Task<absl::StatusOr<std::optional<sql::Role>>> Console::ReadRole(std::string user) {
+  CO_RETURN_IF_ERROR(base_.ready());
+  CO_ASSIGN_OR_RETURN(
+      catalog_,
+      co_await runtime::WithTimeout(
+          kCatalogTimeout, runtime::RunOn(base_.sql_loop, base_.database->NewestCatalog())));
+  co_return co_await runtime::WithTimeout(
+      kCatalogTimeout, runtime::RunOn(base_.sql_loop, base_.database->FindRole(std::move(user))));
+}
+
 // --- Logins and SQL ---
 
 Console::Reply Console::LogIn(Call call) {
   const std::string user = call.fields["user"].empty() ? "isochron" : call.fields["user"];
   const bool needs_password = call.access == ConsoleAccess::kWithPassword;
+  std::optional<sql::Role> role;
   if (needs_password) {
     if (call.fields["password"].empty())
       co_return absl::UnauthenticatedError("A password is required.");
-    const absl::Status checked = co_await logins_.CheckPassword(user, call.fields["password"]);
+    const absl::StatusOr<sql::Role> checked =
+        co_await logins_.CheckPassword(user, call.fields["password"]);
     if (!checked.ok()) {
-      base_.world->log().Write(runtime::Severity::kInfo, "console.login_refused",
-                               {{"client", call.client_address}, {"error", checked.message()}});
-      co_return checked;
+      base_.world->log().Write(
+          runtime::Severity::kInfo, "console.login_refused",
+          {{"client", call.client_address}, {"error", checked.status().message()}});
+      co_return checked.status();
+    }
+    role = *checked;
+  }
+  // An operator's login must not depend on the catalog's shard.
+  if ((co_await ReadRole(user)).ok()) {
+    sql::SessionOptions session{.user = user, .defaults = catalog_};
+    const absl::Status admitted =
+        co_await runtime::RunOn(base_.sql_loop, base_.database->Admit(&session));
+    // The user may choose another database, and the SQL box counts its connections itself.
+    if (sql::HasState(admitted, sql::sqlstate::kInvalidAuthorization)) {
+      co_return absl::UnauthenticatedError("This role does not exist or may not log in.");
     }
   }
   CO_ASSIGN_OR_RETURN(const std::string token,
-                      logins_.Add(user, call.client_address, needs_password));
+                      logins_.Add(user, call.client_address, needs_password, std::move(role)));
   co_return json{{"token", token}};
 }
 
@@ -206,6 +247,9 @@ Console::Reply Console::Describe(Call call) {
   json reply = {{"node", base_.world->node().value()},
                 {"not_ready", std::string(base_.ready().message())},
                 {"gave_password", call.login->gave_password},
+                {"enforces_rights", catalog_->enforces_rights()},
+                {"sees_everything",
+                 sql::Rights(*catalog_, call.login->user).HasRightsOf(sql::kReadAllStatsRole)},
                 {"experiments", base_.faults->allowed()},
                 {"faults", json::object()}};
   for (const auto& [node, record] : base_.directory->known().nodes()) {
@@ -225,12 +269,7 @@ Console::Reply Console::ReadViews(Call call) {
   for (const std::string& name : names) {
     const sql::Table* const view = NodeBuiltins().FindView("isochron", name);
     if (view == nullptr) co_return absl::NotFoundError("There is no view isochron." + name);
-    reads.push_back(ReadView(view));
-  }
-  if (base_.ready().ok()) {
-    const auto newest = co_await runtime::WithTimeout(
-        kCatalogTimeout, runtime::RunOn(base_.sql_loop, base_.database->NewestCatalog()));
-    if (newest.ok()) catalog_ = *newest;
+    reads.push_back(ReadView(view, call.login->user));
   }
   std::vector<json> views = co_await runtime::WhenAll(std::move(reads));
   json reply;
@@ -238,9 +277,11 @@ Console::Reply Console::ReadViews(Call call) {
   co_return reply;
 }
 
-// Returns an object for each row, or null if the view cannot be read at the moment.
-Task<json> Console::ReadView(const sql::Table* view) {
+// Returns an object for each row, or null if the user may not read the view, or if it cannot be
+// read at the moment.
+Task<json> Console::ReadView(const sql::Table* view, std::string user) {
   const std::shared_ptr<const sql::Catalog> catalog = catalog_;
+  if (!sql::Rights(*catalog, user).Require(*view, sql::privilege::kSelect).ok()) co_return json();
   const auto rows =
       co_await runtime::WithTimeout(kViewTimeout, base_.read_view(view, catalog.get()));
   if (!rows.ok()) co_return json();
@@ -256,6 +297,8 @@ Task<json> Console::ReadView(const sql::Table* view) {
 Console::Reply Console::Experiment(Call call) {
   if (!base_.faults->allowed())
     co_return absl::PermissionDeniedError("This node runs without --experiments.");
+  if (!sql::Rights(*catalog_, call.login->user).is_superuser())
+    co_return absl::PermissionDeniedError("Only a superuser may run experiments.");
   const std::string& name = call.fields["name"];
   const std::string& node = call.fields["node"];
   Task<absl::StatusOr<std::string>> experiment =

@@ -54,6 +54,9 @@ class Console {
   // Checks the request's origin, body and token, and then runs the action.
   Reply Dispatch(Action action, HttpRequest request);
 
+  // Reads the newest catalog and the user's role. Fails if they are out of reach.
+  runtime::Task<absl::StatusOr<std::optional<sql::Role>>> ReadRole(std::string user);
+
   Reply LogIn(Call call);
   Reply LogOut(Call call);
   Reply Describe(Call call);
@@ -63,7 +66,7 @@ class Console {
   Reply Reset(Call call);
   Reply Experiment(Call call);
 
-  runtime::Task<nlohmann::json> ReadView(const sql::Table* view);
+  runtime::Task<nlohmann::json> ReadView(const sql::Table* view, std::string user);
 
   const ConsoleBase base_;
   const sql::wire::AccessRules access_;

@@ -43,7 +43,7 @@ Task<void> Logins::Close() {
   for (const auto& [hash, login] : std::exchange(logins_, {})) co_await ResetSession(login.get());
 }
 
-Task<absl::Status> Logins::CheckPassword(std::string user, std::string password) {
+Task<absl::StatusOr<sql::Role>> Logins::CheckPassword(std::string user, std::string password) {
   CO_ASSIGN_OR_RETURN(const std::optional<sql::Role> role,
                       co_await runtime::WithTimeout(
                           kRoleTimeout, runtime::RunOn(&sql_loop_, database_.FindRole(user))));
@@ -56,20 +56,32 @@ Task<absl::Status> Logins::CheckPassword(std::string user, std::string password)
           &world_.blocking(), [stored, password]() -> absl::StatusOr<sql::ScramVerifier> {
             return sql::MakeScramVerifier(password, stored.salt, stored.iterations);
           }));
-  if (role && role->can_login && given.stored_key == stored.stored_key) co_return absl::OkStatus();
+  if (role && role->can_login && given.stored_key == stored.stored_key) co_return *role;
   co_return absl::UnauthenticatedError("The user or the password is wrong.");
 }
 
 absl::StatusOr<std::string> Logins::Add(std::string user, std::string client_address,
-                                        bool gave_password) {
+                                        bool gave_password, std::optional<sql::Role> role) {
   if (logins_.size() >= kLoginsMax)
     return absl::ResourceExhaustedError("This node has too many console logins.");
   std::string token = secrets_.Nonce();
   logins_[sql::Sha256(token)] =
-      std::make_unique<Login>(SqlBox(&database_, std::move(user), std::move(client_address)),
-                              gave_password, runtime::Now());
+      std::make_unique<Login>(SqlBox(&database_, user, std::move(client_address)), gave_password,
+                              user, std::move(role), runtime::Now());
   if (!std::exchange(expiring_, true)) scope_.Spawn(Expire());
   return token;
+}
+
+void Logins::Confirm(const std::optional<sql::Role>& present, bool enforced, Login* login) {
+  if (!login->role) login->role = present;
+  if (!enforced && !login->gave_password) return;
+  const bool holds = present && present->can_login && present->id == login->role->id &&
+                     (!login->gave_password || present->verifier == login->role->verifier);
+  if (holds) return;
+  login->ended = true;
+  if (login->busy != nullptr)
+    login->busy->Cancel(
+        sql::SqlError(sql::sqlstate::kAdminShutdown, "the login has ended with its role"));
 }
 
 Login* Logins::Find(const std::string& token) {

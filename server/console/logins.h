@@ -1,7 +1,8 @@
 // Logins: the console's logged-in tabs, each with a secret token and an SQL session.
 //
 // The page sends the token in a header. There is no cookie, so a forged request has no authority.
-// A login ends an hour after its last request, and an idle transaction after five minutes.
+// A login ends with its role, or an hour after its last request. An idle transaction ends after
+// five minutes.
 //
 // Place:       one per console, on loop 0. It uses `database` only on `sql_loop`.
 #ifndef SERVER_CONSOLE_LOGINS_H_
@@ -25,6 +26,8 @@ namespace server {
 struct Login {
   SqlBox box;
   bool gave_password = false;
+  std::string user = {};
+  std::optional<sql::Role> role = {};  // As it was at the login. A trusted user may have none.
   runtime::MonotonicTime last_request = {};
   runtime::MonotonicTime last_statement = {};
   bool in_transaction = false;
@@ -40,9 +43,12 @@ class Logins {
   runtime::Task<void> Close();
 
   // Fails with UNAUTHENTICATED unless the role exists, may log in and has this password.
-  runtime::Task<absl::Status> CheckPassword(std::string user, std::string password);
+  runtime::Task<absl::StatusOr<sql::Role>> CheckPassword(std::string user, std::string password);
   // Returns the token of a new login.
-  absl::StatusOr<std::string> Add(std::string user, std::string client_address, bool gave_password);
+  absl::StatusOr<std::string> Add(std::string user, std::string client_address, bool gave_password,
+                                  std::optional<sql::Role> role);
+  // Ends the login unless `present`, the role of its name, is still the one that it was made with.
+  static void Confirm(const std::optional<sql::Role>& present, bool enforced, Login* login);
   // Returns null for an unknown token. The result is valid until the caller's next wait.
   Login* Find(const std::string& token);
 

@@ -123,10 +123,12 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
     }
     id = found->id;
   }
-  options_.database = std::move(name);
-  options_.database_id = id;
   sql::SessionOptions options = options_;
+  options.database = std::move(name);
+  options.database_id = id;
   options.defaults = std::move(catalog);
+  CO_RETURN_IF_ERROR(co_await database_.Admit(&options));
+  options_.database = options.database;
   session_ = std::make_unique<sql::Session>(&database_, std::move(options));
   co_return absl::OkStatus();
 }

@@ -42,6 +42,7 @@ Scenario SqlLevelsScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);
+void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlUpgradeScenario();

@@ -113,6 +113,7 @@ std::vector<Scenario> SqlScenarios() {
        {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
       {"sql-audit", "audit triggers record each committed change once, and nothing else",
        RunSqlAuditScenario},
+      {"sql-rights", "no statement runs with a revoked right", RunSqlRightsScenario},
       {"sql-coordinate",
        "sequences and advisory locks: no value twice, one holder at a time",
        RunSqlCoordinateScenario,

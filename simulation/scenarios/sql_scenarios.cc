@@ -28,6 +28,8 @@
 // sql-audit: row, statement and deferred triggers record each committed change exactly once
 // (TX-TRIGGERS).
 //
+// sql-rights: a GRANT or REVOKE that has returned is in force on every node (SC-RIGHTS).
+//
 // sql-coordinate: sequences yield no value twice, and an advisory lock has one holder, also when
 // its node is cut off for longer than its lease.
 #include <functional>
@@ -55,6 +57,7 @@
 #include "workload/sql_coordination.h"
 #include "workload/sql_meddler.h"
 #include "workload/sql_migrations.h"
+#include "workload/sql_rights.h"
 #include "workload/sql_schema.h"
 
 namespace simulation {
@@ -308,6 +311,18 @@ void RunSqlMigrateScenario(Universe* universe) {
   Live(universe, &cluster, &migrations);
   universe->Note(migrations.figures().writes);
   universe->Note(migrations.figures().changes);
+}
+
+void RunSqlRightsScenario(Universe* universe) {
+  ServerCluster cluster(universe);
+  SessionConnector connector(universe);
+  workload::SqlRights rights(universe->random().Fork(), &connector, kPatience);
+  cluster.Open();
+  cluster.Begin(rights.Open());
+  cluster.DemandEnd("the roles cannot be made although nothing has happened");
+  cluster.Begin(rights.Work());
+  Live(universe, &cluster, &rights);
+  universe->Note(rights.judged());
 }
 
 void RunSqlAuditScenario(Universe* universe) {

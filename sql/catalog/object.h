@@ -172,6 +172,9 @@ struct Role : Object {
     bool replicates = false;
     int32_t connection_limit = -1;
     std::optional<int64_t> valid_until = {};  // A timestamptz, after which the password is void.
+
+    // Those that CREATE ROLE starts from.
+    static Attributes None() { return {false, false, false, false}; }
   };
   Attributes attributes = {};
 

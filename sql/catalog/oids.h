@@ -67,6 +67,7 @@ enum class ObjectClass : uint16_t {
   kSearchDictionary = 3600,
   kSearchConfiguration = 3602,
   kSearchTemplate = 3764,
+  kPolicy = 3256,
 };
 
 // Whether comments of this class are in pg_shdescription rather than pg_description.

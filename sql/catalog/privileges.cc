@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -34,6 +35,12 @@ constexpr PrivilegeName kPrivilegeNames[] = {
 constexpr char kBuiltInAcl = 'B';
 constexpr char kDefaultAcl = 'D';
 
+std::string_view NounOfRoutine(const Object& object) {
+  const Routine* const routine = object.As<Routine>();
+  if (routine == nullptr || routine->form == Routine::Form::kFunction) return "function";
+  return routine->form == Routine::Form::kProcedure ? "procedure" : "aggregate";
+}
+
 std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
   switch (object.kind) {
     case Object::Kind::kStored:
@@ -52,37 +59,32 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kSchema, "schema"};
     case Object::Kind::kDatabase:
       return {AclKind::kDatabase, "database"};
-    case Object::Kind::kExtension:
-      return {AclKind::kColumn, "extension"};  // It has an owner, but no privileges.
+    case Object::Kind::kExtension:  // These kinds have an owner, but no privileges.
+      return {AclKind::kColumn, "extension"};
+    case Object::Kind::kCollation:
+      return {AclKind::kColumn, "collation"};
     case Object::Kind::kCollation:
       return {AclKind::kColumn, "collation"};
     case Object::Kind::kSearchDictionary:
       return {AclKind::kColumn, "text search dictionary"};
     case Object::Kind::kSearchConfiguration:
       return {AclKind::kColumn, "text search configuration"};
+    case Object::Kind::kSearchDictionary:
+      return {AclKind::kColumn, "text search dictionary"};
+    case Object::Kind::kSearchConfiguration:
+      return {AclKind::kColumn, "text search configuration"};
     default:
-      return {AclKind::kFunction, "function"};
+      return {AclKind::kFunction, NounOfRoutine(object)};
   }
 }
 
 std::string_view NounOfBuiltIn(AclKind kind) {
   if (kind == AclKind::kFunction) return "function";
-  if (kind == AclKind::kLanguage) return "language";
-  if (kind == AclKind::kParameter) return "parameter";
-  return kind == AclKind::kTablespace ? "tablespace" : "type";
+  return kind == AclKind::kLanguage ? "language" : "parameter";
 }
 
 bool IsBuiltInSchema(const Object& object) {
   return object.kind == Object::Kind::kSchema && object.id.value() < kFirstTableId;
-}
-
-const Acl* FindAcl(const Acls& acls, const std::string& key) {
-  const auto found = acls.find(key);
-  return found != acls.end() ? &found->second : nullptr;
-}
-
-bool SameAcl(const Acl* a, const Acl* b) {
-  return a == nullptr || b == nullptr ? a == b : *a == *b;
 }
 
 }  // namespace
@@ -120,8 +122,6 @@ PrivilegeSet AllPrivileges(AclKind kind) {
       return privilege::kUsage | privilege::kCreate;
     case AclKind::kParameter:
       return privilege::kSet | privilege::kAlterSystem;
-    case AclKind::kTablespace:
-      return privilege::kCreate;
     case AclKind::kLanguage:
     case AclKind::kType:
       return privilege::kUsage;
@@ -181,19 +181,20 @@ Securable SecurableOf(const Catalog& catalog, const Table& table, const Column& 
 
 Securable BuiltInSecurable(const Catalog& catalog, AclKind kind, std::string_view name,
                            std::string_view identity, bool open) {
-  const bool of_cluster = kind == AclKind::kParameter || kind == AclKind::kTablespace;
   return {.kind = kind,
           .noun = NounOfBuiltIn(kind),
           .name = name,
           .owner = BuiltInOwner(catalog),
-          .holder = of_cluster ? kInitialDatabase : catalog.scope().database,
+          .holder = kind == AclKind::kParameter ? kInitialDatabase : catalog.scope().database,
           .key = std::string{kBuiltInAcl, static_cast<char>(kind)}.append(name).append(identity),
           .granted = open ? PublicPrivileges(kind) : PrivilegeSet()};
 }
 
 const Acl* StoredAcl(const Catalog& catalog, const Securable& securable) {
   const Object* const holder = catalog.Find(securable.holder);
-  return holder != nullptr ? FindAcl(holder->acls, securable.key) : nullptr;
+  if (holder == nullptr) return nullptr;
+  const auto found = holder->acls.find(securable.key);
+  return found != holder->acls.end() ? &found->second : nullptr;
 }
 
 Acl InitialAcl(const Securable& securable) {
@@ -210,6 +211,22 @@ Acl InitialAcl(const Securable& securable) {
 Acl AclOf(const Catalog& catalog, const Securable& securable) {
   const Acl* const stored = StoredAcl(catalog, securable);
   return stored != nullptr ? *stored : InitialAcl(securable);
+}
+
+Acl::iterator FindGrantLike(const Grant& grant, Acl* acl) {
+  return std::ranges::find_if(*acl, [&grant](const Grant& item) {
+    return item.grantee == grant.grantee && item.grantor == grant.grantor;
+  });
+}
+
+void AddGrant(const Grant& grant, Acl* acl) {
+  const auto item = FindGrantLike(grant, acl);
+  if (item != acl->end()) {
+    item->privileges |= grant.privileges;
+    item->options |= grant.options;
+  } else if (grant.privileges != 0) {
+    acl->push_back(grant);
+  }
 }
 
 std::string AclItemText(std::string_view grantee, const Grant& grant, std::string_view grantor) {
@@ -248,21 +265,6 @@ void DropOrphanedAcls(Table* table) {
   std::set<std::string> keys = {CommentKey()};
   for (const Column& column : table->columns) keys.insert(CommentKey(column.id));
   std::erase_if(table->acls, [&keys](const auto& entry) { return !keys.contains(entry.first); });
-}
-
-bool MergeAcls(const Acls& before, const Acls& after, Acls* acls) {
-  for (const Acls* keys : {&before, &after}) {
-    for (const auto& [key, unused] : *keys) {
-      const Acl* const old = FindAcl(before, key);
-      const Acl* const theirs = FindAcl(after, key);
-      const Acl* const own = FindAcl(*acls, key);
-      if (SameAcl(old, theirs) || SameAcl(own, theirs)) continue;
-      if (!SameAcl(old, own)) return false;
-      acls->erase(key);
-      if (theirs != nullptr) acls->emplace(key, *theirs);
-    }
-  }
-  return true;
 }
 
 std::vector<ObjectId> RolesNamedBy(const Object& object) {

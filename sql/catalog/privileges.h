@@ -53,7 +53,6 @@ enum class AclKind : char {
   kLanguage = 'l',
   kSchema = 'n',
   kParameter = 'p',
-  kTablespace = 't',
   kType = 'T',
 };
 // The privileges that exist for the kind.
@@ -75,7 +74,7 @@ struct Securable {
 };
 Securable SecurableOf(const Catalog& catalog, const Object& object);
 Securable SecurableOf(const Catalog& catalog, const Table& table, const Column& column);
-// For a built-in function or type, a language, a tablespace or a setting. `identity` tells
+// For a built-in function, a language or a setting. `identity` tells
 // overloads apart. Nobody but superusers has privileges on it, unless it is `open`.
 Securable BuiltInSecurable(const Catalog& catalog, AclKind kind, std::string_view name,
                            std::string_view identity = {}, bool open = true);
@@ -89,6 +88,11 @@ ObjectId BuiltInOwner(const Catalog& catalog);
 const Acl* StoredAcl(const Catalog& catalog, const Securable& securable);
 Acl InitialAcl(const Securable& securable);
 Acl AclOf(const Catalog& catalog, const Securable& securable);
+
+// Finds the item with the same grantee and grantor.
+Acl::iterator FindGrantLike(const Grant& grant, Acl* acl);
+// Merges the grant into that item, or appends it.
+void AddGrant(const Grant& grant, Acl* acl);
 
 // Returns an aclitem such as "ada=r*w/ben". An empty `grantee` is PUBLIC.
 std::string AclItemText(std::string_view grantee, const Grant& grant, std::string_view grantor);
@@ -106,9 +110,6 @@ struct DefaultAclKey {
 
 // Erases the ACLs of columns that the table no longer has.
 void DropOrphanedAcls(Table* table);
-// Applies the differences between `before` and `after` to `acls`. Returns false if that has changed
-// one of the same ACLs in another way.
-bool MergeAcls(const Acls& before, const Acls& after, Acls* acls);
 // Returns the roles that the object's ACLs and policies name, and those that a role is a member of.
 std::vector<ObjectId> RolesNamedBy(const Object& object);
 

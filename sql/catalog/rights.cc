@@ -57,7 +57,8 @@ bool Rights::Reaches(ObjectId role, bool as_admin) const {
 }
 
 bool Rights::Owns(const Object& object) const {
-  return superuser_ || Inherits(OwnerOf(catalog_, object));
+  return superuser_ || Inherits(OwnerOf(catalog_, object)) ||
+         (object.kind == Object::Kind::kSchema && object.name == catalog_.scope().temporary_schema);
 }
 
 PrivilegeSet Rights::On(const Securable& securable) const {

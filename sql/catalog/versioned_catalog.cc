@@ -351,7 +351,14 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::WithNewes
     CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await Newest());
     if (newest.catalog->version() == catalog->version()) co_return catalog;
     rows.emplace();
-    for (const Object* object : newest.catalog->objects().Listed()) AddLegacyRows(*object, &*rows);
+    CatalogChanges roles;
+    for (const Object* object : newest.catalog->objects().Listed()) {
+      AddLegacyRows(*object, &*rows);
+      if (object->id >= IdOfRole(0)) roles[object->id] = newest.catalog->Share(object->id);
+    }
+    // The rows have no place for the attributes and the memberships.
+    CO_ASSIGN_OR_RETURN(catalog, WithLegacyRows(*catalog, *rows));
+    co_return catalog->With(catalog->version(), roles);
   }
   co_return WithLegacyRows(*catalog, *rows);
 }

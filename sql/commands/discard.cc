@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
 #include "sql/types/error.h"
@@ -35,6 +36,8 @@ Task<absl::Status> RunDiscard(PreparedStatements* statements, Portals* portals, 
     statements->CloseAll();
     session.channels.UnlistenAll();
     session.locks.UnlockAll();
+    CO_RETURN_IF_ERROR(SetAsUser(*frame, "session_authorization", std::nullopt, /*local=*/false));
+    CO_RETURN_IF_ERROR(SetAsUser(*frame, "role", std::nullopt, /*local=*/false));
     session.settings.ResetAll();
   }
   if (all || discard.kind == Kind::kSequences) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
@@ -39,9 +40,11 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
   const auto& explain = frame->node<syntax::Explain>();
   const BoundStatement query = frame->statement().Within(*explain.statement);
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
+  CO_RETURN_IF_ERROR(co_await UseRightsInForce(frame));
   CO_ASSIGN_OR_RETURN(const PlannedPtr plan,
                       query.Plan(frame->visible_catalog(), &frame->session().database.sizes(),
                                  frame->transaction()->isolation()));
+  CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
   const StepNote no_estimate = [](const Plan&) { return std::string(); };
   result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate,
                           {.parameters = &query.parameters, .session = frame});

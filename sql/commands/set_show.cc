@@ -9,7 +9,9 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/transaction_control.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/frame/transact.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -50,7 +52,7 @@ absl::Status ChangeSetting(Frame* frame, const syntax::Set& set) {
   if (set.name == "search_path" && values.has_value()) {
     for (std::string& schema : *values) schema = QuoteIdentifier(schema);
   }
-  RETURN_IF_ERROR(session.settings.Set(set.name, values, set.local));
+  RETURN_IF_ERROR(SetAsUser(*frame, set.name, values, set.local));
   // A read-only block that has not read yet adopts the new read timestamp.
   if (set.name.starts_with("isochron.read_") && block.open() && block.read_only() &&
       frame->transaction() == nullptr) {
@@ -75,6 +77,15 @@ absl::StatusOr<std::vector<OutputColumn>> ShownColumns(const Frame& frame) {
 Task<absl::Status> RunSet(Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const auto& set = frame->node<syntax::Set>();
+  if (SettingNeedsRoles(*frame, set.name, set.values)) {
+    CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+    if (std::shared_ptr<const Catalog> known = frame->stored_catalog();
+        !known->holds_roles() && !known->is_draft()) {
+      CO_ASSIGN_OR_RETURN(known,
+                          co_await session.database.catalogs().WithNewestRolesAndComments(known));
+      frame->UseCatalog(std::move(known));
+    }
+  }
   const Settings::Mark before = session.settings.Save();
   CO_RETURN_IF_ERROR(ChangeSetting(frame, set));
   if (set.name == "isochron.isolation_levels" && session.settings.effects().isolation_levels) {

@@ -1,6 +1,7 @@
 add_floor(
   sql/define
   SOURCES
+    acl_changes.cc
     alter.cc
     alter_column.cc
     alter_hints.cc
@@ -21,6 +22,11 @@ add_floor(
     indexes.cc
     inherited_parts.cc
     partitions.cc
+    grant_targets.cc
+    grants.cc
+    memberships.cc
+    owners.cc
+    policies.cc
     named_objects.cc
     names.cc
     namespaces.cc

@@ -17,6 +17,7 @@
 #include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/owners.h"
 #include "sql/define/partitions.h"
 #include "sql/define/storage_hints.h"
 
@@ -72,7 +73,10 @@ absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& o
                  IsAnyOf<AlterTable::RenameTable, AlterTable::SetSchema, AlterTable::SetOwner,
                          syntax::SequenceOptions>(action);
   if (object.view) allowed |= IsAnyOf<AlterTable::RenameColumn, AlterTable::SetStorage>(action);
-  if (object.is_materialized_view()) allowed |= IsAnyOf<AlterTable::Hint>(action);
+  if (const auto* const hint = std::get_if<AlterTable::Hint>(&action)) {
+    allowed |= object.is_materialized_view() ||
+               (object.view && hint->kind == AlterTable::Hint::Kind::kResetParameters);
+  }
   if (object.kind == Table::Kind::kView) allowed |= IsAnyOf<AlterTable::SetDefault>(action);
   if (object.kind == Table::Kind::kComposite && written == ObjectKind::kType) {
     allowed |= IsAnyOf<AlterTable::AddColumn, AlterTable::DropColumn, AlterTable::SetType,
@@ -136,6 +140,7 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
   const absl::StatusOr<CatalogObject> found = Resolve(*editor, written.kind, written.table);
   if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
   RETURN_IF_ERROR(RefuseSystemObject(*found->table));
+  RETURN_IF_ERROR(RequireOwner(*editor, *found));
   // ALTER TABLE also applies to other relations, and pg_dump relies on that.
   if (written.kind != ObjectKind::kTable) RETURN_IF_ERROR(CheckKind(*found, written.kind));
   Table* const table = editor->Edit(found->table->id);

@@ -88,6 +88,11 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
     case Kind::kResetParameters:
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
+        if (table->kind != Table::Kind::kView) continue;
+        if (parameter.name == "security_barrier") table->view->security_barrier.reset();
+        if (parameter.name == "security_invoker") table->view->security_invoker.reset();
+        if (parameter.name == "check_option")
+          table->view->check_option = ViewDefinition::CheckOption::kNone;
       }
       break;
     case Kind::kNothing:

@@ -8,6 +8,8 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
+#include "sql/define/owners.h"
+#include "sql/define/roles.h"
 #include "sql/define/triggers.h"
 #include "sql/expression/functions/object_lookup.h"
 
@@ -49,6 +51,7 @@ absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& commen
   const syntax::ObjectKind kind = CommentedKind(comment.kind);
   ASSIGN_OR_RETURN(const CatalogObject found, Resolve(editor, kind, comment.relation));
   const Table& table = *found.table;
+  RETURN_IF_ERROR(RequireOwner(editor, found));
   if (comment.kind == Kind::kColumn && found.index == nullptr) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, comment.name));
     return PlaceOfComment(table, table.database, CommentKey(table.columns[column].id));
@@ -75,6 +78,9 @@ absl::StatusOr<CommentPlace> FindCommented(const syntax::Comment& comment, const
   const Catalog& catalog = editor.original();
   if (comment.kind == syntax::Comment::Kind::kRole) {
     RETURN_IF_ERROR(RequireRole(comment.name, editor.session()));
+    if (const Role* const role = catalog.FindRole(comment.name)) {
+      RETURN_IF_ERROR(RequireRightOverRole(editor, *role, "comment on"));
+    }
     return PlaceOfRoleComment(catalog, comment.name);
   }
   const syntax::ObjectKind kind = CommentedKind(comment.kind);
@@ -82,12 +88,14 @@ absl::StatusOr<CommentPlace> FindCommented(const syntax::Comment& comment, const
   const ObjectId database = catalog.scope().database;
   // The session may know its database under an alias.
   if (kind == syntax::ObjectKind::kDatabase && comment.name == editor.session().database()) {
+    RETURN_IF_ERROR(editor.rights().RequireOwner(*catalog.Find(database)));
     return CommentPlace{database, CommentKey()};
   }
   ASSIGN_OR_RETURN(
       const Object* const object,
       ResolvePlain(editor, kind,
                    comment.relation.empty() ? syntax::Name{comment.name} : comment.relation));
+  RETURN_IF_ERROR(editor.rights().RequireOwner(*object));
   return PlaceOfComment(*object, database);
 }
 

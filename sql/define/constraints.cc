@@ -112,6 +112,13 @@ absl::Status AddForeignKey(const Editor& editor, const Constraint& written, Tabl
   ASSIGN_OR_RETURN(key.columns, ForeignKeyColumns(*table, written.columns));
   ASSIGN_OR_RETURN(key.on_delete_columns, ForeignKeyColumns(*table, written.on_delete_columns));
   ASSIGN_OR_RETURN(key.referenced_columns, ReferencedColumns(*parent, written.referenced_columns));
+  for (const size_t column : parent->PositionsOf(key.referenced_columns)) {
+    const bool is_new = editor.original().Find(parent->id) == nullptr;
+    if (!is_new &&
+        !editor.rights().HasOnColumn(*parent, &parent->columns[column], privilege::kReferences)) {
+      return PermissionDenied(SecurableOf(editor.catalog(), *parent));
+    }
+  }
   if (key.columns.size() != key.referenced_columns.size()) {
     return Error(sqlstate::kInvalidForeignKey,
                  "number of referencing and referenced columns for foreign key disagree");

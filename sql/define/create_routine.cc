@@ -318,6 +318,9 @@ absl::Status Apply(const syntax::CreateRoutine& written, Editor* editor) {
                    .source = written.source.value_or(""),
                    .rows = written.returns_set ? kDefaultRoutineRows : 0};
   ASSIGN_OR_RETURN(body.language, FindLanguage(written.language));
+  RETURN_IF_ERROR(editor->rights().Require(
+      BuiltInSecurable(editor->catalog(), AclKind::kLanguage, written.language),
+      privilege::kUsage));
   RETURN_IF_ERROR(DefineParameters(written.parameters, editor, &body));
   RETURN_IF_ERROR(DefineResult(written, editor, &body));
   RETURN_IF_ERROR(SetRoutineOptions(written.options, *editor, &body));

@@ -66,6 +66,7 @@ absl::Status Interleave(const Editor& editor, const StorageOptions& options, Tab
   ASSIGN_OR_RETURN(const Table* const parent, Require(editor, ObjectKind::kTable, name));
   if (table->partition || parent->partition || parent->partitioning)
     return NotSupported("interleaving a partition");
+  RETURN_IF_ERROR(editor.rights().RequireOwner(*parent));
   const std::vector<IndexColumn>& own = table->primary().columns;
   const std::vector<IndexColumn>& theirs = parent->primary().columns;
   bool fits = parent != table && parent->temporary() == table->temporary() &&
@@ -221,6 +222,8 @@ absl::StatusOr<std::vector<TableCopier>> ResolveLikes(const syntax::CreateTable&
       return Error(sqlstate::kWrongObjectType, "relation ", Quoted(like.source.back()),
                    " is invalid in LIKE clause");
     }
+    RETURN_IF_ERROR(
+        editor->rights().Require(*source.table, privilege::kSelect | privilege::kUsage));
     copiers.emplace_back(&like, source.table, table, editor);
   }
   return copiers;

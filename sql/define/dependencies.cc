@@ -30,6 +30,10 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
   } else if (const Routine* const routine = object.As<Routine>()) {
     for (const ObjectId used : routine->UsedObjects()) ids.insert(used);
   }
+  if (catalog.enforces_rights()) {
+    for (const ObjectId role : RolesNamedBy(object)) ids.insert(role);
+    if (object.owner.id != ObjectId()) ids.insert(object.owner.id);
+  }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
 }

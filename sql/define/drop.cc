@@ -15,6 +15,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/owners.h"
 #include "sql/define/partitions.h"
 #include "sql/define/sequences.h"
 
@@ -199,6 +200,7 @@ absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
       RETURN_IF_ERROR(editor->SkipIf(written.if_exists, found.status()));
       continue;
     }
+    RETURN_IF_ERROR(RequireRightToDrop(*editor, **found));
     if (written.kind == ObjectKind::kDatabase) return DropDatabase(**found, editor);
     RETURN_IF_ERROR(RefuseSystemObject(**found));
     parts.push_back({Part::Kind::kObject, (*found)->id});
@@ -230,6 +232,7 @@ absl::Status Apply(const syntax::Drop& written, Editor* editor) {
     }
     RETURN_IF_ERROR(RefuseSystemObject(*found->table));
     RETURN_IF_ERROR(CheckKind(*found, written.kind));
+    RETURN_IF_ERROR(RequireRightToDrop(*editor, *found->table, found->index));
     RETURN_IF_ERROR(RefuseInternal(*editor, *found));
     parts.push_back(found->index != nullptr
                         ? Part{Part::Kind::kIndex, found->table->id, found->index->name}
@@ -253,10 +256,12 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
   }
   for (size_t next = 0; next < tables.size();) {
     Table* const table = editor->Edit(tables[next++]);
+    RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
     RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
     RenewIndexes(table);
     if (!written.restart_identity) continue;
     for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
+      RETURN_IF_ERROR(editor->rights().RequireOwner(*owned));
       Restart(*editor, owned->sequence->start, &*editor->Edit(owned->id)->sequence);
     }
   }

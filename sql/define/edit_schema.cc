@@ -15,6 +15,7 @@
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/grants.h"
 #include "sql/define/partitions.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
@@ -32,6 +33,7 @@ absl::Status AssignOids(const EditContext& context, Table* object) {
   for (Check& check : object->checks) oids.push_back(&check.oid);
   for (ForeignKey& key : object->foreign_keys) oids.push_back(&key.oid);
   for (Trigger& trigger : object->triggers) oids.push_back(&trigger.oid);
+  for (Policy& policy : object->row_security.policies) oids.push_back(&policy.oid);
   std::set<uint32_t> used;
   for (const uint32_t* oid : oids) used.insert(*oid);
   const uint32_t block = OidOfArrayType(*object);
@@ -59,6 +61,9 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
 }
 
 void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
+  if (changed.view && (changed.view->security_barrier || changed.view->security_invoker)) {
+    editor->result().feature_of_level_2 = "security_barrier or security_invoker";
+  }
   for (const Column& column : changed.columns) {
     if (IsOfLevel2(column.type.id))
       editor->result().feature_of_level_2 = "the type " + TypeName({column.type.id});
@@ -80,6 +85,19 @@ void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
   }
 }
 
+// Makes annotations of the changes that touch only ACLs, so that they hold up no user of a table.
+void KeepRevisions(const Catalog& before, SchemaEdit* edit) {
+  for (const auto& [id, object] : edit->changes) {
+    const Object* const old = before.Find(id);
+    if (old == nullptr || object == nullptr) continue;
+    const std::shared_ptr<Object> but_for_acls = CopyObject(*object);
+    but_for_acls->acls = old->acls;
+    if (EncodeObject(*but_for_acls) == EncodeObject(*old)) edit->annotations[id] = object;
+  }
+  std::erase_if(edit->changes,
+                [edit](const auto& change) { return edit->annotations.contains(change.first); });
+}
+
 }  // namespace
 
 absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
@@ -93,6 +111,8 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
+  RETURN_IF_ERROR(define::CheckUsageOfTypes(&editor));
+  define::ApplyDefaultPrivileges(&editor);
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
   RETURN_IF_ERROR(define::UpdateBounds(&editor));
   RETURN_IF_ERROR(define::CheckDependentDefinitions(&editor));
@@ -101,6 +121,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   for (Table* table : editor.Changed()) {
     RETURN_IF_ERROR(AssignOids(context, table));
     DropOrphanedComments(table);
+    DropOrphanedAcls(table);
     NoteFeatureOfLevel2(*table, &editor);
   }
   editor.result().changes = editor.Changes();
@@ -112,6 +133,9 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
       return define::Error(sqlstate::kLimitExceeded, "the definition of ",
                            define::Quoted(object->name), " cannot be stored");
     }
+  }
+  if (syntax::CommandAs<syntax::PrivilegeStatement>(statement) != nullptr) {
+    KeepRevisions(*context.catalog, &editor.result());
   }
   return std::move(editor.result());
 }

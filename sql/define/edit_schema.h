@@ -60,7 +60,7 @@ struct RowWork {
 
 struct SchemaEdit {
   CatalogChanges changes;
-  // Objects of which only the comments change. They keep their revisions.
+  // Objects of which only the comments or the ACLs change. They keep their revisions.
   CatalogChanges annotations = {};
   std::vector<RowWork> row_work = {};
   std::vector<TableId> truncated = {};  // The tables of TRUNCATE, in the order of their triggers.

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/define/errors.h"
+#include "sql/define/owners.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/type_definition.h"
 
@@ -15,6 +17,29 @@ namespace sql::define {
 void Editor::Publish() {
   published_.push_back(std::make_shared<const Catalog>(
       original().version(), original().objects().With(Changes()), scope_));
+}
+
+std::string Editor::NameOf(const syntax::RoleName& role) const {
+  if (role == syntax::kSessionUser) return SessionUser(session());
+  return role.empty() ? session().user() : role;
+}
+
+absl::StatusOr<const Role*> Editor::FindRole(const syntax::RoleName& role) const {
+  const std::string name = NameOf(role);
+  if (const Role* const found = catalog().FindRole(name)) return found;
+  return Error(sqlstate::kUndefinedObject, "role ", Quoted(name), " does not exist");
+}
+
+absl::StatusOr<std::vector<ObjectId>> Editor::FindRoles(const std::vector<syntax::RoleName>& roles,
+                                                        bool or_public) const {
+  std::vector<ObjectId> ids;
+  for (const syntax::RoleName& name : roles) {
+    ObjectId& id = ids.emplace_back();
+    if (or_public && name == syntax::kPublicRole) continue;
+    ASSIGN_OR_RETURN(const Role* const role, FindRole(name));
+    id = role->id;
+  }
+  return ids;
 }
 
 const Object* Editor::FindObject(ObjectId id) const {
@@ -122,6 +147,11 @@ absl::StatusOr<Table*> Editor::Create(Object::Kind kind, std::string schema, std
 
 absl::StatusOr<std::string> Editor::UseTemporarySchema() {
   if (!context_.temporary_schema) return NotSupported("a temporary object outside a session");
+  if (!rights().Require(*original().FindDatabase(scope_.database), privilege::kTemporary).ok()) {
+    return Error(sqlstate::kInsufficientPrivilege,
+                 "permission denied to create temporary tables in database ",
+                 Quoted(session().database()));
+  }
   scope_.temporary_schema = context_.temporary_schema();
   if (!catalog().HasSchema(scope_.temporary_schema)) {
     RETURN_IF_ERROR(CreateObject(Object::Kind::kSchema, "", scope_.temporary_schema).status());
@@ -148,9 +178,15 @@ RoleReference Editor::ReferenceToUser(const std::string& name) const {
 }
 
 absl::Status Editor::SetOwner(const syntax::RoleName& role, Object* object) {
-  const std::string& name = role.empty() ? session().user() : role;
+  const std::string name = NameOf(role);
   RETURN_IF_ERROR(RequireRole(name, session()));
-  object->owner = ReferenceToUser(name);
+  if (!original().enforces_rights()) {
+    object->owner = ReferenceToUser(name);
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const Role* const owner, FindRole(name));
+  RETURN_IF_ERROR(CheckNewOwner(*this, *object, *owner));
+  GiveTo(catalog(), owner->id, object);
   return absl::OkStatus();
 }
 
@@ -160,7 +196,7 @@ void Editor::Notice(std::string message, std::string detail) {
 }
 
 absl::Status Editor::SkipIf(bool skip, const absl::Status& error) {
-  if (!skip) return error;
+  if (!skip || HasState(error, sqlstate::kInsufficientPrivilege)) return error;
   const ErrorReport report = ReportOf(error);
   Notice(report.message + ", skipping");
   // As in PostgreSQL, only the notice of a duplicate keeps its SQLSTATE.

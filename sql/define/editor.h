@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/define/edit_schema.h"
 #include "sql/syntax/schema_statement.h"
 
@@ -33,6 +34,15 @@ class Editor {
   // The catalog in which to bind SQL text. It has the changes up to the last Publish().
   const Catalog& catalog() const { return published_.empty() ? original() : *published_.back(); }
   void Publish();
+  // Those of the current user, in catalog().
+  Rights rights() const { return Rights(catalog()); }
+  // Resolves CURRENT_USER and SESSION_USER.
+  std::string NameOf(const syntax::RoleName& role) const;
+  // Finds a role in catalog(). Fails with 42704 if there is none.
+  absl::StatusOr<const Role*> FindRole(const syntax::RoleName& role) const;
+  // The same for a list. If it may have PUBLIC, that becomes 0.
+  absl::StatusOr<std::vector<ObjectId>> FindRoles(const std::vector<syntax::RoleName>& roles,
+                                                  bool or_public = false) const;
 
   // --- Lookups, which see all changes ---
 
@@ -69,6 +79,7 @@ class Editor {
     return EditObject(id)->As<T>();
   }
   void Remove(TableId id) { removed_.insert(id); }
+  // Implements OWNER TO and AUTHORIZATION for an object that the user owns or is creating.
   absl::Status SetOwner(const syntax::RoleName& role, Object* object);
 
   // The row work that cannot be derived from the definitions (row_work.h).

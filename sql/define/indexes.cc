@@ -357,6 +357,8 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
     return Error(sqlstate::kWrongObjectType, "cannot create index on relation ",
                  Quoted(written.table.back()));
   }
+  RETURN_IF_ERROR(editor->rights().RequireOwner(*found.table));
+  RETURN_IF_ERROR(editor->rights().RequireOnSchema(found.table->schema, privilege::kCreate));
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {

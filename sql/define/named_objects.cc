@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/define/columns.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
@@ -59,6 +60,35 @@ absl::Status CheckMaintenanceTarget(const syntax::Maintenance::Target& target,
                    RequireOfKind(target.name, target.kind == Kind::kIndex, session));
   if (target.index.empty() || table->FindIndex(target.index) != nullptr) return absl::OkStatus();
   return MissingFromTable("index", target.index, *table);
+}
+
+absl::Status CheckRightToMaintain(const syntax::Maintenance& command, const SessionFacts& session,
+                                  std::vector<ErrorReport>* warnings) {
+  using Kind = syntax::Maintenance::Target::Kind;
+  const Catalog& catalog = session.catalog();
+  const Rights rights(catalog);
+  if (rights.is_superuser()) return absl::OkStatus();
+  if (command.tag == "CHECKPOINT" && !rights.HasRightsOf(kCheckpointRole)) {
+    return rights.RequireSuperuser("do CHECKPOINT, or have privileges of pg_checkpoint");
+  }
+  const Object& database = *catalog.Find(catalog.scope().database);
+  for (const syntax::Maintenance::Target& target : command.targets) {
+    const Object* object =
+        target.kind == Kind::kSchema ? catalog.FindSchema(target.name.back()) : &database;
+    if (target.kind != Kind::kSchema && target.kind != Kind::kDatabase) {
+      ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(target.name, session));
+      object = found.table;
+    }
+    if (target.kind != Kind::kRelation) {
+      RETURN_IF_ERROR(rights.RequireOwner(*object));
+    } else if (!rights.Owns(*object) && !rights.Owns(database)) {
+      warnings->push_back(
+          {sqlstate::kWarning,
+           absl::StrCat("skipping \"", object->name, "\" --- only table or database owner can ",
+                        command.tag == "VACUUM" ? "vacuum" : "analyze", " it")});
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace sql

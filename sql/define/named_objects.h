@@ -3,14 +3,20 @@
 #ifndef SQL_DEFINE_NAMED_OBJECTS_H_
 #define SQL_DEFINE_NAMED_OBJECTS_H_
 
+#include <vector>
+
 #include "absl/status/status.h"
 #include "sql/expression/evaluate.h"
 #include "sql/syntax/statement.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
 absl::Status CheckMaintenanceTarget(const syntax::Maintenance::Target& target,
                                     const SessionFacts& session);
+// VACUUM and ANALYZE only warn of a table that is another's.
+absl::Status CheckRightToMaintain(const syntax::Maintenance& command, const SessionFacts& session,
+                                  std::vector<ErrorReport>* warnings);
 
 }  // namespace sql
 

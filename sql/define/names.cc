@@ -116,6 +116,7 @@ absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,
   if (name.size() > 1) {
     ASSIGN_OR_RETURN(const Object* const schema,
                      ResolveUnqualified(editor, ObjectKind::kSchema, name[name.size() - 2]));
+    RETURN_IF_ERROR(editor.rights().Require(*schema, privilege::kUsage));
     path = {schema->name};
   }
   const bool type = kind == ObjectKind::kType || kind == ObjectKind::kDomain;
@@ -159,8 +160,8 @@ absl::StatusOr<const Table*> Require(const Editor& editor, ObjectKind kind,
   return found.table;
 }
 
-absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary,
-                                           Editor* editor) {
+absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary, Editor* editor,
+                                           bool checked) {
   const Catalog& catalog = editor->catalog();
   std::string schema = "pg_temp";
   if (name.size() > 1) {
@@ -168,7 +169,9 @@ absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool tempor
   } else if (!temporary) {
     const std::vector<std::string>& path = catalog.scope().search_path;
     const auto first = std::ranges::find_if(path, [&catalog](const std::string& listed) {
-      return listed == "pg_temp" || catalog.HasSchema(listed);
+      return listed == "pg_temp" ||
+             (catalog.HasSchema(listed) &&
+              Rights(catalog).RequireOnSchema(listed, privilege::kUsage).ok());
     });
     if (first == path.end()) {
       return Error(sqlstate::kInvalidSchema, "no schema has been selected to create in");
@@ -188,6 +191,7 @@ absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool tempor
     return Error(sqlstate::kInvalidTableDefinition,
                  "cannot create relations in temporary schemas of other sessions");
   }
+  if (checked) RETURN_IF_ERROR(editor->rights().Require(*found, privilege::kCreate));
   if (!temporary) return schema;
   return Error(sqlstate::kInvalidTableDefinition,
                "cannot create temporary relation in non-temporary schema");

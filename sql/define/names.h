@@ -41,9 +41,10 @@ absl::StatusOr<const Table*> Require(const Editor& editor, syntax::ObjectKind ki
 
 // --- New objects ---
 
-// Returns the schema for a new object. Creates the temporary schema on its first use.
-absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary,
-                                           Editor* editor);
+// Returns the schema for a new object. Creates the temporary schema on its first use. If
+// `checked` is set, the user needs CREATE on the schema.
+absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary, Editor* editor,
+                                           bool checked = true);
 absl::Status CheckRelationNameFree(const Editor& editor, const std::string& schema,
                                    const std::string& name);
 absl::Status CheckTypeNameFree(const Editor& editor, const std::string& schema,

@@ -14,6 +14,7 @@
 #include "sql/define/collations.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/grants.h"
 #include "sql/define/names.h"
 
 namespace sql::define {
@@ -88,8 +89,19 @@ absl::Status CheckDatabaseUnused(const Editor& editor, const Object& database, c
                Quoted(database.name));
 }
 
+absl::Status RequireCreateOnDatabase(const Editor& editor) {
+  const Catalog& catalog = editor.original();
+  return editor.rights().Require(*catalog.Find(catalog.scope().database), privilege::kCreate);
+}
+
+absl::Status RequireCreateDb(const Editor& editor, const char* verb) {
+  if (editor.rights().Has(&Role::Attributes::creates_databases)) return absl::OkStatus();
+  return Error(sqlstate::kInsufficientPrivilege, "permission denied to ", verb, " database");
+}
+
 absl::Status RenameSchema(const std::string& name, Object* schema, Editor* editor) {
   RETURN_IF_ERROR(CheckSchemaNameFree(*editor, name));
+  RETURN_IF_ERROR(RequireCreateOnDatabase(*editor));
   if (schema->temporary()) return NotSupported("renaming a temporary schema");
   for (const Object* object : editor->ObjectsIn(schema->name))
     editor->Edit<Object>(object->id)->schema = name;
@@ -100,6 +112,7 @@ absl::Status RenameSchema(const std::string& name, Object* schema, Editor* edito
 }
 
 absl::Status RenameDatabase(const std::string& name, Object* database, Editor* editor) {
+  RETURN_IF_ERROR(RequireCreateDb(*editor, "rename"));
   RETURN_IF_ERROR(CheckDatabaseUnused(*editor, *database, "rename"));
   RETURN_IF_ERROR(CheckDatabaseNameFree(name, editor));
   database->name = name;
@@ -112,6 +125,7 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   const absl::StatusOr<const Object*> found = ResolvePlain(*editor, written.kind, written.table);
   if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
   RETURN_IF_ERROR(RefuseSystemObject(**found));
+  RETURN_IF_ERROR(editor->rights().RequireOwner(**found));
   ASSIGN_OR_RETURN(Object* const object, EditObject(**found, editor));
   // The grammar allows one action, which is one of these three.
   const AlterTable::Action& action = written.actions.front();
@@ -134,8 +148,8 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
-  std::string name = written.name.empty() ? written.owner : written.name;
-  if (name.empty()) name = editor->session().user();
+  const std::string name = written.name.empty() ? editor->NameOf(written.owner) : written.name;
+  RETURN_IF_ERROR(RequireCreateOnDatabase(*editor));
   if (const absl::Status free = CheckSchemaNameFree(*editor, name); !free.ok()) {
     return editor->SkipIf(written.if_not_exists && HasState(free, sqlstate::kDuplicateSchema),
                           free);
@@ -146,9 +160,10 @@ absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
 
 absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor) {
   if (!IsInitialSchema(object)) return editor->Edit<Object>(object.id);
-  RemoveObject(object, editor);
   ASSIGN_OR_RETURN(Object* const schema,
                    editor->CreateObject(Object::Kind::kSchema, "", object.name));
+  MoveAclsOfSchema(object, schema, editor);
+  RemoveObject(object, editor);
   const CommentPlace place = PlaceOfComment(object, schema->database);
   if (const std::string* const text = FindComment(editor->original(), place)) {
     schema->comments[CommentKey()] = *text;
@@ -157,6 +172,7 @@ absl::StatusOr<Object*> EditObject(const Object& object, Editor* editor) {
 }
 
 void RemoveObject(const Object& object, Editor* editor) {
+  if (object.kind == Object::Kind::kSchema) MoveAclsOfSchema(object, nullptr, editor);
   if (IsInitialSchema(object)) {
     auto* const database = editor->Edit<DatabaseDefinition>(editor->original().scope().database);
     database->initial_schema = false;
@@ -167,6 +183,7 @@ void RemoveObject(const Object& object, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
+  RETURN_IF_ERROR(RequireCreateDb(*editor, "create"));
   RETURN_IF_ERROR(CheckDatabaseNameFree(written.name, editor));
   ASSIGN_OR_RETURN(Object* const database,
                    editor->CreateObject(Object::Kind::kDatabase, "", written.name));
@@ -205,11 +222,18 @@ absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
                  " has no installation script nor update path for version ",
                  Quoted(written.version));
   }
+  if (!RequireCreateOnDatabase(*editor).ok()) {
+    return SqlError(
+        {.sqlstate = sqlstate::kInsufficientPrivilege,
+         .message = absl::StrCat("permission denied to create extension ", Quoted(written.name)),
+         .hint = "Must have CREATE privilege on current database to create this extension."});
+  }
   std::string schema = written.schema;
   if (written.name == "plpgsql") {
     schema = "pg_catalog";
   } else if (schema.empty()) {
-    ASSIGN_OR_RETURN(schema, CreationSchema({written.name}, /*temporary=*/false, editor));
+    ASSIGN_OR_RETURN(
+        schema, CreationSchema({written.name}, /*temporary=*/false, editor, /*checked=*/false));
   }
   ASSIGN_OR_RETURN(const Object* const home,
                    ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));

@@ -12,6 +12,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
+#include "sql/define/owners.h"
 #include "sql/define/sequences.h"
 #include "sql/define/triggers.h"
 
@@ -53,12 +54,15 @@ absl::StatusOr<std::string> TargetSchema(const Editor& editor, const AlterTable:
   ASSIGN_OR_RETURN(const Object* const schema,
                    ResolveUnqualified(editor, syntax::ObjectKind::kSchema, action.schema));
   RETURN_IF_ERROR(RefuseSystemObject(*schema));
+  RETURN_IF_ERROR(editor.rights().Require(*schema, privilege::kCreate));
   if (!schema->temporary() && !object.temporary()) return schema->name;
   return Error(sqlstate::kFeatureNotSupported,
                "cannot move objects into or out of temporary schemas");
 }
 
 absl::Status Apply(const AlterTable::RenameTable& action, Table* table, Editor* editor) {
+  if (!table->is_type())
+    RETURN_IF_ERROR(editor->rights().RequireOnSchema(table->schema, privilege::kCreate));
   return MoveIfFree(table->schema, action.to, table, editor);
 }
 
@@ -81,7 +85,9 @@ absl::Status Apply(const AlterTable::SetSchema& action, Table* table, Editor* ed
 absl::Status Apply(const AlterTable::SetOwner& action, Table* table, Editor* editor) {
   RETURN_IF_ERROR(editor->SetOwner(action.owner, table));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
-    editor->Edit(owned->id)->owner = table->owner;
+    Table* const sequence = editor->Edit(owned->id);
+    GiveTo(editor->catalog(), OwnerOf(editor->catalog(), *table), sequence);
+    sequence->owner = table->owner;
   }
   return absl::OkStatus();
 }

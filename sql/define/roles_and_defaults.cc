@@ -10,6 +10,10 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
+#include "sql/define/owners.h"
+#include "sql/define/roles.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/types/format.h"
 
 namespace sql::define {
 namespace {
@@ -18,7 +22,7 @@ absl::Status CheckRoleNameFree(const Editor& editor, const std::string& name) {
   if (name.starts_with("pg_") || name == "public" || name == "none") {
     return Error(sqlstate::kReservedName, "role name ", Quoted(name), " is reserved");
   }
-  if (editor.original().FindRole(name) == nullptr) return absl::OkStatus();
+  if (editor.catalog().FindRole(name) == nullptr) return absl::OkStatus();
   return Error(sqlstate::kDuplicateObject, "role ", Quoted(name), " already exists");
 }
 
@@ -39,7 +43,9 @@ absl::StatusOr<ObjectId> NewRoleId(const Editor& editor) {
   for (const Role* role : editor.original().roles()) least = std::max(least, OidOf(*role) + 1);
   for (;;) {
     ASSIGN_OR_RETURN(const uint32_t oid, editor.context().new_role_oid(least));
-    if (objects.Listed(ObjectSet::List::UsersOf(IdOfRole(oid))).empty()) return IdOfRole(oid);
+    const ObjectId id = IdOfRole(oid);
+    if (editor.FindObject(id) == nullptr && objects.Listed(ObjectSet::List::UsersOf(id)).empty())
+      return id;
     least = oid + 1;
   }
 }
@@ -51,16 +57,6 @@ absl::StatusOr<Role*> CreateRole(const std::string& name, Editor* editor) {
       editor->Add({.id = id, .schema = "", .name = name, .kind = Object::Kind::kRole})->As<Role>();
   AdoptComment(role, editor);
   return role;
-}
-
-absl::StatusOr<Role*> EditRole(const std::string& name, Editor* editor) {
-  if (const Role* const role = editor->original().FindRole(name)) {
-    return editor->Edit<Role>(role->id);
-  }
-  return SqlError(
-      {.sqlstate = sqlstate::kUndefinedObject,
-       .message = absl::StrCat("role ", Quoted(name), " does not exist"),
-       .hint = "A trusted client can log in without a role. Create the role with CREATE ROLE."});
 }
 
 // Returns the databases that keep defaults of the role, ready for editing.
@@ -89,28 +85,180 @@ absl::Status EditRoleOfDefault(const std::string& name, bool resets, Editor* edi
   if (name != editor->session().user() || editor->original().FindRole(name) != nullptr) {
     return EditRole(name, editor).status();
   }
-  if (resets) return absl::OkStatus();
-  ASSIGN_OR_RETURN(Role* const role, CreateRole(name, editor));
-  role->can_login = true;
+  return resets ? absl::OkStatus() : CreateRoleOfUser(name, editor).status();
+}
+
+absl::Status CheckRightToSetDefaults(const Editor& editor, const syntax::AlterDefaults& written,
+                                     const Object& keeper) {
+  const Rights rights = editor.rights();
+  if (rights.is_superuser()) return absl::OkStatus();
+  if (!written.role) {
+    return written.database.empty() ? rights.RequireSuperuser("alter settings globally")
+                                    : rights.RequireOwner(keeper);
+  }
+  ASSIGN_OR_RETURN(const Role* const role, editor.FindRole(*written.role));
+  return role->name == editor.session().user() ? absl::OkStatus()
+                                               : RequireRightOverRole(editor, *role, "alter");
+}
+
+// Whether the statement says something that makes a difference only if rights are enforced.
+bool IsAboutRights(const syntax::ChangeRole& written) {
+  return written.superuser == false || written.creates_databases == false ||
+         written.creates_roles == false || written.bypasses_row_security == false ||
+         written.inherits == false || written.replicates == true ||
+         written.connection_limit.value_or(-1) != -1 ||
+         written.valid_until.value_or("infinity") != "infinity" || !written.in_roles.empty() ||
+         !written.members.empty() || !written.admins.empty();
+}
+
+absl::Status CheckRightToCreate(const Editor& editor, const syntax::ChangeRole& written) {
+  const Rights rights = editor.rights();
+  if (written.superuser == true) return rights.RequireSuperuser("create superusers");
+  if (written.replicates == true) return rights.RequireSuperuser("create replication users");
+  if (written.bypasses_row_security == true)
+    return rights.RequireSuperuser("create bypassrls users");
+  if (rights.Has(&Role::Attributes::creates_roles)) return absl::OkStatus();
+  return Error(sqlstate::kInsufficientPrivilege, "permission denied to create role");
+}
+
+absl::Status CheckRightToAlter(const Editor& editor, const syntax::ChangeRole& written,
+                               const Role& role) {
+  const Rights rights = editor.rights();
+  if (role.attributes.superuser || written.superuser) {
+    return rights.RequireSuperuser("alter superuser roles or change superuser attribute");
+  }
+  if (role.attributes.replicates || written.replicates) {
+    return rights.RequireSuperuser("alter replication roles or change replication attribute");
+  }
+  if (written.bypasses_row_security) return rights.RequireSuperuser("change bypassrls attribute");
+  // Every role may change its own password. GRANT checks a change of members.
+  const bool needs_more = written.can_login || written.creates_databases || written.creates_roles ||
+                          written.inherits || written.connection_limit || written.valid_until ||
+                          (written.password && role.name != editor.session().user());
+  return needs_more ? RequireRightOverRole(editor, role, "alter") : absl::OkStatus();
+}
+
+absl::Status SetAttributes(const Editor& editor, const syntax::ChangeRole& written,
+                           Role::Attributes* has) {
+  has->superuser = written.superuser.value_or(has->superuser);
+  has->creates_databases = written.creates_databases.value_or(has->creates_databases);
+  has->creates_roles = written.creates_roles.value_or(has->creates_roles);
+  has->bypasses_row_security = written.bypasses_row_security.value_or(has->bypasses_row_security);
+  has->inherits = written.inherits.value_or(has->inherits);
+  has->replicates = written.replicates.value_or(has->replicates);
+  has->connection_limit = written.connection_limit.value_or(has->connection_limit);
+  if (has->connection_limit < -1) {
+    return Error(sqlstate::kInvalidParameter, "invalid connection limit: ", has->connection_limit);
+  }
+  if (!written.valid_until) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Datum until, FromText(Type{TypeId::kTimestamptz}, *written.valid_until,
+                                               editor.session().format()));
+  has->valid_until = until.integer();
+  return absl::OkStatus();
+}
+
+// The built-in owner and the predefined roles are fixed once rights are enforced.
+absl::Status RefuseFixedRole(const Editor& editor, const Role& role, const char* verb) {
+  const bool fixed = role.name == kBootstrapRole || role.name.starts_with("pg_");
+  if (!fixed || !editor.catalog().enforces_rights()) return absl::OkStatus();
+  return Error(sqlstate::kDependentObjects, "cannot ", verb, " role ", role.name,
+               " because it is required by the database system");
+}
+
+absl::Status DropOneRole(const Role& role, Editor* editor) {
+  RETURN_IF_ERROR(RequireRightOverRole(*editor, role, "drop"));
+  RETURN_IF_ERROR(RefuseFixedRole(*editor, role, "drop"));
+  if (editor->original().enforces_rights()) RETURN_IF_ERROR(CheckNothingDependsOn(*editor, role));
+  editor->Remove(role.id);
+  for (DatabaseDefinition* keeper : EditKeepersOfDefaults(role.name, editor)) {
+    std::erase_if(keeper->settings,
+                  [&](const StoredSetting& one) { return one.role == role.name; });
+  }
+  const auto is_it = [&role](const Role::Membership& one) { return one.role == role.id; };
+  for (const Role* member : editor->original().roles()) {
+    if (std::ranges::any_of(member->memberships, is_it))
+      std::erase_if(editor->Edit<Role>(member->id)->memberships, is_it);
+  }
   return absl::OkStatus();
 }
 
 }  // namespace
 
+absl::StatusOr<Role*> CreateRoleOfUser(const std::string& name, Editor* editor) {
+  ASSIGN_OR_RETURN(Role* const role, CreateRole(name, editor));
+  role->can_login = true;
+  return role;
+}
+
+absl::StatusOr<Role*> EditRole(const std::string& name, Editor* editor) {
+  const Role* const role = editor->catalog().FindRole(name);
+  if (role == nullptr) {
+    ErrorReport missing = ReportOf(editor->FindRole(name).status());
+    if (!editor->catalog().enforces_rights()) {
+      missing.hint =
+          "A trusted client can log in without a role. Create the role with CREATE ROLE.";
+    }
+    return SqlError(std::move(missing));
+  }
+  if (!name.starts_with("pg_")) return editor->Edit<Role>(role->id);
+  return SqlError({.sqlstate = sqlstate::kReservedName,
+                   .message = absl::StrCat("role name ", Quoted(name), " is reserved"),
+                   .detail = "Cannot alter reserved roles."});
+}
+
+absl::Status RequireRightOverRole(const Editor& editor, const Role& role, const char* verb) {
+  const Rights rights = editor.rights();
+  if (role.attributes.superuser) return rights.RequireSuperuser(absl::StrCat(verb, " superusers"));
+  if (rights.Has(&Role::Attributes::creates_roles)) return absl::OkStatus();
+  return Error(sqlstate::kInsufficientPrivilege, "permission denied to ", verb, " role");
+}
+
 absl::Status Apply(const syntax::ChangeRole& written, Editor* editor) {
-  const std::string& name = written.name.empty() ? editor->session().user() : written.name;
+  const std::string name = editor->NameOf(written.name);
+  if (IsAboutRights(written)) RETURN_IF_ERROR(EnforceRights(editor));
+  if (written.sysid) editor->Notice("SYSID can no longer be specified");
+  if (written.create) RETURN_IF_ERROR(CheckRightToCreate(*editor, written));
   ASSIGN_OR_RETURN(Role* const role,
                    written.create ? CreateRole(name, editor) : EditRole(name, editor));
+  if (!written.create) RETURN_IF_ERROR(CheckRightToAlter(*editor, written, *role));
+  if (written.superuser == false) RETURN_IF_ERROR(RefuseFixedRole(*editor, *role, "demote"));
   if (written.can_login.has_value()) role->can_login = *written.can_login;
   if (written.password.has_value()) role->verifier = editor->context().verifier;
-  return absl::OkStatus();
+  // A record of level 1 has no attributes, and so its role is a superuser for good.
+  const bool has_attributes = editor->context().stores_trees;
+  if (written.create && has_attributes) role->attributes = Role::Attributes::None();
+  RETURN_IF_ERROR(SetAttributes(*editor, written, &role->attributes));
+  if (!editor->catalog().enforces_rights()) {
+    if (!written.create || written.superuser == true) return absl::OkStatus();
+    editor->Notice(
+        absl::StrCat("role ", Quoted(name),
+                     " may do everything, because this cluster does not enforce privileges yet"),
+        has_attributes ? "The first GRANT, REVOKE or other privilege statement turns them on."
+                       : "It stays a superuser, because the cluster is at level 1.");
+    return absl::OkStatus();
+  }
+  editor->Publish();
+  RETURN_IF_ERROR(Apply(syntax::GrantRoles{.roles = written.in_roles, .members = {name}}, editor));
+  RETURN_IF_ERROR(
+      Apply(syntax::GrantRoles{.roles = {name}, .members = written.admins, .admin_option = true},
+            editor));
+  return Apply(
+      syntax::GrantRoles{
+          .grants = !written.drops_members, .roles = {name}, .members = written.members},
+      editor);
 }
 
 absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
-  if (written.from == editor->session().user()) {
-    return Error(sqlstate::kFeatureNotSupported, "session user cannot be renamed");
+  const SessionFacts& session = editor->session();
+  const bool of_session =
+      written.from == SessionUser(session) || written.from == session.login_user();
+  if (of_session || written.from == session.user()) {
+    return Error(sqlstate::kFeatureNotSupported, of_session ? "session" : "current",
+                 " user cannot be renamed");
   }
   ASSIGN_OR_RETURN(Role* const role, EditRole(written.from, editor));
+  RETURN_IF_ERROR(RequireRightOverRole(*editor, *role, "rename"));
+  RETURN_IF_ERROR(RefuseFixedRole(*editor, *role, "rename"));
   RETURN_IF_ERROR(CheckRoleNameFree(*editor, written.to));
   role->name = written.to;
   AdoptComment(role, editor);
@@ -126,11 +274,17 @@ absl::Status Apply(const syntax::RenameRole& written, Editor* editor) {
   return absl::OkStatus();
 }
 
-// The role's objects pass to the built-in owner.
+// Until rights are enforced, the role's objects pass to the built-in owner.
 absl::Status Apply(const syntax::DropRole& written, Editor* editor) {
-  for (const std::string& name : written.names) {
-    if (name.empty() || name == editor->session().user()) {
-      return Error(sqlstate::kObjectInUse, "current user cannot be dropped");
+  const SessionFacts& session = editor->session();
+  if (!editor->rights().Has(&Role::Attributes::creates_roles)) {
+    return Error(sqlstate::kInsufficientPrivilege, "permission denied to drop role");
+  }
+  for (const syntax::RoleName& given : written.names) {
+    const std::string name = editor->NameOf(given);
+    if (name == session.user() || name == SessionUser(session) || name == session.login_user()) {
+      return Error(sqlstate::kObjectInUse, name == session.user() ? "current" : "session",
+                   " user cannot be dropped");
     }
     const Role* const role = editor->original().FindRole(name);
     if (role == nullptr || editor->FindObject(role->id) == nullptr) {
@@ -138,22 +292,20 @@ absl::Status Apply(const syntax::DropRole& written, Editor* editor) {
                                                               Quoted(name), " does not exist")));
       continue;
     }
-    editor->Remove(role->id);
-    for (DatabaseDefinition* keeper : EditKeepersOfDefaults(name, editor)) {
-      std::erase_if(keeper->settings, [&](const StoredSetting& one) { return one.role == name; });
-    }
+    RETURN_IF_ERROR(DropOneRole(*role, editor));
   }
   return absl::OkStatus();
 }
 
 absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Object* const keeper, KeeperOfDefaults(*editor, written.database));
+  RETURN_IF_ERROR(CheckRightToSetDefaults(*editor, written, *keeper));
   StoredSetting setting;
   if (!written.setting.empty()) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
   }
   if (written.role) {
-    setting.role = written.role->empty() ? editor->session().user() : *written.role;
+    setting.role = editor->NameOf(*written.role);
     RETURN_IF_ERROR(EditRoleOfDefault(setting.role, written.resets(), editor));
   }
   setting.every_database = written.database.empty();

@@ -33,6 +33,7 @@ absl::StatusOr<std::vector<const Routine*>> VisibleRoutines(const Editor& editor
     ASSIGN_OR_RETURN(
         const Object* const schema,
         ResolveUnqualified(editor, syntax::ObjectKind::kSchema, name[name.size() - 2]));
+    RETURN_IF_ERROR(editor.rights().Require(*schema, privilege::kUsage));
     return catalog.FindRoutines(schema->name, name.back());
   }
   std::vector<const Routine*> found;

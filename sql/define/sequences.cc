@@ -84,6 +84,11 @@ absl::Status SetOwnedBy(const Editor& editor, syntax::Name name, Table* object) 
   const std::string column = name.back();
   name.pop_back();
   ASSIGN_OR_RETURN(const Table* const table, Require(editor, syntax::ObjectKind::kTable, name));
+  const Catalog& catalog = editor.catalog();
+  if (!editor.rights().is_superuser() && OwnerOf(catalog, *table) != OwnerOf(catalog, *object)) {
+    return Error(sqlstate::kNotInPrerequisiteState,
+                 "sequence must have same owner as table it is linked to");
+  }
   if (table->schema != object->schema) {
     return Error(sqlstate::kNotInPrerequisiteState,
                  "sequence must be in same schema as table it is linked to");

@@ -17,6 +17,7 @@
 #include "sql/define/names.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/types/format.h"
 
 namespace sql::define {
 namespace {
@@ -83,7 +84,14 @@ absl::Status SetViewOptions(const Editor& editor,
   using CheckOption = ViewDefinition::CheckOption;
   for (const syntax::StorageParameter& option : options) {
     if (option.name == "security_barrier" || option.name == "security_invoker") {
-      return NotSupported(option.name, option.position);
+      const absl::StatusOr<Datum> on = FromText(kBooleanType, option.value, {});
+      if (!on.ok()) {
+        return Error(sqlstate::kInvalidParameter, "invalid value for boolean option ",
+                     Quoted(option.name), ": ", option.value);
+      }
+      (option.name == "security_barrier" ? view->view->security_barrier
+                                         : view->view->security_invoker) = on->boolean();
+      continue;
     }
     if (option.name != "check_option") {
       return Error(sqlstate::kInvalidParameter, "unrecognized parameter ", Quoted(option.name));
@@ -118,6 +126,7 @@ absl::Status Apply(const syntax::CreateView& written, Editor* editor) {
   Table* view = nullptr;
   if (written.replace && existing.table != nullptr) {
     RETURN_IF_ERROR(CheckKind(existing, syntax::ObjectKind::kView));
+    RETURN_IF_ERROR(editor->rights().RequireOwner(*existing.table));
     RETURN_IF_ERROR(CheckReplacement(*existing.table, query.columns));
     view = editor->Edit(existing.table->id);
   } else {
@@ -148,6 +157,7 @@ absl::Status Populate(const Table& table, const Definition& query, bool reports_
 absl::Status Apply(const syntax::Refresh& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Table* const found,
                    Require(*editor, syntax::ObjectKind::kMaterializedView, written.view));
+  RETURN_IF_ERROR(editor->rights().RequireOwner(*found));
   if (written.concurrently && !found->view->populated) {
     return Error(sqlstate::kFeatureNotSupported,
                  "CONCURRENTLY cannot be used when the materialized view is not populated");

@@ -43,6 +43,8 @@ class SessionFacts {
   virtual int64_t clock() const = 0;
   virtual runtime::Random& random() const = 0;
   virtual const std::string& user() const = 0;
+  // The user that logged in, whatever SET ROLE and SET SESSION AUTHORIZATION have done since.
+  virtual const std::string& login_user() const { return user(); }
   virtual const std::string& database() const = 0;
   virtual int32_t process_id() const = 0;
   // Returns a new number that is unique across the cluster (row_ids.h).
@@ -72,10 +74,9 @@ class SessionFacts {
   virtual bool ignores_foreign_keys() const { return false; }
 
   // Changes a setting for set_config(). Without a value the setting is reset.
-  using SettingWriter = std::function<absl::Status(
-      const std::string& name, const std::optional<std::string>& value, bool local)>;
-  // Null where the expression does not run in a client's session.
-  virtual const SettingWriter* setting_writer() const { return nullptr; }
+  // Fails with 0A000 outside a client's session.
+  virtual absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
+                                 bool local) const;
 };
 
 struct Evaluation {

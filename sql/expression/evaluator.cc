@@ -469,6 +469,11 @@ absl::StatusOr<Row> RowEvaluator::TakeRow() {
   return evaluator.TakeIsTrue();
 }
 
+absl::Status SessionFacts::SetConfig(const std::string&, const std::optional<std::string>&,
+                                     bool) const {
+  return NotSupported("set_config() outside of a client's session");
+}
+
 runtime::Task<absl::StatusOr<Datum>> SessionFacts::Call(const Function* function, Row) const {
   co_return NotSupported(function->name + "() in this place");
 }

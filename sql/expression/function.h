@@ -168,6 +168,11 @@ enum FunctionTrait : unsigned {
 
   kReadsRoles = 1 << 24,   // It reads the catalog's roles or comments.
   kReadsOwners = 1 << 25,  // It reads only the roles that own objects.
+
+  // The privileges on a function or a view before any GRANT. By default PUBLIC has them, except
+  // in schema isochron: there superusers call the functions, and pg_read_all_stats reads the views.
+  kForSuperusers = 1 << 28,
+  kForEveryRole = 1 << 29,
 };
 
 struct Function {
@@ -268,6 +273,9 @@ class Resolver {
   // The union of the traits of all functions that were resolved or added so far.
   unsigned traits() const { return traits_; }
   void AddTraits(unsigned traits) { traits_ |= traits; }
+  // The functions other than operators and casts that were resolved or added so far, each once.
+  const std::vector<const Function*>& called() const { return called_; }
+  void AddCalled(const Function* function);
 
   // Binds a CHECK of the domain with this OID to a condition in which VALUE is `value`.
   using CheckBinder = std::function<absl::StatusOr<ExpressionPtr>(
@@ -374,6 +382,7 @@ class Resolver {
   const Catalog* const catalog_;
   const FunctionLibrary& library_;
   unsigned traits_ = 0;
+  std::vector<const Function*> called_;
   CheckBinder check_binder_;
   CastObserver cast_observer_;
   const Function* newer_function_ = nullptr;

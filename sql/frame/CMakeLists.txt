@@ -5,6 +5,7 @@ add_floor(
     builtin_calls.cc
     loop_access.cc
     frame.cc
+    identity.cc
     query_run.cc
     replayer.cc
     routine_call.cc

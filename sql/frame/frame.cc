@@ -9,6 +9,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
 #include "sql/frame/builtin_calls.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/settings/exact_time.h"
@@ -163,6 +164,19 @@ void Frame::EndAction() const {
 runtime::Task<absl::StatusOr<std::vector<Row>>> Frame::ReadView(const ViewRequest* request) const {
   const runtime::OnLoop on_loop;
   return StayOnLoop(ReadViewInFrame(const_cast<Frame*>(this), request));
+}
+
+absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::string>& value,
+                              bool local) const {
+  const runtime::OnLoop on_loop;
+  RETURN_IF_ERROR(session_.CheckSetConfig(name, value));
+  if (name == "transaction_isolation") return absl::OkStatus();
+  std::optional<std::vector<std::string>> values;
+  if (value.has_value()) values.emplace(1, *value);
+  session_.inputs.NoteEffect({Datum(name), value ? Datum(*value) : Datum(), Datum(local)});
+  RETURN_IF_ERROR(SetAsUser(*this, name, values, local));
+  session_.ApplySettings();
+  return absl::OkStatus();
 }
 
 int64_t Frame::clock() const {

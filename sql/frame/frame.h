@@ -12,6 +12,7 @@
 #ifndef SQL_FRAME_FRAME_H_
 #define SQL_FRAME_FRAME_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -82,6 +83,10 @@ class Frame final : public SessionFacts {
   bool IsUsedByCaller(TableId table) const;
   // Makes this the frame of a query, whose plan must outlive it.
   void set_plan(const PlannedStatement* plan) { plan_ = plan; }
+  // Whether the frame runs a plan that changes the table.
+  bool IsChanging(TableId table) const {
+    return plan_ != nullptr && std::ranges::count(plan_->targets, table) > 0;
+  }
 
   // The call of the trigger whose function runs in this frame. It is null for a function that a
   // query calls, also inside a trigger.
@@ -121,8 +126,9 @@ class Frame final : public SessionFacts {
   int64_t clock() const override;
   runtime::Random& random() const override { return session_.inputs.random(); }
   const std::string& user() const override {
-    return acting_user_ != nullptr ? *acting_user_ : session_.record.user;
+    return acting_user_ != nullptr ? *acting_user_ : settings().effects().user;
   }
+  const std::string& login_user() const override { return session_.record.user; }
   const std::string& database() const override { return session_.record.database; }
   int32_t process_id() const override { return session_.record.process_id; }
   int64_t NewRowId() const override;
@@ -141,7 +147,8 @@ class Frame final : public SessionFacts {
   void BeginAction(const Table& child) const override;
   void EndAction() const override;
   bool ignores_foreign_keys() const override { return settings().effects().replica; }
-  const SettingWriter* setting_writer() const override { return &session_.setting_writer; }
+  absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
+                         bool local) const override;
 
  private:
   friend class QueryRun;  // A cursor's frame moves from one FETCH to the next.

@@ -9,8 +9,10 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/rights.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/routine_call.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
@@ -60,6 +62,8 @@ absl::Status CheckDatabaseExists(const Frame& frame) {
 }
 
 bool NeedsRoles(const PlannedStatement& plan, const Frame& frame) {
+  // UseRightsInForce() has supplied them, and another catalog would undo that.
+  if (frame.stored_catalog()->enforces_rights() && frame.stored_catalog()->is_draft()) return false;
   if (plan.traits & kReadsRoles) return true;
   if (!(plan.traits & kReadsOwners) || frame.catalog().holds_roles()) return false;
   return frame.catalog().objects().FindIn(ObjectSet::List::All(), [&frame](const Object& object) {
@@ -67,7 +71,34 @@ bool NeedsRoles(const PlannedStatement& plan, const Frame& frame) {
   }) != nullptr;
 }
 
+// The detail of a violated constraint shows values, which the user may have no right to read.
+absl::Status WithoutHiddenValues(const absl::Status& error, const PlannedStatement& plan,
+                                 const Frame& frame) {
+  if (!plan.changes_rows || !frame.stored_catalog()->enforces_rights()) return error;
+  ErrorReport report = ReportOf(error);
+  if (!report.sqlstate.starts_with("23") && report.sqlstate != sqlstate::kCheckOptionViolation)
+    return error;
+  const Catalog& catalog = frame.catalog();
+  const Rights rights(catalog);
+  const auto is_hidden = [&rights](const Table* table) {
+    return table != nullptr &&
+           (!(rights.On(*table) & privilege::kSelect) || rights.IsSubjectToPolicies(*table));
+  };
+  if (!is_hidden(catalog.FindTable(report.schema, report.table)) &&
+      std::ranges::none_of(plan.targets,
+                           [&](TableId id) { return is_hidden(catalog.FindTable(id)); })) {
+    return error;
+  }
+  report.detail.clear();
+  return SqlError(std::move(report));
+}
+
 }  // namespace
+
+absl::Status CheckRightsOf(const PlannedStatement& plan, const Frame& frame) {
+  if (!frame.stored_catalog()->enforces_rights()) return absl::OkStatus();
+  return CheckRights(plan, frame.catalog(), frame.settings().effects().row_security);
+}
 
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
     : frame_(caller, query, caller->transaction()),
@@ -91,6 +122,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   const Frame* const calling = run->frame_.CallingQuery();
   run->frame_.snapshot_ = calling != nullptr ? calling->snapshot_ : transaction.query_snapshot();
   if (calling != nullptr) run->frame_.read_point_ = calling->read_point_;
+  CO_RETURN_IF_ERROR(transaction.has_old_catalog() ? co_await UseRightsInForce(&run->frame_)
+                                                   : CheckIdentity(run->frame_));
   CO_RETURN_IF_ERROR(run->MakePlan(options));
 
   const PlannedStatement& plan = run->plan();
@@ -103,6 +136,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   // Transact() then starts again with a read-write transaction, before any row has been sent.
   if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
     co_return ReadOnlyViolation("a function that writes");
+  CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
   CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
   if (plan.changes_rows) {
     session.commands->BeforeWrite(caller);
@@ -178,7 +212,8 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   runtime::ReturnToLoop();
   transaction_.UseSnapshot(outer);
   // Interrupted code may have stopped early without an error.
-  if (batch.ok()) CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (!batch.ok()) co_return WithoutHiddenValues(batch.status(), *plan_, frame_);
+  CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   co_return batch;
 }
 

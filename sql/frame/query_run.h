@@ -31,6 +31,9 @@ struct QueryOptions {
   bool measure = false;                      // Count the rows and the time of each step.
 };
 
+// CheckRights() for the frame's user. QueryRun::Open() calls it for each run.
+absl::Status CheckRightsOf(const PlannedStatement& plan, const Frame& frame);
+
 class QueryRun {
  public:
   // Plans `query` in a frame of its own, in the transaction that `caller` must have. With a

@@ -1,6 +1,5 @@
 #include "sql/frame/session_state.h"
 
-#include <functional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -34,8 +33,7 @@ SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId d
     : database(*shared),
       database_aliases(std::move(aliases)),
       record(std::move(identity)),
-      scope(database_id),
-      setting_writer(std::bind_front(&SessionState::SetConfig, this)) {
+      scope(database_id) {
   record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);
 }
@@ -78,23 +76,15 @@ std::optional<std::string> SessionState::Setting(absl::string_view name) const {
   return settings.Get(name);
 }
 
-absl::Status SessionState::SetConfig(const std::string& name,
-                                     const std::optional<std::string>& value, bool local) {
-  const runtime::OnLoop on_loop;
+absl::Status SessionState::CheckSetConfig(const std::string& name,
+                                          const std::optional<std::string>& value) const {
   // These settings would replace the transaction in which the calling query runs.
   if (name == "transaction_read_only" ||
       (absl::StartsWith(name, "isochron.read_") && block.is_explicit() && block.read_only())) {
     return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
   }
-  if (name == "transaction_isolation") {
-    return value.has_value() ? ConfirmIsolation(*this, *value) : absl::OkStatus();
-  }
-  std::optional<std::vector<std::string>> values;
-  if (value.has_value()) values.emplace(1, *value);
-  inputs.NoteEffect({Datum(name), value ? Datum(*value) : Datum(), Datum(local)});
-  RETURN_IF_ERROR(settings.Set(name, values, local));
-  ApplySettings();
-  return absl::OkStatus();
+  return name == "transaction_isolation" && value ? ConfirmIsolation(*this, *value)
+                                                  : absl::OkStatus();
 }
 
 runtime::Task<void> SessionState::ReleaseLocks() {

@@ -39,9 +39,9 @@ struct SessionState {
   void ApplySettings();
   // Returns a setting as SHOW prints it, or nullopt for an unknown one.
   std::optional<std::string> Setting(absl::string_view name) const;
-  // Implements set_config(). Without a value, the setting is reset.
-  absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
-                         bool local);
+  // The part of set_config() that needs no frame. Fails for what a running query must not change.
+  absl::Status CheckSetConfig(const std::string& name,
+                              const std::optional<std::string>& value) const;
   // Returns the name of the session's temporary schema, which it chooses on the first call.
   std::string TemporarySchema();
 
@@ -85,18 +85,26 @@ struct SessionState {
   };
   Request request;
 
+  // What the session has learned about the role that logged in (identity.h).
+  struct Login {
+    ObjectId role = {};    // 0 until a catalog has shown it, and for a trusted user without a role.
+    bool limited = false;  // The role is no superuser.
+    // The newest catalog was out of reach, and a superuser does not ask for it again before this.
+    std::optional<runtime::MonotonicTime> next_try = {};
+  };
+  Login login;
+
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.
   std::optional<txn::Age> lost_age;
   std::optional<runtime::Timestamp> last_commit;
   std::optional<txn::TransactionId> last_transaction;
-  std::vector<txn::TimelineStep> timeline;  // Of the last commit that recorded one.
+  std::vector<txn::TimelineStep> timeline;  // The last one that a commit recorded.
 
   TransactionBlock block{&database, &settings, &record};
   HeldLocks locks{&database.coordination().advisory_locks()};
   SessionSequences sequences;
   Replayer replayer{this};
-  const SessionFacts::SettingWriter setting_writer;
 
   // The Session sets this before the first statement.
   CommandRunner* commands = nullptr;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 #include "absl/cleanup/cleanup.h"
 #include "runtime/cluster_level.h"
@@ -112,10 +113,10 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     if (!wants_own_shards.has_value()) wants_own_shards = own_shards;
     return absl::UnavailableError("no table id is reserved");
   };
-  uint32_t role_oid = 0;
+  std::set<uint32_t> role_oids = {0};
   uint32_t wanted_role_oid = 0;
   context.new_role_oid = [&](uint32_t least) -> absl::StatusOr<uint32_t> {
-    if (least <= role_oid) return role_oid;
+    if (least <= *role_oids.rbegin()) return *role_oids.lower_bound(least);
     wanted_role_oid = least;
     return absl::UnavailableError("no OID is reserved");
   };
@@ -131,8 +132,10 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     wants_own_shards.reset();
     edit = Guarded(run);
   }
-  while (role_oid < wanted_role_oid) {
-    CO_ASSIGN_OR_RETURN(role_oid, co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
+  while (*role_oids.rbegin() < wanted_role_oid) {
+    CO_ASSIGN_OR_RETURN(const uint32_t oid,
+                        co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
+    role_oids.insert(oid);
     edit = Guarded(run);
   }
   if (edit.ok() && !edit->feature_of_level_2.empty()) {

@@ -10,6 +10,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/privileges.h"
 #include "sql/define/dependencies.h"
 #include "txn/gateway/write_buffer.h"
 
@@ -38,8 +39,10 @@ std::shared_ptr<const Object> Rebased(const Object& edited, const Object& base,
   const std::shared_ptr<Object> object = CopyObject(edited);
   MergeComments(base.comments, stored.comments, &object->comments);
   if (object->owner == base.owner) object->owner = stored.owner;  // A takeover gives it an id.
+  if (object->acls == base.acls) object->acls = stored.acls;
   if (Table* const table = object->As<Table>()) {
     DropOrphanedComments(table);
+    DropOrphanedAcls(table);
     // A build that was rolled back has left entries under the index ids that it reserved.
     table->next_index = std::max(table->next_index, stored.As<Table>()->next_index);
   }
@@ -118,6 +121,7 @@ absl::Status TransactionCatalog::Rebase(std::shared_ptr<const Catalog> newest) {
     if (RevisionIn(*newest, usage.id) != usage.revision) return Changed(usage.id);
   }
   if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
+  if (!edited_ids_.empty() || !regranted_ids_.empty()) RETURN_IF_ERROR(CheckAclsAgainst(*newest));
   const Edits edits = Save();
   committed_ = std::move(newest);
   RollBackTo(edits);
@@ -156,6 +160,19 @@ absl::Status TransactionCatalog::CheckEditsAgainst(const Catalog& newest) const 
   return absl::OkStatus();
 }
 
+// ACLs change without a new revision, so the checks above miss them.
+absl::Status TransactionCatalog::CheckAclsAgainst(const Catalog& newest) const {
+  for (const auto& [id, object] : newest.objects().ChangesSince(committed_->objects())) {
+    const Object* const old = committed_->Find(id);
+    if (object == nullptr || old == nullptr || old->acls == object->acls) continue;
+    if (regranted_ids_.contains(id)) return Changed(id);
+    for (const ObjectId role : RolesNamedBy(*object)) {
+      if (edited_ids_.contains(role) && current()->Find(role) == nullptr) return Changed(id);
+    }
+  }
+  return absl::OkStatus();
+}
+
 CatalogChanges TransactionCatalog::changes() const {
   return current()->objects().ChangesSince(committed_->objects());
 }
@@ -166,7 +183,15 @@ bool TransactionCatalog::HasChanged(ObjectId id) const {
 
 void TransactionCatalog::Annotate(const CatalogChanges& changes) {
   if (changes.empty()) return;
-  for (const auto& [id, object] : changes) Use(id);
+  for (const auto& [id, object] : changes) {
+    Use(id);
+    const Object* const old = current()->Find(id);
+    if (old == nullptr || object == nullptr ||
+        (old->acls == object->acls && old->owner == object->owner))
+      continue;
+    regranted_ids_.insert(id);
+    for (const ObjectId role : RolesNamedBy(*object)) Use(role);
+  }
   edited_ = current()->With(catalogs_.NewDraftVersion(), changes);
 }
 

@@ -65,7 +65,7 @@ class TransactionCatalog {
   bool HasChanged(ObjectId id) const;
   void Change(const CatalogChanges& changes);
   // Like Change(), for objects that keep their revisions. That aborts none of their users, and the
-  // comments of concurrent transactions are merged.
+  // comments of concurrent transactions are merged. Two changes of an object's ACLs conflict.
   void Annotate(const CatalogChanges& changes);
 
   // The changes are the differences between the two catalogs.
@@ -92,6 +92,7 @@ class TransactionCatalog {
 
   absl::Status Changed(TableId id) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
+  absl::Status CheckAclsAgainst(const Catalog& newest) const;
   absl::Status Rebase(std::shared_ptr<const Catalog> newest);
   CatalogChanges changes() const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitions(txn::Transaction* transaction);
@@ -109,6 +110,7 @@ class TransactionCatalog {
   // The objects and names of all calls of Change() so far, since a rollback can bring any back.
   std::set<TableId> edited_ids_;
   std::set<Name> edited_names_;
+  std::set<ObjectId> regranted_ids_;  // Those of which it has changed the ACLs or the owner.
 
   // The commit, between PrepareCommit() and AfterCommit().
   int leased_commits_ = 0;

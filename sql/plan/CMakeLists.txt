@@ -4,8 +4,10 @@ add_floor(
           estimates.cc explain.cc key_tests.cc
           term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
+          needs.cc
           partition_pruning.cc
           partition_tree.cc
+          bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
           bind/from_binder.cc bind/function_table.cc bind/grouping.cc bind/query_binder.cc
           bind/record_binder.cc bind/recursion_binder.cc bind/resolution.cc
@@ -21,4 +23,5 @@ add_floor(
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
-  PACKAGES absl::status absl::statusor absl::strings absl::inlined_vector absl::function_ref)
+  PACKAGES absl::cleanup absl::status absl::statusor absl::strings
+           absl::inlined_vector absl::function_ref)

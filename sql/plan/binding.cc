@@ -31,7 +31,12 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
 }
 
 absl::StatusOr<ExpressionPtr> Binding::Use(absl::StatusOr<ExpressionPtr> bound) {
-  if (bound.ok() && *bound != nullptr) resolver_.AddTraits(TraitsOf(**bound));
+  if (!bound.ok() || *bound == nullptr) return bound;
+  resolver_.AddTraits(TraitsOf(**bound));
+  AnyPart(**bound, [this](const Expression& part) {
+    if (const auto* const call = std::get_if<Call>(&part.node)) resolver_.AddCalled(call->function);
+    return false;
+  });
   return bound;
 }
 
@@ -85,6 +90,11 @@ absl::StatusOr<const syntax::Select*> Binding::OpenView(const Table& view) {
   if (!view.view->query.resolved()) ReadsOldText();
   relations_.insert(view.id);
   return views_.emplace_back(std::move(tree)).query.get();
+}
+
+absl::StatusOr<const syntax::Expression*> Binding::OpenCondition(const Definition& condition) {
+  ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(catalog_, condition));
+  return views_.emplace_back(std::move(tree)).expression.get();
 }
 
 void Binding::set_resolution(Resolution* resolution) {

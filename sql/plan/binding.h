@@ -20,6 +20,7 @@
 #include "sql/plan/bind/scope.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
+#include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
 #include "sql/plan/table_sizes.h"
 #include "sql/syntax/resolved.h"
@@ -139,6 +140,23 @@ class Binding {
   // The records that were made for this statement alone. Its plan must hold them.
   std::vector<std::shared_ptr<const Function>>& own_functions() { return own_functions_; }
 
+  // Decodes a policy's condition, and keeps it likewise.
+  absl::StatusOr<const syntax::Expression*> OpenCondition(const Definition& condition);
+
+  // See bind/access.h.
+  struct Access {
+    std::vector<Need> needs;
+    // The view with whose owner's rights relations are used, or null for the current user.
+    const Table* view = nullptr;
+    std::vector<const Definition*> open_policies;
+    bool for_one_user = false;
+    bool of_statement = false;      // The names were written by the user, and not stored.
+    bool locks_next_query = false;  // A locking clause around it applies to its FROM too.
+  };
+  Access& access() { return access_; }
+
+  // Whether a definition is being resolved, even within a view that it uses.
+  bool is_resolving() const { return resolution_ != nullptr; }
   // Where the binder reports its decisions while a definition is resolved. It is null otherwise,
   // and within the views that the definition uses.
   Resolution* resolution() const { return open_views_.empty() ? resolution_ : nullptr; }
@@ -167,6 +185,7 @@ class Binding {
   std::vector<ObjectId> open_routines_;
   std::set<ObjectId> inlined_routines_;
   std::vector<std::shared_ptr<const Function>> own_functions_;
+  Access access_;
   Resolution* resolution_ = nullptr;
   bool reads_old_text_ = false;
   size_t working_tables_ = 0;

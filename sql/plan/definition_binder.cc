@@ -79,6 +79,15 @@ struct ColumnKeyCollector final : syntax::TreeVisitor {
   std::vector<syntax::ColumnKey> keys;
 };
 
+absl::Status CheckPolicy(Binding* binding, const syntax::Expression& written, const Table& table) {
+  Scope scope;
+  RETURN_IF_ERROR(AddTableTo(&scope, {.name = {table.name}}, table, binding->AddTable(table), -1));
+  scope.SetRange(syntax::kOwnRange);
+  Found found{.reach = Found::Reach::kSometimes};
+  ExpressionBinder binder(binding, &scope, kPolicyClause, &found);
+  return Guarded([&] { return binder.BindCondition(written); }).status();
+}
+
 struct WholeRowFinder final : syntax::TreeVisitor {
   void Visit(syntax::ExpressionPtr* expression) override {
     const auto* const key = std::get_if<syntax::ColumnKey>(&(*expression)->node);
@@ -141,6 +150,17 @@ absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
   syntax::Walk(&tree, &whole_row);
   if (whole_row.found) return NotSupported("a whole-row reference in the definition of a table");
   return definition;
+}
+
+absl::StatusOr<Definition> ResolvePolicy(const DefinitionSource& source, const std::string& text,
+                                         const Table& table) {
+  ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(*source.catalog, {.text = text}));
+  Resolution resolution(&tree);
+  Binding binding(*source.catalog, {});
+  binding.set_resolution(&resolution);
+  RETURN_IF_ERROR(CheckPolicy(&binding, *tree.expression, table));
+  binding.set_resolution(nullptr);
+  return resolution.Apply(source, &table, &binding);
 }
 
 absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog,
@@ -212,7 +232,7 @@ ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::stri
   if (kind == DefinitionKind::kTrigger)
     return {.table = &table, .type = kBooleanType, .old_and_new = true};
   if (kind != DefinitionKind::kDefault && kind != DefinitionKind::kGeneration)
-    return {&table, kBooleanType};
+    return {.table = &table, .type = kBooleanType, .policy = kind == DefinitionKind::kPolicy};
   return {kind == DefinitionKind::kDefault ? nullptr : &table,
           std::ranges::find(table.columns, name, &Column::name)->type};
 }
@@ -236,6 +256,7 @@ absl::Status BindDefinition(Binding* binding, const syntax::Tree& tree,
                             const ExpressionPlace& place) {
   if (tree.query != nullptr) return BindWholeQuery(binding, *tree.query).status();
   if (place.old_and_new) return BindOnOldAndNew(binding, *tree.expression, *place.table).status();
+  if (place.policy) return CheckPolicy(binding, *tree.expression, *place.table);
   return BindOnColumns(binding, *tree.expression, place.table, place.type).status();
 }
 

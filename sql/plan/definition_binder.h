@@ -45,6 +45,9 @@ absl::StatusOr<std::string> CheckQuery(const Catalog& catalog, const Definition&
 absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
                                              const std::string& text, const Table* table,
                                              const Type& type);
+// Unlike other expressions of a table, a policy's condition may have subqueries.
+absl::StatusOr<Definition> ResolvePolicy(const DefinitionSource& source, const std::string& text,
+                                         const Table& table);
 // Column references become positions in `table`. An empty definition is NULL.
 absl::StatusOr<ExpressionPtr> BindTableExpression(const Catalog& catalog,
                                                   const Definition& definition, const Table* table,
@@ -71,6 +74,7 @@ struct ExpressionPlace {
   const Table* table = nullptr;
   Type type;
   bool old_and_new = false;  // It is the WHEN clause of a trigger.
+  bool policy = false;
 };
 ExpressionPlace PlaceOf(const Table& table, DefinitionKind kind, const std::string& name);
 // Binds a query, or an expression in its place, only to check it.

@@ -32,6 +32,7 @@ struct RowEstimate {
     return node.groups.empty() ? 1 : std::max(1.0, RowsOf(*node.input) / 10);
   }
   double operator()(const logical::Limit& node) const {
+    if (node.barrier) return RowsOf(*node.input);
     const Constant* const count = node.count == nullptr ? nullptr : As<Constant>(node.count);
     const double rows = count == nullptr || count->value.is_null()
                             ? kUnknownLimit

@@ -113,6 +113,8 @@ struct Limit {
   RelationPtr input;
   ExpressionPtr count;   // Null without LIMIT.
   ExpressionPtr offset;  // Null without OFFSET.
+  // It limits nothing, and only holds back the conditions that might reveal hidden rows.
+  bool barrier = false;
 };
 // Locks each row's part in each of `tables`, as LockRowsPlan describes.
 struct LockRows {

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/estimates.h"
@@ -195,6 +196,7 @@ absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int positi
   }
   ASSIGN_OR_RETURN(const syntax::Select* const select, binding->OpenView(view));
   open.push_back(view.id);
+  const WithinView within(binding, &view);
   absl::StatusOr<Query> query = BindQuery(binding, *select, nullptr, nullptr);
   open.pop_back();
   if (!query.ok()) {
@@ -205,6 +207,7 @@ absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int positi
   }
   if (query->columns.size() < view.columns.size())
     return InternalError("a view has more columns than its query");
+  if (view.view->security_barrier == true) query->relation = Barrier(std::move(query->relation));
   query->columns.resize(view.columns.size());
   for (size_t i = 0; i < view.columns.size(); ++i) query->columns[i].name = view.columns[i].name;
   return query;

@@ -360,6 +360,17 @@ struct ViewCondition {
   ExpressionPtr condition;  // Its WHERE clause.
 };
 
+// A condition of row level security on a row of the table, and the error if it does not hold.
+struct PolicyCheck {
+  ExpressionPtr condition;
+  std::string violation;
+};
+struct PolicyChecks {
+  std::vector<PolicyCheck> inserted = {};
+  std::vector<PolicyCheck> updated = {};
+  std::vector<PolicyCheck> conflicting = {};  // The existing row of ON CONFLICT DO UPDATE.
+};
+
 // Each input row has a correctly typed value for every table column, including defaults. This step
 // computes the generated columns and enforces the table's rules.
 struct InsertPlan {
@@ -381,6 +392,7 @@ struct InsertPlan {
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
   bool row_by_row = false;  // A function that the statement calls must see its earlier rows.
+  PolicyChecks policies = {};
 };
 // Each input row starts with all columns of the old row, which is locked. No table row appears
 // twice.
@@ -395,6 +407,7 @@ struct UpdatePlan {
   // Evaluated on the input row, with the new row in place of the old row.
   std::vector<ExpressionPtr> returning = {};
   bool row_by_row = false;  // As in InsertPlan.
+  PolicyChecks policies = {};
 };
 struct DeletePlan {
   const Table* table = nullptr;

@@ -11,6 +11,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/expression/function.h"
+#include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
 #include "sql/types/type.h"
 
@@ -45,6 +46,10 @@ struct PlannedStatement {
   std::vector<ObjectId> routines;
   std::vector<std::shared_ptr<const Function>> own_functions;  // See Binding.
   unsigned traits = 0;  // The union of the FunctionTraits of its calls and system views.
+  std::vector<Need> needs;
+  std::vector<const Function*> called;  // Without operators and casts.
+  // It uses a table with row level security, so it suits only the user of its catalog's scope.
+  bool for_one_user = false;
 
   // Whether it writes or locks rows, or calls a function that may.
   bool may_write() const { return writes || (traits & kWritesRows) != 0; }

@@ -82,6 +82,9 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.own_functions = std::move(binding->own_functions());
   planned.single_read = ReadsOneKey(*planned.plan) && (planned.traits & kReadsRows) == 0 &&
                         binding->inline_subqueries().empty();
+  planned.needs = std::move(binding->access().needs);
+  planned.called = binding->resolver().called();
+  planned.for_one_user = binding->access().for_one_user;
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
   return planned;
 }
@@ -129,6 +132,7 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                Isolation isolation) {
   const Catalog& tables = *catalog;
   Binding binding(tables, std::move(parameters), sizes, isolation);
+  binding.access().of_statement = true;
   ASSIGN_OR_RETURN(PlannedStatement planned,
                    Guarded([&] { return PlanNode(statement, &binding, std::move(catalog)); }));
   RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
@@ -152,6 +156,7 @@ absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
                                               std::shared_ptr<const Catalog> catalog) {
   const Catalog& tables = *catalog;
   Binding binding(tables, {});
+  binding.access().of_statement = true;
   return Guarded([&] {
     return PlanChange(PlannedStatement::Kind::kInsert, copy, &binding, std::move(catalog));
   });

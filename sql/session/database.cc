@@ -4,10 +4,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/frame/results/first_value.h"
 #include "sql/frame/results/held_results.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/session.h"
 #include "sql/system/session_builtins.h"
@@ -24,6 +29,14 @@ Task<absl::Status> DropTemporarySchema(Database* owner, TableId database, std::s
   const absl::Status dropped =
       co_await session.Run(absl::StrCat("DROP SCHEMA IF EXISTS ", name, " CASCADE"), &unread);
   co_return HasState(dropped, sqlstate::kInvalidDatabase) ? absl::OkStatus() : dropped;
+}
+
+// Runs a statement as the built-in superuser, and returns the first value of its result.
+Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
+  Session session(database, {.application_name = "login"});
+  FirstValue first;
+  CO_RETURN_IF_ERROR(co_await session.Run(std::move(text), &first));
+  co_return first.value().value_or(Datum());
 }
 
 }  // namespace
@@ -54,7 +67,51 @@ Task<void> Database::Close() {
 }
 
 Task<absl::StatusOr<std::optional<Role>>> Database::FindRole(std::string name) {
-  co_return co_await core_->catalogs().NewestRole(std::move(name));
+  CO_ASSIGN_OR_RETURN(std::optional<Role> role,
+                      co_await core_->catalogs().NewestRole(std::move(name)));
+  if (role && role->attributes.valid_until.value_or(INT64_MAX) < ToTimestamptz(core_->Now()))
+    role->verifier.clear();
+  co_return role;
+}
+
+Task<absl::Status> Database::Admit(SessionOptions* session) {
+  std::shared_ptr<const Catalog> catalog = session->defaults.value_or(nullptr);
+  if (catalog == nullptr) co_return absl::OkStatus();
+  if (!catalog->enforces_rights()) {
+    if (!options().enforce_rights || !core_->world().level().Allows(runtime::Level::k2))
+      co_return absl::OkStatus();
+    // Any privilege statement will do, and this one changes nothing else.
+    CO_RETURN_IF_ERROR(
+        (co_await AskAsNode(this, "REASSIGN OWNED BY isochron TO isochron")).status());
+    CO_ASSIGN_OR_RETURN(catalog, co_await NewestCatalog());
+    session->defaults = catalog;
+  }
+  const Role* const role = catalog->FindRole(session->user);
+  if (role == nullptr || !role->can_login) {
+    co_return SqlError(
+        sqlstate::kInvalidAuthorization,
+        absl::StrCat("role \"", session->user,
+                     role == nullptr ? "\" does not exist" : "\" is not permitted to log in"));
+  }
+  if (role->attributes.superuser) co_return absl::OkStatus();
+  if (const int32_t limit = role->attributes.connection_limit; limit >= 0) {
+    CO_ASSIGN_OR_RETURN(
+        const Datum open,
+        co_await AskAsNode(
+            this, absl::StrCat("SELECT count(*) FROM isochron.sessions WHERE user_name = '",
+                               absl::StrReplaceAll(role->name, {{"'", "''"}}), "'")));
+    if (open.integer() >= limit) {
+      co_return SqlError(sqlstate::kTooManyConnections,
+                         absl::StrCat("too many connections for role \"", role->name, "\""));
+    }
+  }
+  const Catalog as_user(*catalog, {.database = session->database_id, .user = role->name});
+  if (Rights(as_user).On(*catalog->Find(session->database_id)) & privilege::kConnect)
+    co_return absl::OkStatus();
+  co_return SqlError(
+      {.sqlstate = sqlstate::kInsufficientPrivilege,
+       .message = absl::StrCat("permission denied for database \"", session->database, "\""),
+       .detail = "User does not have CONNECT privilege."});
 }
 
 const DatabaseOptions& Database::options() const { return core_->options(); }

@@ -35,6 +35,7 @@ namespace sql {
 
 class Catalog;
 class LoopShared;
+struct SessionOptions;
 
 class Database {
  public:
@@ -45,8 +46,13 @@ class Database {
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
 
-  // Looks up a role for authentication. Returns nullopt if it does not exist.
+  // Looks up a role for authentication. Returns nullopt if it does not exist. A password that
+  // has expired is left out.
   runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(std::string name);
+  // Carries out DatabaseOptions::enforce_rights. Then checks what enforced rights ask of a login:
+  // a role with LOGIN and CONNECT, within its connection limit. It uses `session->defaults`, and
+  // passes if that catalog was out of reach.
+  runtime::Task<absl::Status> Admit(SessionOptions* session);
 
   // Returns this node's sessions as rows of isochron.sessions.
   runtime::Task<std::vector<Row>> ReadSessions() const;

@@ -64,8 +64,8 @@ RequestRunner::RequestRunner(SessionState* session) : session_(*session), base_(
 void RequestRunner::TakeDefaults(const Catalog* catalog) {
   lacks_defaults_ = catalog == nullptr;
   if (lacks_defaults_) return;
-  for (ErrorReport& warning :
-       ApplyStoredDefaults(*catalog, session_.scope.database(), base_.user(), &session_.settings)) {
+  for (ErrorReport& warning : ApplyStoredDefaults(*catalog, session_.scope.database(),
+                                                  session_.record.user, &session_.settings)) {
     session_.notices.push_back(std::move(warning));
   }
   session_.ApplySettings();

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/commands.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
 #include "sql/session/database.h"
@@ -44,6 +45,8 @@ Session::Session(Database* database, SessionOptions options)
   for (const auto& [name, value] : options.settings) {
     parts_->opened.Update(parts_->state.settings.SetInitial(name, value, SettingSource::kClient));
   }
+  if (options.defaults.value_or(nullptr) != nullptr)
+    parts_->opened.Update(NoteLogin(*options.defaults, &parts_->state));
   if (options.defaults.has_value()) parts_->requests.TakeDefaults(options.defaults->get());
   parts_->state.ApplySettings();
 }

@@ -18,6 +18,7 @@ add_floor(
     pg_tree.cc
     convert_role.cc
     convert_routine.cc
+    convert_privilege.cc
     convert_utility.cc
     convert_maintenance.cc
     feature_names.cc

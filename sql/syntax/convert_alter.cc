@@ -76,6 +76,22 @@ absl::StatusOr<AlterTable::Action> ToPartitionAction(const PgQuery__AlterTableCm
   return attach;
 }
 
+absl::StatusOr<AlterTable::Action> ToRowSecurity(const PgQuery__AlterTableCmd& command,
+                                                 int position) {
+  switch (command.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity:
+      return AlterTable::SetRowSecurity{};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
+      return AlterTable::SetRowSecurity{.on = false};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity:
+      return AlterTable::SetRowSecurity{.force = true};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
+      return AlterTable::SetRowSecurity{.force = true, .on = false};
+    default:
+      return NotSupported(FeatureOf(command.subtype), position);
+  }
+}
+
 absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command, int position,
                                           Conversion* conversion) {
   using Hint = AlterTable::Hint;
@@ -107,7 +123,7 @@ absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids:
       return Hint{Hint::Kind::kNothing, command.name};
     default:
-      return NotSupported(FeatureOf(command.subtype), position);
+      return ToRowSecurity(command, position);
   }
 }
 

@@ -184,6 +184,7 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
   if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
       node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
     return Tagged("CREATE COLLATION", ToCreateCollation(*node.define_stmt, conversion));
+  if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
@@ -287,7 +288,15 @@ absl::StatusOr<Name> ToObjectName(const PgQuery__Node& node, Conversion* convers
 
 RoleName ToRoleName(const PgQuery__RoleSpec* role) {
   if (role == nullptr) return "";
-  return role->roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC ? "public" : role->rolename;
+  if (role->roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_SESSION_USER) return kSessionUser;
+  return role->roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC ? kPublicRole : role->rolename;
+}
+
+std::vector<RoleName> ToRoleNames(PgNodes roles) {
+  std::vector<RoleName> names;
+  names.reserve(roles.size());
+  for (const PgQuery__Node* node : roles) names.push_back(ToRoleName(node->role_spec));
+  return names;
 }
 
 const char* NameOf(ObjectKind kind) {

@@ -1,49 +1,48 @@
 // CREATE ROLE, ALTER ROLE and DROP ROLE.
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
-#include "sql/syntax/schema_statement.h"
+#include "sql/syntax/convert_table.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
 namespace {
 
-// An attribute that is the same for all roles. A statement may repeat it, but cannot change it.
-struct FixedAttribute {
-  absl::string_view option;
-  absl::string_view value;  // If empty, no value is accepted.
-  absl::string_view refused_as;
-};
-constexpr FixedAttribute kFixedAttributes[] = {
-    {"superuser", "true", "NOSUPERUSER"},
-    {"createdb", "true", "NOCREATEDB"},
-    {"createrole", "true", "NOCREATEROLE"},
-    {"inherit", "true", "NOINHERIT"},
-    {"bypassrls", "true", "NOBYPASSRLS"},
-    {"isreplication", "false", "REPLICATION"},
-    {"connectionlimit", "-1", "CONNECTION LIMIT"},
-    {"validUntil", "infinity", "VALID UNTIL"},
-    {"sysid", "", "SYSID"},
+constexpr std::pair<absl::string_view, std::optional<bool> ChangeRole::*> kRoleFlags[] = {
+    {"canlogin", &ChangeRole::can_login},
+    {"superuser", &ChangeRole::superuser},
+    {"createdb", &ChangeRole::creates_databases},
+    {"createrole", &ChangeRole::creates_roles},
+    {"bypassrls", &ChangeRole::bypasses_row_security},
+    {"inherit", &ChangeRole::inherits},
+    {"isreplication", &ChangeRole::replicates},
 };
 
 absl::Status ReadOption(const PgQuery__DefElem& option, ChangeRole* role, Conversion* conversion) {
   const absl::string_view name = option.defname;
-  const int position = conversion->At(option.location);
   if (name == "password") {
     role->password = "";
     if (option.arg == nullptr) return absl::OkStatus();
     ASSIGN_OR_RETURN(role->password, OptionValue(option, conversion));
     return absl::OkStatus();
   }
-  if (name == "canlogin") {
-    ASSIGN_OR_RETURN(role->can_login, BooleanOption(option, conversion));
+  for (const auto& [word, flag] : kRoleFlags) {
+    if (word != name) continue;
+    ASSIGN_OR_RETURN(role->*flag, BooleanOption(option, conversion));
     return absl::OkStatus();
   }
-  for (const FixedAttribute& fixed : kFixedAttributes) {
-    if (fixed.option != name) continue;
-    ASSIGN_OR_RETURN(const std::string value, OptionValue(option, conversion));
-    return value == fixed.value ? absl::OkStatus() : NotSupported(fixed.refused_as, position);
+  if (name == "connectionlimit") {
+    role->connection_limit = option.arg->integer->ival;
+  } else if (name == "validUntil") {
+    role->valid_until = option.arg->string->sval;
+  } else if (name == "sysid") {
+    role->sysid = true;
+  } else {
+    (name == "addroleto"      ? role->in_roles
+     : name == "adminmembers" ? role->admins
+                              : role->members) =
+        ToRoleNames(List(option.arg->list->n_items, option.arg->list->items));
   }
-  return NotSupported("role membership", position);
+  return absl::OkStatus();
 }
 
 absl::Status ReadOptions(PgNodes options, ChangeRole* role, Conversion* conversion) {
@@ -52,12 +51,6 @@ absl::Status ReadOptions(PgNodes options, ChangeRole* role, Conversion* conversi
     RETURN_IF_ERROR(ReadOption(*node->def_elem, role, conversion));
   }
   return absl::OkStatus();
-}
-
-std::string NameOf(const PgQuery__RoleSpec& role) {
-  if (role.roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_CSTRING) return role.rolename;
-  if (role.roletype != PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC) return "";
-  return "public";  // No role can have this name.
 }
 
 absl::StatusOr<ChangeRole> ToChangeRole(const PgQuery__CreateRoleStmt& create,
@@ -71,18 +64,13 @@ absl::StatusOr<ChangeRole> ToChangeRole(const PgQuery__CreateRoleStmt& create,
 
 absl::StatusOr<ChangeRole> ToChangeRole(const PgQuery__AlterRoleStmt& alter,
                                         Conversion* conversion) {
-  ChangeRole role;
-  role.name = NameOf(*alter.role);
+  ChangeRole role{.name = ToRoleName(alter.role), .drops_members = alter.action < 0};
   RETURN_IF_ERROR(ReadOptions(List(alter.n_options, alter.options), &role, conversion));
   return role;
 }
 
 DropRole ToDropRole(const PgQuery__DropRoleStmt& drop) {
-  DropRole roles{.names = {}, .if_exists = drop.missing_ok != 0};
-  for (const PgQuery__Node* node : List(drop.n_roles, drop.roles)) {
-    roles.names.push_back(NameOf(*node->role_spec));
-  }
-  return roles;
+  return {ToRoleNames(List(drop.n_roles, drop.roles)), drop.missing_ok != 0};
 }
 
 }  // namespace

@@ -35,6 +35,10 @@ absl::StatusOr<Statement::Node> ToTriggerStatement(const PgQuery__Node& node,
                                                    Conversion* conversion);
 // Returns nullopt for other actions.
 std::optional<AlterTable::SetTriggers> ToSetTriggers(const PgQuery__AlterTableCmd& command);
+// GRANT, REVOKE, ALTER DEFAULT PRIVILEGES, the statements on policies, and REASSIGN and DROP OWNED.
+bool IsPrivilegeStatement(const PgQuery__Node& node);
+absl::StatusOr<Statement::Node> ToPrivilegeStatement(const PgQuery__Node& node,
+                                                     Conversion* conversion);
 
 // --- Clauses ---
 
@@ -43,6 +47,7 @@ absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_v
 // `node` is a string, a list of strings or a type name.
 absl::StatusOr<Name> ToObjectName(const PgQuery__Node& node, Conversion* conversion);
 RoleName ToRoleName(const PgQuery__RoleSpec* role);
+std::vector<RoleName> ToRoleNames(PgNodes roles);
 inline bool Cascades(PgQuery__DropBehavior behavior) {
   return behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
 }

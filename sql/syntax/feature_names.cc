@@ -38,10 +38,6 @@ constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] 
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf, "TABLE ... OF"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf, "TABLE ... NOT OF"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity, "TABLE ... REPLICA IDENTITY"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity, "TABLE ... ROW LEVEL SECURITY"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_GenericOptions, "TABLE ... OPTIONS"},
 };
 

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "sql/syntax/privilege_statement.h"
 #include "sql/syntax/role_statement.h"
 #include "sql/syntax/routine_statement.h"
 #include "sql/syntax/statement.h"
@@ -43,9 +44,6 @@ struct SequenceOptions {
   Name owned_by = {};  // A qualified column, or "none".
   Name name = {};      // SEQUENCE NAME of an identity column.
 };
-
-// A role's name. It is empty for CURRENT_USER and its synonyms.
-using RoleName = std::string;
 
 struct Deferrability {
   bool deferrable = false;
@@ -323,6 +321,11 @@ struct AlterTable {
   struct SetOwner {
     RoleName owner;
   };
+  // ENABLE, DISABLE, FORCE or NO FORCE ROW LEVEL SECURITY.
+  struct SetRowSecurity {
+    bool force = false;
+    bool on = true;
+  };
   struct SetStorage {
     std::vector<StorageParameter> storage;
   };
@@ -383,9 +386,9 @@ struct AlterTable {
   using Action =
       std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                    RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
-                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, AddIdentity, SetIdentity,
-                   DropIdentity, DropExpression, SequenceOptions, AttachPartition, DetachPartition,
-                   AddLabel, RenameLabel, SetTriggers, Hint>;
+                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, SetRowSecurity,
+                   AddIdentity, SetIdentity, DropIdentity, DropExpression, SequenceOptions,
+                   AttachPartition, DetachPartition, AddLabel, RenameLabel, SetTriggers, Hint>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;
@@ -454,12 +457,13 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
-                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
-                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
-                            CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
-                            AlterDefaults, ChangeRole, RenameRole, DropRole, Comment, CreateRoutine,
-                            CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine>;
+  using Node =
+      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
+                   CreateTrigger, RenameTrigger, DropTrigger, CreateView, CreateSequence,
+                   CreateEnum, CreateComposite, CreateDomain, CreateSchema, CreateDatabase,
+                   CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
+                   RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
+                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine>;
   Node node;
 };
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/rows/row_codec.h"
@@ -19,6 +20,13 @@ namespace {
 
 auto SessionsOfNode(const Frame* frame) { return frame->session().database.shared().Sessions(); }
 
+// Whether the user may see what a session does.
+bool IsShown(const Frame& frame, const SessionRecord& session) {
+  const Rights rights(frame.catalog());
+  const Role* const role = frame.catalog().FindRole(session.user);
+  return rights.HasRightsOf(kReadAllStatsRole) || (role != nullptr && rights.HasRightsOf(role->id));
+}
+
 Task<absl::Status> FillSessions(Frame* frame, ViewRows* rows) {
   rows->AddAll(co_await frame->session().database.ReadSessions());
   co_return absl::OkStatus();
@@ -26,15 +34,22 @@ Task<absl::Status> FillSessions(Frame* frame, ViewRows* rows) {
 
 Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
   for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
-    const bool is_running = session.state != "idle";
+    const Catalog& catalog = frame->catalog();
     rows->Add(
         {{"datname", Datum(session.database)},
          {"pid", Number(session.process_id)},
          {"leader_pid", Datum()},
-         {"usesysid", Number(kOwnerOid)},
+         {"usesysid", Number(OidOfRole(catalog, catalog.FindRole(session.user), frame->user()))},
          {"usename", Datum(session.user)},
          {"application_name", Datum(session.application_name)},
-         {"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
+         {"client_addr", Datum()},
+         {"state", Datum()},
+         {"backend_type", Datum()},
+         {"query", Datum("<insufficient privilege>")}});
+    if (!IsShown(*frame, session)) continue;
+    const bool is_running = session.state != "idle";
+    rows->Amend(
+        {{"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
          {"backend_start", Datum(ToTimestamptz(session.connected))},
          {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
          {"state_change", Datum(ToTimestamptz(session.since))},
@@ -47,7 +62,7 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
 
 Task<absl::Status> FillCopyProgress(Frame* frame, ViewRows* rows) {
   for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
-    if (!session.copy.running) continue;
+    if (!session.copy.running || !IsShown(*frame, session)) continue;
     rows->Add({{"pid", Number(session.process_id)},
                {"datname", Datum(session.database)},
                {"relid", Datum(session.copy.relation)},

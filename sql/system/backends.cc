@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/system/system_tables.h"
@@ -36,17 +37,38 @@ Task<absl::StatusOr<Datum>> NotifyChannel(const Function*, Row arguments, Frame*
   co_return VoidValue();
 }
 
+absl::Status CheckRightToSignal(const Catalog& catalog, const std::string& user,
+                                SessionSignal signal) {
+  const Rights rights(catalog);
+  const Role* const role = catalog.FindRole(user);
+  const bool cancels = signal == SessionSignal::kCancel;
+  if (role == nullptr || role->attributes.superuser) {
+    return rights.RequireSuperuser(cancels ? "cancel superuser query"
+                                           : "terminate superuser process");
+  }
+  if (rights.HasRightsOf(role->id) || rights.HasRightsOf(kSignalBackendRole))
+    return absl::OkStatus();
+  return SqlError(sqlstate::kInsufficientPrivilege,
+                  absl::StrCat("must be a member of the role whose ",
+                               cancels ? "query is being canceled" : "process is being terminated",
+                               " or member of pg_signal_backend"));
+}
+
 // pg_cancel_backend(pid) and pg_terminate_backend(pid [, milliseconds to wait]).
-Task<absl::StatusOr<Datum>> SendSignal(NodeShared* node, SessionSignal signal, Row arguments,
-                                       std::vector<ErrorReport>* notices) {
+Task<absl::StatusOr<Datum>> SendSignal(Frame* frame, SessionSignal signal, Row arguments) {
+  NodeShared* const node = &frame->session().database.shared();
   constexpr runtime::Duration kPollEvery = std::chrono::milliseconds(5);
-  const auto warn = [notices](std::string message) {
-    notices->push_back({.sqlstate = "01000", .message = std::move(message)});
+  const auto warn = [frame](std::string message) {
+    frame->notices().push_back({.sqlstate = "01000", .message = std::move(message)});
     return Datum(false);
   };
   const auto process_id = static_cast<int32_t>(arguments[0].integer());
   const int64_t timeout = arguments.size() > 1 ? arguments[1].integer() : 0;
   if (timeout < 0) co_return SqlError("22003", "\"timeout\" must not be negative");
+  for (const SessionRecord& other : co_await node->Sessions()) {
+    if (other.process_id == process_id)
+      CO_RETURN_IF_ERROR(CheckRightToSignal(frame->catalog(), other.user, signal));
+  }
   if (!co_await node->Signal(process_id, signal)) {
     co_return warn(absl::StrCat("PID ", process_id, " is not a session of this node"));
   }
@@ -63,8 +85,7 @@ Task<absl::StatusOr<Datum>> SendSignal(NodeShared* node, SessionSignal signal, R
 
 template <SessionSignal kSignal>
 Task<absl::StatusOr<Datum>> SignalBackend(const Function*, Row arguments, Frame* frame) {
-  return SendSignal(&frame->session().database.shared(), kSignal, std::move(arguments),
-                    &frame->notices());
+  return SendSignal(frame, kSignal, std::move(arguments));
 }
 
 Task<absl::StatusOr<Datum>> BlockersOfBackend(const Function*, Row arguments, Frame* frame) {

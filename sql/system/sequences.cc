@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/coordination/coordination.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
@@ -29,6 +30,18 @@ absl::StatusOr<const Table*> SequenceOfOid(const Catalog& catalog, int64_t oid) 
     return object.table;
   const std::string& name = object.index != nullptr ? object.index->name : object.table->name;
   return SqlError(sqlstate::kWrongObjectType, absl::StrCat("\"", name, "\" is not a sequence"));
+}
+
+// The same, and checks that the user has one of the privileges. An identity column needs none.
+absl::StatusOr<const Table*> UsableSequence(const Frame& frame, int64_t oid, PrivilegeSet any_of) {
+  const Catalog& catalog = frame.catalog();
+  ASSIGN_OR_RETURN(const Table* const table, SequenceOfOid(catalog, oid));
+  const SequenceDefinition& sequence = *table->sequence;
+  const bool draws = any_of == (privilege::kUsage | privilege::kUpdate);
+  if (!draws || !sequence.identity || !frame.IsChanging(*sequence.owner_table)) {
+    RETURN_IF_ERROR(Rights(catalog).Require(*table, any_of));
+  }
+  return table;
 }
 
 absl::Status NotYetDefined(absl::string_view what) {
@@ -55,8 +68,9 @@ absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
 }
 
 Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame* frame) {
-  CO_ASSIGN_OR_RETURN(const Table* const sequence,
-                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  CO_ASSIGN_OR_RETURN(
+      const Table* const sequence,
+      UsableSequence(*frame, arguments[0].integer(), privilege::kUsage | privilege::kUpdate));
   const TableId id = sequence->id;
   SessionSequences& own = frame->session().sequences;
   StepInputs& inputs = frame->session().inputs;
@@ -83,7 +97,7 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
 
 Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments, Frame* frame) {
   CO_ASSIGN_OR_RETURN(const Table* const sequence,
-                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+                      UsableSequence(*frame, arguments[0].integer(), privilege::kUpdate));
   const TableId id = sequence->id;
   const SequencePosition position{.value = arguments[1].integer(),
                                   .called = arguments.size() < 3 || arguments[2].boolean()};
@@ -104,8 +118,9 @@ Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments
 
 Task<absl::StatusOr<Datum>> CurrentSequenceValue(const Function* self, Row arguments,
                                                  Frame* frame) {
-  CO_ASSIGN_OR_RETURN(const Table* const sequence,
-                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  CO_ASSIGN_OR_RETURN(
+      const Table* const sequence,
+      UsableSequence(*frame, arguments[0].integer(), privilege::kUsage | privilege::kSelect));
   SessionState& session = frame->session();
   StepInputs::Call call = SequenceCall(*self, *sequence);
   if (auto old = session.inputs.Recall(call)) co_return *std::move(old);
@@ -122,6 +137,9 @@ Task<absl::StatusOr<Datum>> LastDrawnValue(const Function*, Row, Frame* frame) {
   const auto found = own.drawn.find(own.last);
   if (found == own.drawn.end() || frame->catalog().FindTable(own.last) == nullptr)
     co_return NotYetDefined("lastval");
+  CO_RETURN_IF_ERROR(
+      Rights(frame->catalog())
+          .Require(*frame->catalog().Find(own.last), privilege::kUsage | privilege::kSelect));
   co_return Datum(found->second.value);
 }
 
@@ -133,8 +151,9 @@ Task<absl::StatusOr<Datum>> ReadLastValue(const Table* sequence, const Frame* fr
 }
 
 Task<absl::StatusOr<Datum>> StoredSequenceValue(const Function* self, Row arguments, Frame* frame) {
-  CO_ASSIGN_OR_RETURN(const Table* const sequence,
-                      SequenceOfOid(frame->catalog(), arguments[0].integer()));
+  CO_ASSIGN_OR_RETURN(
+      const Table* const sequence,
+      UsableSequence(*frame, arguments[0].integer(), privilege::kUsage | privilege::kSelect));
   StepInputs::Call call = SequenceCall(*self, *sequence);
   if (auto old = frame->session().inputs.Recall(call)) co_return *std::move(old);
   call.result = co_await ReadLastValue(sequence, frame);
@@ -156,7 +175,10 @@ Task<absl::Status> FillSequenceValues(Frame* frame, ViewRows* rows) {
   for (const Table* object : rows->ListedObjects()) {
     if (!object->sequence) continue;
     const SequenceDefinition& sequence = *object->sequence;
-    CO_ASSIGN_OR_RETURN(const Datum last, co_await ReadLastValue(object, frame));
+    Datum last;
+    if (Rights(frame->catalog()).On(*object) & (privilege::kUsage | privilege::kSelect)) {
+      CO_ASSIGN_OR_RETURN(last, co_await ReadLastValue(object, frame));
+    }
     rows->Add({{"schemaname", Text(object->schema)},
                {"sequencename", Text(object->name)},
                {"sequenceowner", OwnerNameOf(*frame, *object)},

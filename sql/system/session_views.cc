@@ -109,7 +109,7 @@ constexpr SystemView kSessionViews[] = {
      FillSettings},
     {15009, "isochron", "settings",
      "name text, setting text, description text",
-     FillShownSettings},
+     FillShownSettings, kForEveryRole},
     {12009, "pg_catalog", "pg_prepared_statements",
      "name text, statement text, prepare_time timestamptz, parameter_types regtype[], "
      "from_sql bool, generic_plans int8, custom_plans int8",
@@ -120,7 +120,7 @@ constexpr SystemView kSessionViews[] = {
      FillCursors},
     {15010, "isochron", "timeline",
      "step text, shard int8, began_ms float8, lasted_ms float8, beside bool, detail text",
-     FillTimeline},
+     FillTimeline, kForEveryRole},
 };
 // clang-format on
 

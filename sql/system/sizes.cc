@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
@@ -73,17 +74,24 @@ absl::StatusOr<MeasuredRanges> OfRelation(const Row& arguments, const SessionFac
   return SqlError(sqlstate::kInvalidParameter, "invalid fork name");
 }
 
+absl::StatusOr<MeasuredRanges> OfReachableDatabase(const Catalog& catalog, ObjectId database) {
+  const Rights rights(catalog);
+  if (!rights.HasRightsOf(kReadAllStatsRole))
+    RETURN_IF_ERROR(rights.Require(*catalog.Find(database), privilege::kConnect));
+  return RangesOfDatabase(catalog, database);
+}
+
 absl::StatusOr<MeasuredRanges> OfNamedDatabase(const Row& arguments, const SessionFacts& session) {
   const Catalog& catalog = session.catalog();
   RETURN_IF_ERROR(RequireDatabase(arguments[0].text(), session));
   const DatabaseDefinition* const named = catalog.FindDatabase(arguments[0].text());
-  return RangesOfDatabase(catalog, named != nullptr ? named->id : catalog.scope().database);
+  return OfReachableDatabase(catalog, named != nullptr ? named->id : catalog.scope().database);
 }
 
 absl::StatusOr<MeasuredRanges> OfDatabase(const Row& arguments, const SessionFacts& session) {
   for (const DatabaseDefinition* const database : session.catalog().databases()) {
     if (OidOf(*database) == arguments[0].integer())
-      return RangesOfDatabase(session.catalog(), database->id);
+      return OfReachableDatabase(session.catalog(), database->id);
   }
   return MeasuredRanges();
 }

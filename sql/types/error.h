@@ -17,9 +17,12 @@ namespace sql {
 namespace sqlstate {
 inline constexpr char kSuccessfulCompletion[] = "00000";
 inline constexpr char kWarning[] = "01000";
+inline constexpr char kPrivilegeNotRevoked[] = "01006";
+inline constexpr char kPrivilegeNotGranted[] = "01007";
 inline constexpr char kConnectionFailure[] = "08006";
 inline constexpr char kProtocolViolation[] = "08P01";
 inline constexpr char kFeatureNotSupported[] = "0A000";
+inline constexpr char kInvalidGrantOperation[] = "0LP01";
 inline constexpr char kCardinalityViolation[] = "21000";
 inline constexpr char kDataException[] = "22000";
 inline constexpr char kStringTooLong[] = "22001";

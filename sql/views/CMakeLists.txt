@@ -2,6 +2,7 @@ add_floor(
   sql/views
   SOURCES
     information_schema.cc
+    privilege_views.cc
     relation_views.cc
     role_views.cc
           search_views.cc

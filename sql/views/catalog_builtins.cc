@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/catalog/privileges.h"
 #include "sql/expression/function_library.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/views/catalog_rows.h"
@@ -51,6 +52,12 @@ std::shared_ptr<const Table> DefinitionOfView(const SystemView& view) {
                              .type = {TypeId::kOid},
                              .hidden = true});
   }
+  // SecurableOf() finds the reader of a view that is not for everybody here.
+  if (view.schema == "isochron" ? !(view.traits & kForEveryRole)
+                                : (view.traits & kForSuperusers) != 0) {
+    const ObjectId reader = (view.traits & kForSuperusers) ? kBuiltInOwner : kReadAllStatsRole;
+    table.acls[""] = {{reader, kBuiltInOwner, privilege::kSelect}};
+  }
   return std::make_shared<const Table>(std::move(table));
 }
 
@@ -80,7 +87,7 @@ const Builtins& CatalogBuiltins() {
       {{"Catalog", UpdatableFunctions()}},
       {RelationViews(), TypeViews(), RoutineViews(), ServerViews(), ConstraintViews(),
        TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
-       RoleViews(), CommentViews(), SearchViews(), EmptyViews()}));
+       RoleViews(), PrivilegeViews(), CommentViews(), SearchViews(), EmptyViews()}));
   return *builtins;
 }
 

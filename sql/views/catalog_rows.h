@@ -27,6 +27,7 @@ SystemViews StatisticsViews();  // pg_stat_user_tables and its relatives.
 SystemViews InformationSchema();
 SystemViews PartitionViews();
 SystemViews RoleViews();
+SystemViews PrivilegeViews();
 SystemViews CommentViews();
 SystemViews SearchViews();
 SystemViews EmptyViews();

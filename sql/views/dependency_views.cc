@@ -107,6 +107,12 @@ class DependencyRows {
           sequence->identity ? kInternal : kAutomatic);
     }
     for (const Trigger& trigger : object.triggers) AddTrigger(object, trigger);
+    for (const Policy& policy : object.row_security.policies) {
+      const ObjectAddress address{ObjectClass::kPolicy, policy.oid};
+      Add(address, self, kAutomatic);
+      AddUses(address, object, policy.visible);
+      AddUses(address, object, policy.check);
+    }
     if (!object.view) return;
     const ObjectAddress rule{ObjectClass::kRule, self.oid};
     Add(rule, self, kInternal);

@@ -7,9 +7,6 @@ namespace {
 
 // clang-format off
 constexpr SystemView kEmptyViews[] = {
-    {1261, "pg_catalog", "pg_auth_members",
-     "roleid oid, member oid, grantor oid, admin_option bool",
-     kAlwaysEmpty},
     {1417, "pg_catalog", "pg_foreign_server",
      "oid oid, srvname name, srvowner oid, srvfdw oid, srvtype text, srvversion text, "
      "srvacl text[], srvoptions text[]",
@@ -28,10 +25,6 @@ constexpr SystemView kEmptyViews[] = {
     {3118, "pg_catalog", "pg_foreign_table",
      "ftrelid oid, ftserver oid, ftoptions text[]",
      kAlwaysEmpty},
-    {3256, "pg_catalog", "pg_policy",
-     "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles oid[], "
-     "polqual text, polwithcheck text",
-     kAlwaysEmpty},
     {3381, "pg_catalog", "pg_statistic_ext",
      "oid oid, stxrelid oid, stxname name, stxnamespace oid, stxowner oid, stxstattarget int4, "
      "stxkeys int2vector, stxkind char[], stxexprs text",
@@ -49,13 +42,6 @@ constexpr SystemView kEmptyViews[] = {
      kAlwaysEmpty},
     {6237, "pg_catalog", "pg_publication_namespace",
      "oid oid, pnpubid oid, pnnspid oid",
-     kAlwaysEmpty},
-    {826, "pg_catalog", "pg_default_acl",
-     "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl text[]",
-     kAlwaysEmpty},
-    {1214, "pg_catalog", "pg_shdepend",
-     "dbid oid, classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, "
-     "deptype char",
      kAlwaysEmpty},
     {1418, "pg_catalog", "pg_user_mapping",
      "oid oid, umuser oid, umserver oid, umoptions text[]",
@@ -91,18 +77,8 @@ constexpr SystemView kEmptyViews[] = {
     {6102, "pg_catalog", "pg_subscription_rel",
      "srsubid oid, srrelid oid, srsubstate char, srsublsn text",
      kAlwaysEmpty},
-    {6243, "pg_catalog", "pg_parameter_acl",
-     "oid oid, parname text, paracl text[]",
-     kAlwaysEmpty},
     {12023, "pg_catalog", "pg_rules",
      "schemaname name, tablename name, rulename name, definition text",
-     kAlwaysEmpty},
-    {12024, "pg_catalog", "pg_policies",
-     "schemaname name, tablename name, policyname name, permissive text, roles name[], "
-     "cmd text, qual text, with_check text",
-     kAlwaysEmpty},
-    {12025, "pg_catalog", "pg_group",
-     "groname name, grosysid oid, grolist oid[]",
      kAlwaysEmpty},
     {12026, "pg_catalog", "pg_seclabels",
      "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, "

@@ -9,6 +9,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/routine_function.h"
@@ -22,11 +23,15 @@
 namespace sql {
 namespace {
 
-// The standard knows neither materialized views nor the temporary tables of other sessions.
+// The standard knows neither materialized views nor the temporary tables of other sessions. It
+// lists only what the user owns or has a privilege on.
 void ForEachStandardTable(const SessionFacts& session, const ViewRows& rows,
                           const std::function<void(const Table&)>& visit) {
+  const Rights rights(session.catalog());
   ForEachTable(rows, [&](const Table& table) {
     if (table.sequence || table.is_type() || table.is_materialized_view()) return;
+    if (!rights.Owns(table) && !rights.HasOnColumn(table, nullptr, AllPrivileges(AclKind::kTable)))
+      return;
     if (!table.temporary() || table.schema == session.catalog().scope().temporary_schema)
       visit(table);
   });
@@ -38,6 +43,8 @@ Datum TakesWrites(const Catalog& catalog, const Table& table) {
 
 void FillSchemata(const SessionFacts& session, ViewRows* rows) {
   for (const Object* const schema : session.catalog().schemas()) {
+    if (const Rights rights(session.catalog()); !rights.Owns(*schema) && rights.On(*schema) == 0)
+      continue;
     rows->Add({{"catalog_name", Text(session.database())},
                {"schema_name", Text(schema->name)},
                {"schema_owner", OwnerNameOf(session, *schema)}});
@@ -54,24 +61,6 @@ void FillSchemaTables(const SessionFacts& session, ViewRows* rows) {
                                                       : "BASE TABLE")},
                {"is_insertable_into", TakesWrites(session.catalog(), table)},
                {"is_typed", Datum("NO")}});
-  });
-}
-
-// There is no GRANT, so the only privileges are those that an owner starts with.
-void FillTablePrivileges(const SessionFacts& session, ViewRows* rows) {
-  ForEachStandardTable(session, *rows, [&](const Table& table) {
-    const Datum owner = OwnerNameOf(session, table);
-    for (const absl::string_view privilege :
-         {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"}) {
-      rows->Add({{"grantor", owner},
-                 {"grantee", owner},
-                 {"table_catalog", Text(session.database())},
-                 {"table_schema", Text(table.schema)},
-                 {"table_name", Text(table.name)},
-                 {"privilege_type", Text(privilege)},
-                 {"is_grantable", YesOrNo(true)},
-                 {"with_hierarchy", YesOrNo(privilege == "SELECT")}});
-    }
   });
 }
 
@@ -232,8 +221,11 @@ void AddColumn(const SessionFacts& session, const Table& table, const Column& co
 void FillColumns(const SessionFacts& session, ViewRows* rows) {
   ForEachStandardTable(session, *rows, [&](const Table& table) {
     const Datum takes_writes = TakesWrites(session.catalog(), table);
+    const Rights rights(session.catalog());
     for (const Column& column : table.columns) {
-      if (column.hidden) continue;
+      if (column.hidden || !(rights.Owns(table) ||
+                             rights.HasOnColumn(table, &column, AllPrivileges(AclKind::kColumn))))
+        continue;
       AddColumn(session, table, column, rows);
       rows->Amend({{"is_updatable", takes_writes}});
     }
@@ -389,10 +381,6 @@ void FillParameters(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-constexpr absl::string_view kTablePrivilegeColumns =
-    "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
-    "privilege_type text, is_grantable text, with_hierarchy text";
-
 // clang-format off
 constexpr SystemView kInformationSchema[] = {
     {12013, "information_schema", "schemata",
@@ -406,12 +394,6 @@ constexpr SystemView kInformationSchema[] = {
      "user_defined_type_catalog name, user_defined_type_schema name, "
      "user_defined_type_name name, is_insertable_into text, is_typed text, commit_action text",
      FillSchemaTables, 0, {{"table_name", ObjectsNamed}}},
-    {12060, "information_schema", "table_privileges",
-     kTablePrivilegeColumns,
-     FillTablePrivileges, kReadsOwners, {{"table_name", ObjectsNamed}}},
-    {12061, "information_schema", "role_table_grants",
-     kTablePrivilegeColumns,
-     FillTablePrivileges, kReadsOwners, {{"table_name", ObjectsNamed}}},
     {12016, "information_schema", "views",
      "table_catalog name, table_schema name, table_name name, view_definition text, "
      "check_option text, is_updatable text, is_insertable_into text, is_trigger_updatable text, "

@@ -47,12 +47,18 @@ bool HasTriggers(const Catalog& catalog, const Table& table) {
 
 Datum RelationOptions(const Table& table) {
   using CheckOption = ViewDefinition::CheckOption;
-  if (!table.view || table.view->check_option == CheckOption::kNone) return Datum();
+  if (!table.view) return Datum();
+  const ViewDefinition& view = *table.view;
   Array options;
-  options.elements.emplace_back(table.view->check_option == CheckOption::kLocal
-                                    ? "check_option=local"
-                                    : "check_option=cascaded");
-  return Datum(std::move(options));
+  for (const auto& [name, on] : {std::pair("security_barrier=", view.security_barrier),
+                                 std::pair("security_invoker=", view.security_invoker)}) {
+    if (on) options.elements.emplace_back(std::string(name) + (*on ? "true" : "false"));
+  }
+  if (view.check_option != CheckOption::kNone) {
+    options.elements.emplace_back(
+        view.check_option == CheckOption::kLocal ? "check_option=local" : "check_option=cascaded");
+  }
+  return options.elements.empty() ? Datum() : Datum(std::move(options));
 }
 
 void FillClass(const SessionFacts& session, ViewRows* rows) {
@@ -74,6 +80,8 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
                {"relchecks", Number(static_cast<int64_t>(table.checks.size()))},
                {"relhasrules", Datum(table.view.has_value())},
                {"relhastriggers", Datum(HasTriggers(session.catalog(), table))},
+               {"relrowsecurity", Datum(table.row_security.enabled)},
+               {"relforcerowsecurity", Datum(table.row_security.forced)},
                {"relispopulated", Datum(!table.view || table.view->populated)},
                {"relreplident", Datum(has_rows ? "d" : "n")},
                {"relhassubclass", Datum(!session.catalog().PartitionsOf(table).empty())},
@@ -161,6 +169,9 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
       AddAttribute(session.catalog(), OidOf(table), NumberOf(column), column, /*of_table=*/true,
                    rows);
       if (table.partition) rows->Amend({{"attislocal", Datum(false)}, {"attinhcount", Number(1)}});
+      if (rows->Wants("attacl"))
+        rows->Amend(
+            {{"attacl", PrivilegesOf(session, SecurableOf(session.catalog(), table, column))}});
     }
   });
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
@@ -229,6 +240,7 @@ void FillTables(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"schemaname", Text(table.schema)},
                {"tablename", Text(table.name)},
                {"tableowner", OwnerNameOf(session, table)},
+               {"rowsecurity", Datum(table.row_security.enabled)},
                {"hasindexes", Datum(table.kind == Table::Kind::kStored)},
                {"hastriggers", Datum(HasTriggers(session.catalog(), table))}});
   });

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -12,16 +13,19 @@ namespace {
 constexpr char kHidden[] = "********";
 
 void AddRole(const Role& role, const Datum& password, ViewRows* rows) {
+  const Role::Attributes& has = role.attributes;
   rows->Add({{"oid", Number(OidOf(role))},
              {"rolname", Text(role.name)},
-             {"rolsuper", Datum(true)},
-             {"rolinherit", Datum(true)},
-             {"rolcreaterole", Datum(true)},
-             {"rolcreatedb", Datum(true)},
+             {"rolsuper", Datum(has.superuser)},
+             {"rolinherit", Datum(has.inherits)},
+             {"rolcreaterole", Datum(has.creates_roles)},
+             {"rolcreatedb", Datum(has.creates_databases)},
              {"rolcanlogin", Datum(role.can_login)},
-             {"rolconnlimit", Number(-1)},
+             {"rolreplication", Datum(has.replicates)},
+             {"rolconnlimit", Number(has.connection_limit)},
              {"rolpassword", password},
-             {"rolbypassrls", Datum(true)}});
+             {"rolvaliduntil", has.valid_until ? Datum(*has.valid_until) : Datum()},
+             {"rolbypassrls", Datum(has.bypasses_row_security)}});
 }
 
 // Returns the role's defaults as an array of "name=value", or null if it has none.
@@ -48,25 +52,33 @@ void AddDefaultsOf(const Role& role, const Catalog& catalog, ViewRows* rows) {
 
 void AddUser(const Role& role, const Datum& password, const Datum& config, ViewRows* rows) {
   if (!role.can_login) return;
+  const Role::Attributes& has = role.attributes;
   rows->Add({{"usename", Text(role.name)},
              {"usesysid", Number(OidOf(role))},
-             {"usecreatedb", Datum(true)},
-             {"usesuper", Datum(true)},
-             {"usebypassrls", Datum(true)},
+             {"usecreatedb", Datum(has.creates_databases)},
+             {"usesuper", Datum(has.superuser)},
+             {"userepl", Datum(has.replicates)},
+             {"usebypassrls", Datum(has.bypasses_row_security)},
+             {"valuntil", has.valid_until ? Datum(*has.valid_until) : Datum()},
              {"passwd", password},
              {"useconfig", config}});
 }
 
-// The session's user is always listed, as the owner of all objects, because a trusted client can
-// log in without a stored role.
+// Until rights are enforced, every role acts as a superuser, and is shown as one. The session's
+// user is then always listed, because a trusted client can log in without a stored role.
 std::vector<Role> ListedRoles(const SessionFacts& session) {
+  const Catalog& catalog = session.catalog();
+  const std::string& owner = *NameOfRole(catalog, kOwnerOid, session.user());
   std::vector<Role> roles;
-  for (const Role* role : session.catalog().roles()) roles.push_back(*role);
-  if (session.catalog().FindRole(session.user()) == nullptr) {
-    roles.push_back({{.id = kBuiltInOwner, .name = session.user()}, /*can_login=*/true});
+  for (const Role* role : catalog.roles()) {
+    roles.push_back(*role);
+    if (!catalog.enforces_rights()) roles.back().attributes = {};
+  }
+  if (catalog.FindRole(owner) == nullptr) {
+    roles.push_back({{.id = kBuiltInOwner, .name = owner}, /*can_login=*/true});
   }
   std::ranges::sort(roles, {}, &Role::name);
-  std::ranges::find(roles, session.user(), &Role::name)->id = kBuiltInOwner;
+  std::ranges::find(roles, owner, &Role::name)->id = kBuiltInOwner;
   return roles;
 }
 
@@ -99,13 +111,61 @@ void FillRoleSettings(const SessionFacts& session, ViewRows* rows) {
   for (const Role& role : ListedRoles(session)) AddDefaultsOf(role, session.catalog(), rows);
 }
 
+void FillMembers(const SessionFacts& session, ViewRows* rows) {
+  for (const Role* member : session.catalog().roles()) {
+    for (const Role::Membership& membership : member->memberships) {
+      rows->Add({{"roleid", RoleOidOf(session, membership.role)},
+                 {"member", RoleOidOf(session, member->id)},
+                 {"grantor", RoleOidOf(session, membership.grantor)},
+                 {"admin_option", Datum(membership.admin)}});
+    }
+  }
+}
+
+void FillGroups(const SessionFacts& session, ViewRows* rows) {
+  const std::vector<const Role*> roles = session.catalog().roles();
+  for (const Role* group : roles) {
+    if (group->can_login) continue;
+    Array members;
+    for (const Role* member : roles) {
+      if (std::ranges::count(member->memberships, group->id, &Role::Membership::role) == 0)
+        continue;
+      members.elements.push_back(RoleOidOf(session, member->id));
+    }
+    rows->Add({{"groname", Text(group->name)},
+               {"grosysid", RoleOidOf(session, group->id)},
+               {"grolist", Datum(std::move(members))}});
+  }
+}
+
+void FillEnabledRoles(const SessionFacts& session, ViewRows* rows) {
+  const Rights rights(session.catalog());
+  for (const Role& role : ListedRoles(session)) {
+    const ObjectId id = role.id == kBuiltInOwner ? BuiltInOwner(session.catalog()) : role.id;
+    if (rights.HasRightsOf(id)) rows->Add({{"role_name", Text(role.name)}});
+  }
+}
+
+template <bool kOnlyAdministrable>
+void FillApplicableRoles(const SessionFacts& session, ViewRows* rows) {
+  const Rights rights(session.catalog());
+  for (const Role* member : session.catalog().roles()) {
+    for (const Role::Membership& membership : member->memberships) {
+      if (!rights.HasRightsOf(member->id) || (kOnlyAdministrable && !membership.admin)) continue;
+      rows->Add({{"grantee", Text(member->name)},
+                 {"role_name", Text(RoleNameOf(session, membership.role))},
+                 {"is_grantable", YesOrNo(membership.admin)}});
+    }
+  }
+}
+
 // clang-format off
 constexpr SystemView kRoleViews[] = {
     {1260, "pg_catalog", "pg_authid",
      "oid oid, rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, "
      "rolcreatedb bool, rolcanlogin bool, rolreplication bool, rolbypassrls bool, "
      "rolconnlimit int4, rolpassword text, rolvaliduntil timestamptz",
-     FillAuthId, kReadsRoles},
+     FillAuthId, kReadsRoles | kForSuperusers},
     {12001, "pg_catalog", "pg_roles",
      "rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, rolcreatedb bool, "
      "rolcanlogin bool, rolreplication bool, rolconnlimit int4, rolpassword text, "
@@ -118,10 +178,25 @@ constexpr SystemView kRoleViews[] = {
     {12200, "pg_catalog", "pg_shadow",
      "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
      "usebypassrls bool, passwd text, valuntil timestamptz, useconfig text[]",
-     FillUsers<true>, kSinceLevel2 | kReadsRoles},
+     FillUsers<true>, kSinceLevel2 | kReadsRoles | kForSuperusers},
     {2964, "pg_catalog", "pg_db_role_setting",
      "setdatabase oid, setrole oid, setconfig text[]",
      FillRoleSettings, kReadsRoles},
+    {1261, "pg_catalog", "pg_auth_members",
+     "roleid oid, member oid, grantor oid, admin_option bool",
+     FillMembers},
+    {12025, "pg_catalog", "pg_group",
+     "groname name, grosysid oid, grolist oid[]",
+     FillGroups, kReadsRoles},
+    {12400, "information_schema", "enabled_roles",
+     "role_name name",
+     FillEnabledRoles, kSinceLevel2 | kReadsRoles},
+    {12401, "information_schema", "applicable_roles",
+     "grantee name, role_name name, is_grantable text",
+     FillApplicableRoles<false>, kSinceLevel2},
+    {12402, "information_schema", "administrable_role_authorizations",
+     "grantee name, role_name name, is_grantable text",
+     FillApplicableRoles<true>, kSinceLevel2},
 };
 // clang-format on
 

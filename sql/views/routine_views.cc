@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
+#include "sql/expression/functions/function_rights.h"
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
@@ -115,8 +116,12 @@ void AddRoutineRow(const SessionFacts& session, const Routine& routine, ViewRows
 void FillProc(const SessionFacts& session, ViewRows* rows) {
   const Catalog& catalog = session.catalog();
   for (const Function* const function : LibraryOf(&catalog).numbered()) {
-    if (const Object* const schema = catalog.FindSchema(std::string(SchemaOf(catalog, *function))))
+    if (const Object* const schema =
+            catalog.FindSchema(std::string(SchemaOf(catalog, *function)))) {
       AddBuiltInFunction(*function, *schema, rows);
+      if (rows->Wants("proacl"))
+        rows->Amend({{"proacl", PrivilegesOf(session, SecurableOf(catalog, *function))}});
+    }
   }
   for (const Routine* const routine : catalog.routines()) AddRoutineRow(session, *routine, rows);
 }
@@ -151,13 +156,16 @@ void FillAggregates(const SessionFacts& session, ViewRows* rows) {
 void FillLanguages(const SessionFacts& session, ViewRows* rows) {
   const auto add = [&](int64_t oid, const char* name) {
     const bool trusted = oid != kInternalLanguageOid;
-    rows->Add({{"oid", Number(oid)},
-               {"lanname", Datum(name)},
-               {"lanowner", Number(kOwnerOid)},
-               {"lanispl", Datum(oid == kPlpgsqlLanguageOid)},
-               {"lanpltrusted", Datum(trusted)},
-               {"lanacl", PrivilegesOf(session, BuiltInSecurable(session.catalog(),
-                                                                 AclKind::kLanguage, name))}});
+    rows->Add(
+        {{"oid", Number(oid)},
+         {"lanname", Datum(name)},
+         {"lanowner", Number(kOwnerOid)},
+         {"lanacl",
+          PrivilegesOf(session, BuiltInSecurable(session.catalog(), AclKind::kLanguage, name))},
+         {"lanispl", Datum(oid == kPlpgsqlLanguageOid)},
+         {"lanpltrusted", Datum(trusted)},
+         {"lanacl",
+          PrivilegesOf(session, BuiltInSecurable(session.catalog(), AclKind::kLanguage, name))}});
   };
   add(kInternalLanguageOid, "internal");
   add(kSqlLanguageOid, "sql");

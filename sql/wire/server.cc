@@ -181,6 +181,10 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
     found = co_await runtime::Under(&welcoming_,
                                     runtime::WithDeadline(deadline, FindDatabase(&options)));
   }
+  if (admitted.ok() && found.ok()) {
+    found = co_await runtime::Under(&welcoming_,
+                                    runtime::WithDeadline(deadline, database_.Admit(&options)));
+  }
   // Only sessions count against the limit, so clients that never log in cannot use it up.
   if (admitted.ok()) admitted = CheckRoom(options);
   if (admitted.ok()) {

@@ -55,13 +55,17 @@ export function health() {
   const tone = leaderless > 0 || state.self.not_ready ? 'bad' : first ? 'warn' : 'good';
   const facts = [
     plural(rows('nodes').length, 'node'),
-    plural(shards.length, 'shard'),
-    bytes(sum(shards, (shard) => shard.bytes)),
-    `${count(sum(shards, (shard) => shard.requests))} requests/s`,
+    ...(state.self.sees_everything ? [
+      plural(shards.length, 'shard'),
+      bytes(sum(shards, (shard) => shard.bytes)),
+      `${count(sum(shards, (shard) => shard.requests))} requests/s`,
+    ] : ['shards and activity are shown to members of pg_monitor']),
   ];
+  const fine = state.self.sees_everything ? 'All shards are serving' : 'All nodes are up';
+  const open = state.self.enforces_rights ? [] : ['every role may do everything'];
   return [
-    h('h1', h(`span.dot.${tone}`), first ?? 'All shards are serving'),
-    h('p.muted', (more.length > 0 ? more : facts).join(' · '), ' ', warnings()),
+    h('h1', h(`span.dot.${tone}`), first ?? fine),
+    h('p.muted', [...(more.length > 0 ? more : facts), ...open].join(' · '), ' ', warnings()),
   ];
 }
 

@@ -257,7 +257,8 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(copy));
   CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
   // The planner checks the table before the client is asked for data.
-  CO_RETURN_IF_ERROR(PlanCopyFrom(copy, frame->visible_catalog()).status());
+  CO_ASSIGN_OR_RETURN(const PlannedStatement plan, PlanCopyFrom(copy, frame->visible_catalog()));
+  CO_RETURN_IF_ERROR(CheckRightsOf(plan, *frame));
   CO_ASSIGN_OR_RETURN(CopyTarget target, FindCopyTarget(copy, frame->catalog()));
   const bool has_triggers = !frame->catalog().FindTable(target.table)->triggers.empty();
   if (!frame->catalog().FindTable(target.table)->temporary()) {

@@ -9,6 +9,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/commands/interpreter/machine.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/compiler.h"
@@ -208,6 +209,9 @@ Task<absl::Status> Interpreter::RunDo(Frame* frame, ResultSink* sink) {
 
 Task<absl::Status> Interpreter::RunDoBlock(CompiledPtr block, Frame* frame, ResultSink*) {
   CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
+  CO_RETURN_IF_ERROR(Rights(frame->catalog())
+                         .Require(BuiltInSecurable(frame->catalog(), AclKind::kLanguage, "plpgsql"),
+                                  privilege::kUsage));
   Machine machine(block.get(), frame, session_.get(), {TypeId::kVoid});
   CO_RETURN_IF_ERROR(CheckDeclarations(*block, &machine.variables()));
   co_return (co_await Start(&machine, frame)).status();

@@ -21,6 +21,7 @@
 #include "sql/commands/routines/sql_routine.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/expression/routine_function.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/stored_defaults.h"
@@ -166,7 +167,9 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
                           .verifier = verifier});
   };
   // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
-  if (transaction->begun() && transaction->migration().catalog().has_changes()) {
+  // It would not find a REVOKE, so only superusers take this way.
+  if (transaction->begun() && transaction->migration().catalog().has_changes() &&
+      !session.login.limited && frame->user() == frame->login_user()) {
     const TransactionCatalog& known = transaction->migration().catalog();
     frame->UseCatalog(known.current());
     absl::StatusOr<SchemaStep> step = co_await define();
@@ -177,6 +180,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogWithRoles());
+    CO_RETURN_IF_ERROR(co_await UseRightsInForce(frame));
     Migration& migration = transaction->migration();
     CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());
     const Table* const busy = migration.FindBusyTable(step);
@@ -208,6 +212,10 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   migration.Apply(*step);
   frame->UseCatalog(migration.catalog().current());
   job_frame->UseCatalog(frame->stored_catalog());
+  // The table's owner has chosen the functions that its rows are given to.
+  if (frame->catalog().enforces_rights() && !step->edit.row_work.empty()) {
+    job_frame->ActAsOwnerOf(*frame->catalog().Find(step->edit.row_work.front().table));
+  }
   context.after = frame->visible_catalog();
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
@@ -230,8 +238,12 @@ Task<absl::StatusOr<uint64_t>> Populate(Frame* frame, const syntax::Statement* s
                           PresentTypes(planning.catalog(), insert.types),
                           planning.transaction()->isolation());
   };
+  Frame filling(frame, &insert, frame->transaction());
+  const Table& table =
+      *frame->catalog().FindTable(TableId(std::get<syntax::Insert>(statement->node).table.id));
+  if (table.view && frame->catalog().enforces_rights()) filling.ActAsOwnerOf(table);
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
-                      co_await QueryRun::Open(frame, &insert, std::move(options)));
+                      co_await QueryRun::Open(&filling, &insert, std::move(options)));
   // Without RETURNING, the first batch is the last.
   CO_RETURN_IF_ERROR((co_await run->Next()).status());
   co_return run->rows_changed();

@@ -11,6 +11,8 @@
 #include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
 #include "sql/rows/row_codec.h"
@@ -114,6 +116,13 @@ Task<absl::Status> TakeShownLock(TableLock lock, Frame* frame, SqlTransaction* t
   co_return taken;
 }
 
+// Any one of these allows the mode.
+PrivilegeSet PrivilegesToLock(TableLockMode mode) {
+  if (mode == TableLockMode::kAccessShare) return privilege::kSelect;
+  const PrivilegeSet changes = privilege::kUpdate | privilege::kDelete | privilege::kTruncate;
+  return mode == TableLockMode::kRowExclusive ? changes | privilege::kInsert : changes;
+}
+
 Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
   const auto& lock = frame->node<syntax::LockTable>();
   SqlTransaction* transaction = frame->transaction();
@@ -125,12 +134,18 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
                                           : frame->settings().effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(const auto catalog, co_await transaction->Catalog());
   frame->UseCatalog(catalog);
+  CO_RETURN_IF_ERROR(transaction == frame->transaction() ? co_await UseRightsInForce(frame)
+                                                         : CheckIdentity(*frame));
   for (const syntax::Name& name : lock.tables) {
     CO_ASSIGN_OR_RETURN(const Table* const table, ResolveTable(frame->catalog(), name, -1));
     if (table->sequence || table->is_type() || table->is_materialized_view()) {
       co_return SqlError(sqlstate::kWrongObjectType,
                          absl::StrCat("cannot lock relation \"", table->name, "\""));
     }
+    const Rights rights(frame->catalog());
+    if (name.size() > 1)
+      CO_RETURN_IF_ERROR(rights.RequireOnSchema(table->schema, privilege::kUsage));
+    CO_RETURN_IF_ERROR(rights.Require(*table, PrivilegesToLock(lock.mode)));
     if (!needs_locks) continue;
     const TableLock wanted{.table = table->id, .mode = lock.mode};
     const absl::Status taken = co_await TakeShownLock(wanted, frame, transaction);

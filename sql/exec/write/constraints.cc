@@ -34,13 +34,18 @@ RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* 
   }
 }
 
-absl::Status RowConstraints::Apply(Row* row) const {
+absl::Status RowConstraints::Generate(Row* row) const {
   if (row->size() < table_.columns.size())
     return InternalError("a row has fewer values than its table has columns");
   if (waits_) return absl::OkStatus();
   for (const ComputedColumn& generated : rules_.generated) {
     ASSIGN_OR_RETURN((*row)[generated.column], Evaluate(*generated.value, On(&context_, row)));
   }
+  return absl::OkStatus();
+}
+
+absl::Status RowConstraints::Apply(Row* row) const {
+  RETURN_IF_ERROR(Generate(row));
   return Guarded([&] { return Check(*row); });
 }
 

@@ -23,7 +23,9 @@ class RowConstraints {
   // Both arguments must outlive this object.
   RowConstraints(const TableRules* rules, const ExecutionContext* context);
 
-  // Computes the generated columns of a new row, then fails with 23502 (NOT NULL) or 23514 (CHECK).
+  // Computes the generated columns of a new row.
+  absl::Status Generate(Row* row) const;
+  // Does that, and then fails with 23502 (NOT NULL) or 23514 (CHECK).
   absl::Status Apply(Row* row) const;
   // The part of Apply() that tests the bound of a partition.
   absl::Status CheckBound(const Row& row) const;

@@ -42,6 +42,7 @@ class InsertCursor final : public Cursor {
         changer_(plan->rules, plan->conflict ? &plan->conflict->columns : nullptr, context),
         streams_(plan->row_by_row || ReadsNoTable(*plan->input)),
         read_(context->memory) {
+    changer_.Obey(&plan->policies);
     if (plan->conflict) on_conflict_.emplace(plan, &changer_, context);
     if (changer_.waits(Trigger::kInsert) || plan->row_by_row) alternates_ = input_->Alternate();
   }

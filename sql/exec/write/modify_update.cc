@@ -86,7 +86,9 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
   UpdateCursor(const UpdatePlan* plan, ExecutionContext* context)
       : ChangeCursor(plan, Trigger::kUpdate, &plan->columns, context),
         old_rows_(context->memory),
-        new_rows_(context->memory) {}
+        new_rows_(context->memory) {
+    changer_.Obey(&plan->policies);
+  }
 
  private:
   using Pass = RowChanger::Pass;

@@ -217,6 +217,7 @@ absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
 Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing, Row refused) {
   Row both = *existing;
   std::move(refused.begin(), refused.end(), std::back_inserter(both));
+  if (changer_.has_policies()) CO_RETURN_IF_ERROR(co_await changer_.CheckConflicting(existing));
   for (const auto& [view, condition] : conflict_.views) {
     Evaluator shown(*condition, On(&context_, &both), Evaluator::Use::kFilter);
     if (!shown.Run()) co_await shown.Finish();

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/partition_changer.h"
+#include "sql/expression/evaluator.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -68,16 +69,40 @@ Task<absl::StatusOr<bool>> RowChanger::FireBefore(const Row* before, Row* after)
 Task<absl::StatusOr<bool>> RowChanger::Prepare(const Row* before, Row* after) {
   CO_ASSIGN_OR_RETURN(const bool kept, co_await FireBefore(before, after));
   if (!kept || after == nullptr) co_return kept;
-  if (partitions_ || constraints_.waits()) co_return co_await Check(before, after);
+  if (partitions_ || constraints_.waits() || has_policies())
+    co_return co_await Check(before, after);
   CO_RETURN_IF_ERROR(constraints_.Apply(after));
   co_return true;
 }
 
 Task<absl::StatusOr<bool>> RowChanger::Check(const Row* before, Row* after) {
+  if (has_policies()) {
+    // The triggers of a partition may still change the row.
+    if (partitions_) {
+      CO_ASSIGN_OR_RETURN(const bool kept, co_await partitions_->Route(before, after));
+      if (!kept) co_return false;
+    } else {
+      CO_RETURN_IF_ERROR(constraints_.Generate(after));
+    }
+    CO_RETURN_IF_ERROR(co_await CheckPolicies(
+        before != nullptr ? &policies_->updated : &policies_->inserted, after));
+    if (partitions_) co_return true;
+  }
   if (partitions_) co_return co_await partitions_->Route(before, after);
   CO_RETURN_IF_ERROR(constraints_.Apply(after));
   if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(after));
   co_return true;
+}
+
+Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* checks,
+                                             const Row* row) {
+  for (const PolicyCheck& check : *checks) {
+    Evaluator condition(*check.condition, On(&context_, row), Evaluator::Use::kFilter);
+    if (!condition.Run()) co_await condition.Finish();
+    CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
+    if (!holds) co_return SqlError(sqlstate::kInsufficientPrivilege, check.violation);
+  }
+  co_return absl::OkStatus();
 }
 
 absl::Status RowChanger::SkipWritten(Batch* rows) const {

@@ -38,6 +38,16 @@ class RowChanger {
 
   const TableRules& rules() const { return rules_; }
   PartitionChanger* partitions() const { return partitions_.get(); }  // May be null.
+  // Makes Prepare() apply the checks of row level security, which must outlive this object.
+  void Obey(const PolicyChecks* policies) {
+    if (!policies->inserted.empty() || !policies->updated.empty()) policies_ = policies;
+  }
+  bool has_policies() const { return policies_ != nullptr; }
+  // Fails with 42501 unless the policies let ON CONFLICT DO UPDATE change this row.
+  runtime::Task<absl::Status> CheckConflicting(const Row* row) {
+    return CheckPolicies(&policies_->conflicting, row);
+  }
+
   // Null if the table has none. The caller fires the statement triggers.
   TableTriggers* triggers() const { return triggers_.get(); }
   TableWriter& writer() { return writer_; }
@@ -53,7 +63,7 @@ class RowChanger {
   runtime::Task<absl::StatusOr<bool>> Prepare(const Row* before, Row* after);
   // Unless this holds, PrepareAtOnce() does the same without a coroutine.
   bool waits(Trigger::Event event) const {
-    return constraints_.waits() || rules_.partition_checks_wait || Precede(event);
+    return constraints_.waits() || rules_.partition_checks_wait || Precede(event) || has_policies();
   }
   absl::Status PrepareAtOnce(Row* after) const;
   // The two parts of Prepare().
@@ -73,6 +83,7 @@ class RowChanger {
   txn::Key KeyOf(const Row& row) const;
   bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
   runtime::Task<absl::Status> CaptureAndRoute(std::vector<Change> changes, Pass pass);
+  runtime::Task<absl::Status> CheckPolicies(const std::vector<PolicyCheck>* checks, const Row* row);
   runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
 
   const TableRules& rules_;
@@ -81,6 +92,7 @@ class RowChanger {
   const std::unique_ptr<PartitionChanger> partitions_;
   const RowConstraints constraints_;
   TableWriter writer_;
+  const PolicyChecks* policies_ = nullptr;
 };
 
 }  // namespace sql

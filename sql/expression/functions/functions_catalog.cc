@@ -10,6 +10,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/privileges.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -91,11 +92,6 @@ absl::StatusOr<int64_t> RoleOfAclItem(const Evaluation& in, absl::string_view qu
 
 // Implements aclexplode(): a row for each privilege of items such as "ada=r*w/ben".
 absl::StatusOr<Array> ExplodeAcl(const Function& self, const Evaluation& in, const Array& acl) {
-  constexpr std::pair<char, const char*> kPrivileges[] = {
-      {'a', "INSERT"},   {'r', "SELECT"},      {'w', "UPDATE"},    {'d', "DELETE"},
-      {'D', "TRUNCATE"}, {'x', "REFERENCES"},  {'t', "TRIGGER"},   {'X', "EXECUTE"},
-      {'U', "USAGE"},    {'C', "CREATE"},      {'T', "TEMPORARY"}, {'c', "CONNECT"},
-      {'s', "SET"},      {'A', "ALTER SYSTEM"}};
   Array rows;
   for (const Datum& element : acl.elements) {
     const std::string item = element.is_null() ? "" : element.text();
@@ -109,12 +105,12 @@ absl::StatusOr<Array> ExplodeAcl(const Function& self, const Evaluation& in, con
     }
     ASSIGN_OR_RETURN(const int64_t grantee, RoleOfAclItem(in, item.substr(0, equals)));
     ASSIGN_OR_RETURN(const int64_t grantor, RoleOfAclItem(in, item.substr(slash + 1)));
-    for (const auto& [letter, privilege] : kPrivileges) {
+    for (const auto& [bit, letter, word] : NamesOfPrivileges(UINT16_MAX)) {
       const size_t at = item.find(letter, equals);
       if (at > slash) continue;
-      rows.elements.emplace_back(
-          Record{self.result,
-                 {Datum(grantor), Datum(grantee), Datum(privilege), Datum(item[at + 1] == '*')}});
+      rows.elements.emplace_back(Record{
+          self.result,
+          {Datum(grantor), Datum(grantee), Datum(std::string(word)), Datum(item[at + 1] == '*')}});
     }
   }
   return rows;

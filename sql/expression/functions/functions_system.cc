@@ -15,6 +15,7 @@
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/syntax/keywords.h"
@@ -32,6 +33,7 @@ std::string Version(const Evaluation& in) {
 }
 
 std::string User(const Evaluation& in) { return in.session->user(); }
+std::string UserOfSession(const Evaluation& in) { return SessionUser(*in.session); }
 std::string Database(const Evaluation& in) { return in.session->database(); }
 int64_t ProcessId(const Evaluation& in) { return in.session->process_id(); }
 std::string ClientEncoding() { return "UTF8"; }
@@ -71,11 +73,10 @@ absl::StatusOr<std::optional<std::string>> Setting(const Evaluation& in, const s
 absl::StatusOr<std::string> SetConfig(const Evaluation& in, const Datum& name, const Datum& value,
                                       const Datum& local) {
   if (name.is_null()) return SqlError("22004", "SET requires parameter name");
-  const SessionFacts::SettingWriter* const write = in.session->setting_writer();
-  if (write == nullptr) return NotSupported("set_config() outside of a client's session");
   const std::string setting = absl::AsciiStrToLower(name.text());
-  RETURN_IF_ERROR((*write)(setting, value.is_null() ? std::nullopt : std::optional(value.text()),
-                           !local.is_null() && local.boolean()));
+  RETURN_IF_ERROR(
+      in.session->SetConfig(setting, value.is_null() ? std::nullopt : std::optional(value.text()),
+                            !local.is_null() && local.boolean()));
   return in.session->Setting(setting).value_or("");
 }
 
@@ -162,7 +163,7 @@ bool No() { return false; }
 constexpr FunctionEntry kSystemFunctions[] = {
     {"version() text", Wrap<Version>, kStable},
     {"current_user() name", Wrap<User>, kStable},
-    {"session_user() name", Wrap<User>, kStable},
+    {"session_user() name", Wrap<UserOfSession>, kStable},
     {"current_database() name", Wrap<Database>, kStable},
     {"current_schema() name", Wrap<CurrentSchema>, kStable},
     {"current_schemas(bool) name[]", Wrap<CurrentSchemas>, kStable},

@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/collation.h"
@@ -80,7 +81,10 @@ absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session) {
   RETURN_IF_ERROR(CheckQualifiedName(name, session));
   const std::string schema = SchemaPart(name);
-  if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, session.catalog()));
+  if (!schema.empty()) {
+    RETURN_IF_ERROR(RequireSchema(schema, session.catalog()));
+    RETURN_IF_ERROR(Rights(session.catalog()).RequireOnSchema(schema, privilege::kUsage));
+  }
   if (const Table* const table = session.catalog().FindTable(schema, name.back())) {
     return CatalogObject{.table = table};
   }
@@ -118,8 +122,13 @@ absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session
   return NoSuchObject(sqlstate::kInvalidDatabase, "database", name);
 }
 
+std::string SessionUser(const SessionFacts& session) {
+  return session.Setting("session_authorization").value_or(session.user());
+}
+
 absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
-  if (name == session.user() || session.catalog().FindRole(name) != nullptr) {
+  if (name == session.user() || name == SessionUser(session) ||
+      session.catalog().FindRole(name) != nullptr) {
     return absl::OkStatus();
   }
   return NoSuchObject(sqlstate::kUndefinedObject, "role", name);
@@ -127,6 +136,9 @@ absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
 
 absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog) {
   const std::string schema = SchemaPart(name.name);
+  if (catalog != nullptr && !schema.empty() && schema != "pg_catalog") {
+    RETURN_IF_ERROR(Rights(*catalog).RequireOnSchema(schema, privilege::kUsage));
+  }
   const bool may_be_built_in = schema.empty() || schema == "pg_catalog";
   const auto find = [&](absl::string_view wanted) -> std::optional<Type> {
     if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};

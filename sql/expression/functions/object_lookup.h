@@ -22,7 +22,7 @@ absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& se
 // Finds a table or an index. Fails with 42P01, or with 3F000 for an unknown schema.
 absl::StatusOr<CatalogObject> RequireRelation(const syntax::Name& name,
                                               const SessionFacts& session);
-// Fails with 3F000 if the schema does not exist.
+// Fails with 3F000 if the schema does not exist. It does not check USAGE.
 absl::Status RequireSchema(absl::string_view name, const Catalog& catalog);
 // The same for the built-in schemas only.
 absl::Status RequireSchema(absl::string_view name);
@@ -30,6 +30,8 @@ absl::Status RequireSchema(absl::string_view name);
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session);
 // Fails with 42704 if the role does not exist.
 absl::Status RequireRole(const std::string& name, const SessionFacts& session);
+// The user that SET SESSION AUTHORIZATION changes, and SET ROLE does not.
+std::string SessionUser(const SessionFacts& session);
 
 // Finds a dictionary or a configuration of text search. Fails with 42704, or with 3F000.
 absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const syntax::Name& name,

@@ -326,6 +326,12 @@ absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> 
                    .position = position});
 }
 
+void Resolver::AddCalled(const Function* function) {
+  if (function->is_operator || function->is_cast || std::ranges::count(called_, function) > 0)
+    return;
+  called_.push_back(function);
+}
+
 ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
   const auto* const parameter = As<ParameterRef>(expression);
   if (parameter == nullptr || !IsUnknown(expression->type)) return expression;
@@ -449,6 +455,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   }
   ASSIGN_OR_RETURN(function, ApplyCollation(function, &arguments, &result));
   traits_ |= function->traits;
+  AddCalled(function);
   if (function->Has(kSinceLevel2)) newer_function_ = function;
   ExpressionPtr call = MakeExpression(function->returns_set ? ArrayTypeOf(result) : result,
                                       Call{function, std::move(arguments)});
@@ -572,6 +579,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
     }
   }
   traits_ |= aggregate->traits;
+  AddCalled(aggregate);
   if (aggregate->Has(kSinceLevel2)) newer_function_ = aggregate;
   AggregateCall call{.arguments = std::move(arguments),
                      .result = Instantiated(aggregate->result, generic)};

@@ -153,10 +153,9 @@ absl::StatusOr<Array> ShowTrigrams(const std::string& text) {
 double ShowLimit(const Evaluation& in) { return static_cast<float>(ThresholdOf(kWholeText, in)); }
 
 absl::StatusOr<double> SetLimit(const Evaluation& in, const Datum& limit) {
-  const SessionFacts::SettingWriter* const write = in.session->setting_writer();
-  if (write == nullptr) return NotSupported("set_limit() outside of a session");
-  RETURN_IF_ERROR((*write)(kThresholdSettings[kWholeText], ToText({TypeId::kReal}, limit, {}),
-                           /*local=*/false));
+  RETURN_IF_ERROR(in.session->SetConfig(kThresholdSettings[kWholeText],
+                                        ToText({TypeId::kReal}, limit, {}),
+                                        /*local=*/false));
   return limit.real();
 }
 

@@ -50,6 +50,9 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
     effects.time_zone = *std::move(zone);
   }
   effects.application_name = Known(values, "application_name");
+  effects.session_user = Known(values, "session_authorization");
+  effects.user = Known(values, "role") == "none" ? effects.session_user : Known(values, "role");
+  effects.row_security = Known(values, "row_security") == "on";
   effects.search_path =
       ParseSearchPath(Known(values, "search_path")).value_or(std::vector<std::string>());
   const std::string& level = Known(values, "client_min_messages");
@@ -117,14 +120,7 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     } else {
       values->known[*index] = reset.known[*index];
     }
-    if (setting.name == "session_authorization" && values->known[*index] != reset.known[*index]) {
-      return NotSupported("SET SESSION AUTHORIZATION to another role");
-    }
-    if (const std::string& role = values->known[*index];
-        setting.name == "role" && role != "none" &&
-        role != Known(reset.known, "session_authorization")) {
-      return NotSupported("SET ROLE to another role");
-    }
+    if (setting.name == "session_authorization") values->known[*FindSetting("role")] = "none";
     if (setting.name == "default_transaction_deferrable") {
       values->known[*FindSetting("transaction_deferrable")] = values->known[*index];
     }
@@ -187,13 +183,33 @@ SettingSource Settings::SourceOf(const Values& values, absl::string_view name) {
   return found == values.sources.end() ? SettingSource::kDefault : found->second;
 }
 
-void Settings::ResetAll() { current_ = session_ = founding_; }
+void Settings::ResetAll() {
+  for (ValuesPtr* values : {&current_, &session_}) {
+    auto reset = std::make_shared<Values>(*founding_);
+    for (const char* const name : {"session_authorization", "role", "is_superuser"}) {
+      reset->known[*FindSetting(name)] = Known((*values)->known, name);
+    }
+    reset->effects.session_user = (*values)->effects.session_user;
+    reset->effects.user = (*values)->effects.user;
+    *values = std::move(reset);
+  }
+}
+
+void Settings::ShowSuperuser(bool superuser, bool local) {
+  for (ValuesPtr* values : {&current_, &session_}) {
+    auto changed = std::make_shared<Values>(**values);
+    changed->known[*FindSetting("is_superuser")] = superuser ? "on" : "off";
+    *values = std::move(changed);
+    if (local) return;
+  }
+}
 
 void Settings::Fix(absl::string_view name, const std::string& value) {
   const std::optional<size_t> index = FindSetting(name);
   CHECK(index.has_value()) << std::string(name);
   auto changed = std::make_shared<Values>(*founding_);
   changed->known[*index] = value;
+  changed->effects = EffectsOf(changed->known);
   founding_ = session_ = current_ = std::move(changed);
 }
 

@@ -27,6 +27,9 @@ namespace sql {
 struct SettingEffects {
   TimeZone time_zone = {};
   std::string application_name = {};
+  std::string session_user = {};
+  std::string user = {};  // The current user: the setting role, or else the session user.
+  bool row_security = true;
   std::vector<std::string> search_path = {};
   bool send_notices = true;  // Derived from the setting client_min_messages.
   bool send_warnings = true;
@@ -82,7 +85,10 @@ class Settings {
   // If `values` is nullopt, restores the value from the start of the session.
   absl::Status Set(absl::string_view name, const std::optional<std::vector<std::string>>& values,
                    bool local);
+  // Leaves the session user and the current user as they are.
   void ResetAll();
+  // Sets is_superuser, which follows the current user.
+  void ShowSuperuser(bool superuser, bool local);
   // Sets a value that the session starts with, and that RESET restores. A value from a source of
   // higher precedence stays. No transaction may be open.
   absl::Status SetInitial(absl::string_view name, const std::string& value, SettingSource source);

@@ -4,9 +4,11 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/frame/settings/setting_table.h"
 
@@ -51,6 +53,18 @@ std::map<std::string, StoredSetting> DefaultsInForce(const Catalog& catalog, Tab
 
 }  // namespace
 
+absl::Status RequireRightToSet(const Catalog& catalog, const std::string& name) {
+  // It turns off foreign keys and triggers.
+  constexpr char kGuarded[] = "session_replication_role";
+  if (!absl::EqualsIgnoreCase(name, kGuarded) ||
+      Rights(catalog).On(BuiltInSecurable(catalog, AclKind::kParameter, kGuarded)) &
+          privilege::kSet) {
+    return absl::OkStatus();
+  }
+  return SqlError(sqlstate::kInsufficientPrivilege,
+                  absl::StrCat("permission denied to set parameter \"", kGuarded, "\""));
+}
+
 absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
                                                  const syntax::AlterDefaults& written) {
   StoredSetting stored{.role = "", .name = written.setting};
@@ -64,6 +78,7 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
     if (!current) return UnknownSetting(stored.name);
     stored.value = *std::move(current);
   }
+  RETURN_IF_ERROR(RequireRightToSet(session->catalog(), stored.name));
   Settings trial;
   trial.Fix("session_authorization", session->user());
   RETURN_IF_ERROR(written.resets() ? trial.Set(stored.name, std::nullopt, /*local=*/true)
@@ -83,7 +98,7 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
   std::vector<ErrorReport> warnings;
   for (const auto& [name, setting] : defaults) {
     // As in PostgreSQL, the modes of the current transaction do not outlast the login.
-    if (name.starts_with("transaction_")) continue;
+    if (name.starts_with("transaction_") || name == "session_authorization") continue;
     const absl::Status set = settings->SetInitial(name, setting.value, SourceOfDefault(setting));
     if (set.ok()) continue;
     warnings.push_back(ReportOf(set));

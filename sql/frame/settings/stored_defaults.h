@@ -15,6 +15,9 @@
 
 namespace sql {
 
+// Fails with 42501 if the user of the catalog's scope may not change the setting.
+absl::Status RequireRightToSet(const Catalog& catalog, const std::string& name);
+
 // Returns the name and the value to store, or the error that SET would give.
 absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
                                                  const syntax::AlterDefaults& written);

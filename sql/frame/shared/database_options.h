@@ -56,6 +56,8 @@ struct DatabaseOptions {
   Database* primary = nullptr;
   // For the simulator, where computing takes no time: how long the next batch of rows takes.
   std::function<runtime::Duration()> compute_time = nullptr;
+  // The first login at level 2 makes the cluster enforce rights, unless it does already.
+  bool enforce_rights = false;
 };
 
 }  // namespace sql

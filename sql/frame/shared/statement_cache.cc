@@ -60,7 +60,8 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   for (auto made = plans_.begin(); made != plans_.end(); ++made) {
     const PlannedStatement& plan = *made->plan;
     if (made->parameters != parameters || (plan.writes && plan.isolation != isolation) ||
-        !ReadNamesAlike(*plan.catalog, *catalog)) {
+        !ReadNamesAlike(*plan.catalog, *catalog) ||
+        (plan.for_one_user && plan.catalog->scope().user != catalog->scope().user)) {
       continue;
     }
     if (made->checked_version == catalog->version() ||

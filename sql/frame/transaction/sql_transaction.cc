@@ -132,6 +132,7 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::BeginQ
   queried_ = true;
   query_only_reads_ = false;
   if (!takes_snapshots()) co_return co_await Catalog();
+  new_snapshot_ = !block_snapshot_.has_value() && !repeat_at_.has_value();
   if (!block_snapshot_.has_value()) {
     if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
     const std::optional<Timestamp> repeated = std::exchange(repeat_at_, std::nullopt);
@@ -190,6 +191,7 @@ std::optional<Timestamp> SqlTransaction::statement_snapshot() const {
 // --- The schema ---
 
 Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalog() {
+  new_snapshot_ = !block_snapshot_.has_value();
   if (block_snapshot_.has_value()) co_return catalog_.current();
   if (!is_snapshot()) {
     if (!begun() && migration_ == nullptr) catalog_.ForgetUses();

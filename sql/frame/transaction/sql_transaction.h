@@ -123,6 +123,14 @@ class SqlTransaction final : public RowAccess {
   // Returns the last result of Catalog() or BeginQuery(), with the roles and comments if it lacks
   // them. A read of the past gets those of the present, so that it shows no former password.
   runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> CatalogWithRoles();
+  // Whether that catalog may lack changes that had committed when the statement began.
+  bool has_old_catalog() const {
+    return is_snapshot() ? past_.has_value() || begun() : takes_snapshots() && !new_snapshot_;
+  }
+  // Returns that catalog without the transaction's own changes.
+  const sql::Catalog& committed_catalog() const {
+    return is_snapshot() ? *lease_.catalog : *catalog_.committed();
+  }
   // Declares that a statement relies on this definition. Reading or writing a table implies that.
   void Use(TableId object);
   // Requires a read-write transaction, and an earlier call of Catalog().
@@ -266,6 +274,7 @@ class SqlTransaction final : public RowAccess {
 
   // The state of a transaction that takes snapshots.
   bool queried_ = false;
+  bool new_snapshot_ = true;  // The last query has taken its snapshot itself.
   bool query_only_reads_ = false;
   runtime::Timestamp query_snapshot_ = runtime::Timestamp::Min();
   runtime::Timestamp read_at_ = runtime::Timestamp::Min();

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/routine_aggregate.h"
 #include "sql/plan/bind/routine_binder.h"
@@ -171,6 +172,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
 // candidates differ in kind, the arguments are first bound only to learn their types.
 absl::StatusOr<Overloads> ExpressionBinder::FindOverloads(const syntax::FunctionCall& node,
                                                           int position) {
+  RETURN_IF_ERROR(UseSchemaOf(&binding_, node.name, position));
   ASSIGN_OR_RETURN(Overloads overloads, FindCalled(&binding_, node, position));
   if (!overloads.are_mixed()) return overloads;
   Found unused;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -101,6 +102,9 @@ absl::StatusOr<std::string> WhyNotUpdatable(Binding* binding, const syntax::Sele
     return absl::StrCat("Views ", which, " ", what, " are not automatically updatable.");
   };
   if (const char* const clause = ClauseAgainstWrites(select)) return views("containing", clause);
+  // This query does not run.
+  std::vector<Need>& needs = binding->access().needs;
+  const absl::Cleanup forget = [&needs, size = needs.size()] { needs.resize(size); };
   ASSIGN_OR_RETURN(const From from, BindFrom(binding, select.from, nullptr, nullptr));
   Found found;
   const Clause any{.name = "SELECT", .aggregates = true, .windows = true, .row_functions = true};
@@ -123,6 +127,7 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
                     absl::StrCat("relation \"", name.name[0],
                                  "\" cannot be the target of a modifying statement"));
   }
+  if (name.id == 0) RETURN_IF_ERROR(UseSchemaOf(binding, name.name, position));
   ASSIGN_OR_RETURN(const Table* const named, FindTable(*binding, name, position));
   if (named->kind == Table::Kind::kSystemView) {
     return SqlError(sqlstate::kInsufficientPrivilege,
@@ -136,7 +141,14 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
   ASSIGN_OR_RETURN(const Table* const table, target.ResolveViews());
   ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
   for (const ExpressionPtr& check : target.rules_->checks)
-    binding->resolver().AddTraits(TraitsOf(*check));
+    RETURN_IF_ERROR(binding->Use(check).status());
+  for (size_t level = 0; level <= target.views_.size(); ++level) {
+    const WithinView within(
+        binding, level < target.views_.size() ? target.views_[level].definition : nullptr);
+    target.reads_.push_back(NeedOn(
+        binding, level == 0 ? *table : *target.views_[level - 1].definition, privilege::kSelect));
+    if (level == 0) target.has_policies_ = HasPoliciesInForce(binding, *table);
+  }
   AddTraitsOfTriggers(*target.rules_, binding);
   if (table != named) RETURN_IF_ERROR(target.MapColumns());
   RETURN_IF_ERROR(AddRelatedTables(*table, binding));
@@ -149,6 +161,7 @@ absl::StatusOr<const Table*> ChangeTarget::ResolveViews() {
   for (bool cascaded = false;
        relation->kind == Table::Kind::kView && !relation->HasInsteadTrigger(event_);) {
     ASSIGN_OR_RETURN(const syntax::Select* const query, binding_->OpenView(*relation));
+    const WithinView within(binding_, relation);
     ASSIGN_OR_RETURN(const std::string why_not, WhyNotUpdatable(binding_, *query));
     if (!why_not.empty()) {
       return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
@@ -220,6 +233,8 @@ absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
     Scope& inside = scopes.emplace_back();
     RETURN_IF_ERROR(AddTableTo(&inside, SourceOf(*view.query), *relation, first, -1));
     inside.SetRange(view.query->from[0]->range);
+    inside.TrackReads(*relation, reads_[scopes.size() - 1].columns.data());
+    const WithinView within(binding_, view.definition);
     ASSIGN_OR_RETURN(std::vector<Query::Column> columns,
                      BindItems(binding_, inside, view.query->items, {.name = "SELECT"}, found));
     RETURN_IF_ERROR(ResolveUnknown(binding_, &columns));
@@ -232,6 +247,7 @@ absl::StatusOr<ChangeTarget::ViewScopes> ChangeTarget::AddTo(Scope* scope,
   }
   RETURN_IF_ERROR(AddTableTo(scope, name, *relation, first, -1));
   if (name.range != 0) scope->SetRange(name.range);
+  scope->TrackReads(*relation, reads_.back().columns.data());
   return scopes;
 }
 
@@ -240,7 +256,9 @@ absl::StatusOr<logical::RelationPtr> ChangeTarget::Restrict(const ViewScopes& sc
   for (size_t i = 0; i < views_.size(); ++i) {
     const syntax::ExpressionPtr& where = views_[i].query->where;
     if (where == nullptr) continue;
+    const WithinView within(binding_, views_[i].definition);
     ASSIGN_OR_RETURN(rows, BindWhere(binding_, scopes[i], *where, kWhere, std::move(rows)));
+    if (views_[i].definition->view->security_barrier == true) rows = Barrier(std::move(rows));
   }
   return rows;
 }
@@ -250,6 +268,7 @@ absl::StatusOr<std::vector<ViewCondition>> ChangeTarget::BindConditions(const Vi
   std::vector<ViewCondition> conditions;
   for (size_t i = 0; i < views_.size(); ++i) {
     if (views_[i].query->where == nullptr) continue;
+    const WithinView within(binding_, views_[i].definition);
     ExpressionBinder binder(binding_, &scopes[i], kWhere, found);
     ASSIGN_OR_RETURN(ExpressionPtr shown, binder.BindCondition(*views_[i].query->where));
     conditions.push_back({views_[i].definition, std::move(shown)});
@@ -269,6 +288,7 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
   for (size_t i = 0; i < views_.size(); ++i) {
     const View& view = views_[i];
     if (!view.checked || view.query->where == nullptr) continue;
+    const WithinView within(binding_, views_[i].definition);
     ExpressionBinder binder(binding_, &scopes[i], kWhere, found);
     ASSIGN_OR_RETURN(const ExpressionPtr visible, binder.BindCondition(*view.query->where));
     std::vector<ExpressionPtr> row;
@@ -282,6 +302,33 @@ absl::StatusOr<std::vector<ExpressionPtr>> ChangeTarget::BindCheckOptions(const 
         MakeExpression(kBooleanType, OrExpression{{visible, MakeExpression(kBooleanType, fail)}}));
   }
   return checks;
+}
+
+bool ChangeTarget::is_read() const { return std::ranges::count(reads_.back().columns, 1) > 0; }
+
+void ChangeTarget::NoteRead(size_t column) const {
+  std::vector<uint8_t>& read = reads_.back().columns;
+  for (size_t i = 0; i < read.size(); ++i) {
+    if (views_.empty() ? i == column : views_.back().columns[i] == column) read[i] = 1;
+  }
+}
+
+void ChangeTarget::NeedToWrite(PrivilegeSet privilege, const std::vector<size_t>& columns) const {
+  for (size_t level = reads_.size(); level-- > 0;) {
+    Need need = reads_[level];
+    need.privilege = privilege;
+    need.filtered = level == 0 && has_policies_;
+    for (size_t i = 0; i < need.columns.size(); ++i) {
+      const std::optional<size_t> stored = level == 0 ? i : views_[level - 1].columns[i];
+      need.columns[i] = stored && std::ranges::count(columns, *stored) > 0 ? 1 : 0;
+    }
+    binding_->access().needs.push_back(std::move(need));
+  }
+}
+
+void ChangeTarget::NeedToRead() const {
+  std::vector<Need>& needs = binding_->access().needs;
+  if (is_read()) needs.insert(needs.end(), reads_.rbegin(), reads_.rend());
 }
 
 }  // namespace sql

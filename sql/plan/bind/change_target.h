@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/table_rules.h"
 
@@ -54,6 +55,20 @@ class ChangeTarget {
   absl::StatusOr<std::vector<ExpressionPtr>> BindCheckOptions(const ViewScopes& scopes,
                                                               Attribute first, Found* found) const;
 
+  // --- Rights. Call these after all clauses of the statement are bound. ---
+
+  // Whether the statement reads a column of named().
+  bool is_read() const;
+  void NoteRead(size_t column) const;  // It is a position in table().
+  // Records the need for a privilege on these columns of table(), at each level of views.
+  void NeedToWrite(PrivilegeSet privilege, const std::vector<size_t>& columns) const;
+  // Records the need for SELECT on the columns that the statement reads.
+  void NeedToRead() const;
+  // The view with whose rights table() is used, or null.
+  const Table* innermost_view() const { return views_.empty() ? nullptr : views_[0].definition; }
+  // Whether the policies of table() apply. This one may be called at any time.
+  bool has_policies() const { return has_policies_; }
+
  private:
   struct View {
     const Table* definition = nullptr;
@@ -73,6 +88,9 @@ class ChangeTarget {
   Trigger::Event event_;
   const TableRules* rules_ = nullptr;
   std::vector<View> views_;  // Innermost first.
+  bool has_policies_ = false;
+  // The reads of table() and of each view, which the scopes of AddTo() mark.
+  mutable std::vector<Need> reads_;
 };
 
 }  // namespace sql

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/function_table.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/resolution.h"
@@ -58,7 +59,8 @@ Scope::TableEntry RangeOf(const syntax::TableName& name, const Table& table) {
 
 class FromBinder {
  public:
-  FromBinder(Binding* binding, const CommonTables* with) : binding_(*binding), with_(with) {}
+  FromBinder(Binding* binding, const CommonTables* with, const std::vector<std::string>* locked)
+      : binding_(*binding), with_(with), locked_(locked) {}
 
   // `outer` is the enclosing query's scope. `beside` adds the preceding FROM items, for LATERAL.
   absl::StatusOr<From> Bind(const syntax::FromItem& item, const Scope* outer, const Scope* beside);
@@ -73,6 +75,10 @@ class FromBinder {
   absl::StatusOr<From> BindNode(const syntax::Join& node, int position, const Scope* outer,
                                 const Scope* beside);
 
+  absl::StatusOr<From> BindRelation(const syntax::TableName& node, int position);
+  bool IsLocked(std::string_view name) const {
+    return locked_ != nullptr && (locked_->empty() || std::ranges::count(*locked_, name) > 0);
+  }
   absl::StatusOr<From> BindWorkingTable(WorkingTable* working, const syntax::TableName& node,
                                         int position);
   absl::StatusOr<From> BindTransitionTable(const syntax::TableName& node, int position);
@@ -91,6 +97,7 @@ class FromBinder {
 
   Binding& binding_;
   const CommonTables* const with_;
+  const std::vector<std::string>* const locked_;
 };
 
 absl::StatusOr<From> FromBinder::Bind(const syntax::FromItem& item, const Scope* outer,
@@ -130,16 +137,39 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
     }
     if (NamesTransitionTable(binding_.catalog(), node)) return BindTransitionTable(node, position);
   }
+  return BindRelation(node, position);
+}
+
+absl::StatusOr<From> FromBinder::BindRelation(const syntax::TableName& node, int position) {
+  if (node.id == 0) RETURN_IF_ERROR(UseSchemaOf(&binding_, node.name, position));
   ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node, position));
-  if (table->kind == Table::Kind::kView) {
-    ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, *table, position));
-    return NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases, {}, position);
-  }
-  const Attribute first = binding_.AddTable(*table);
+  const bool locked = IsLocked(RangeOf(node, *table).name);
+  const bool filtered = HasPoliciesInForce(&binding_, *table);
+  std::vector<Need>& needs = binding_.access().needs;
+  if (locked) needs.push_back(NeedOn(&binding_, *table, privilege::kUpdate));
+  needs.push_back(NeedOn(&binding_, *table, privilege::kSelect));
+  needs.back().filtered = filtered;
+  uint8_t* const read = needs.back().columns.data();  // It stays in place when `needs` grows.
   From from;
-  RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
-  from.relation =
-      logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first, node.only)});
+  if (table->kind == Table::Kind::kView) {
+    binding_.access().locks_next_query = locked;
+    ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, *table, position));
+    binding_.access().locks_next_query = false;
+    ASSIGN_OR_RETURN(from, NameQuery(std::move(query), RangeOf(node, *table), node.column_aliases,
+                                     {}, position));
+  } else {
+    const Attribute first = binding_.AddTable(*table);
+    RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
+    from.relation =
+        logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first, node.only)});
+    if (filtered) {
+      const PrivilegeSet commands = privilege::kSelect | (locked ? privilege::kUpdate : 0);
+      ASSIGN_OR_RETURN(from.relation, KeepVisibleRows(&binding_, *table, first, commands,
+                                                      std::move(from.relation)));
+      from.relation = Barrier(std::move(from.relation));
+    }
+  }
+  from.scope.TrackReads(*table, read);
   return from;
 }
 
@@ -191,8 +221,10 @@ absl::StatusOr<From> FromBinder::BindCommonTable(const CommonTables& with, size_
 
 absl::StatusOr<From> FromBinder::BindNode(const syntax::SubqueryTable& node, int position,
                                           const Scope* outer, const Scope* beside) {
+  binding_.access().locks_next_query = IsLocked(node.alias);
   ASSIGN_OR_RETURN(Query query,
                    BindQuery(&binding_, *node.select, node.lateral ? beside : outer, with_));
+  binding_.access().locks_next_query = false;
   return NameQuery(std::move(query), {.name = node.alias}, node.column_aliases, {}, position);
 }
 
@@ -299,7 +331,7 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   const bool left_nullable = kind == JoinKind::kRight || kind == JoinKind::kFull;
   const bool right_nullable = kind == JoinKind::kLeft || kind == JoinKind::kFull;
   const CommonTables nullable{.outer = with_, .no_recursion_within = "an outer join"};
-  FromBinder of_nullable(&binding_, &nullable);
+  FromBinder of_nullable(&binding_, &nullable, locked_);
   ASSIGN_OR_RETURN(From left,
                    (left_nullable ? of_nullable : *this).Bind(*node.left, outer, beside));
   Scope beside_right(beside, with_);
@@ -345,11 +377,16 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   from.scope = std::move(both);
   if (node.alias.empty()) return from;
   Query all{.relation = std::move(from.relation), .columns = {}};
+  std::vector<uint8_t*> needed;
   for (const Scope::Column& column : from.scope.columns()) {
-    if (column.in_star)
-      all.columns.push_back({column.name, binding_.Ref(column.attribute), column.key});
+    if (!column.in_star) continue;
+    all.columns.push_back({column.name, binding_.Ref(column.attribute), column.key});
+    needed.push_back(column.needed);
   }
-  return NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position);
+  ASSIGN_OR_RETURN(
+      from, NameQuery(std::move(all), {.name = node.alias}, node.column_aliases, {}, position));
+  for (size_t i = 0; i < needed.size(); ++i) from.scope.set_needed(i, needed[i]);
+  return from;
 }
 
 absl::StatusOr<FromBinder::ColumnPairs> FromBinder::SharedColumns(const syntax::Join& node,
@@ -465,8 +502,9 @@ absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table
 }
 
 absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromItemPtr>& items,
-                              const Scope* outer, const CommonTables* with) {
-  FromBinder binder(binding, with);
+                              const Scope* outer, const CommonTables* with,
+                              const std::vector<std::string>* locked) {
+  FromBinder binder(binding, with, locked);
   From from{.relation = nullptr, .scope = Scope(outer, with)};
   for (const syntax::FromItemPtr& item : items) {
     ASSIGN_OR_RETURN(From next, binder.Bind(*item, outer, &from.scope));

@@ -46,6 +46,7 @@ absl::StatusOr<std::vector<Query::Column>> BindItems(Binding* binding, const Sco
                                                      Clause clause, Found* found);
 
 inline constexpr Clause kWhere{.name = "WHERE"};
+inline constexpr Clause kPolicyClause{.name = "policy expressions", .condition_name = "POLICY"};
 inline constexpr Clause kJoinConditions{.name = "JOIN conditions", .condition_name = "JOIN/ON"};
 // Filters `relation` by a WHERE clause or an inner join's ON clause. Top-level [NOT] EXISTS and
 // [NOT] IN conjuncts become joins where possible.
@@ -98,8 +99,10 @@ struct From {
   logical::RelationPtr relation;
   Scope scope;
 };
+// Unless `locked` is null, a locking clause applies to the items of these names, or to all.
 absl::StatusOr<From> BindFrom(Binding* binding, const std::vector<syntax::FromItemPtr>& items,
-                              const Scope* outer, const CommonTables* with);
+                              const Scope* outer, const CommonTables* with,
+                              const std::vector<std::string>* locked = nullptr);
 // Looks a table up in the catalog. Fails with 42P01 if it does not exist.
 absl::StatusOr<const Table*> FindTable(const Binding& binding, const syntax::TableName& written,
                                        int position);

@@ -18,6 +18,11 @@ absl::Status AmbiguousColumn(std::string_view column, int position) {
                   position);
 }
 
+const Scope::Column* MarkedAsRead(const Scope::Column* column) {
+  if (column != nullptr && column->needed != nullptr) *column->needed = 1;
+  return column;
+}
+
 }  // namespace
 
 void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,
@@ -29,6 +34,13 @@ void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,
                       .in_star = in_star,
                       .range = tables_.back().name,
                       .key = key});
+}
+
+void Scope::TrackReads(const Table& relation, uint8_t* columns) {
+  auto column = columns_.rbegin();
+  for (size_t i = relation.columns.size(); i-- > 0;) {
+    if (!relation.columns[i].is_index_expression()) (column++)->needed = columns + i;
+  }
 }
 
 void Scope::SetRange(uint32_t range) {
@@ -106,7 +118,7 @@ absl::StatusOr<const Scope::Column*> Scope::FindHere(std::string_view column, in
     if (found != nullptr) return AmbiguousColumn(column, position);
     found = &candidate;
   }
-  return found;
+  return MarkedAsRead(found);
 }
 
 bool Scope::HasAnyOf(const AttributeSet& attributes) const {
@@ -137,7 +149,7 @@ absl::StatusOr<const Scope::Column*> Scope::FindQualified(const syntax::Name& na
       if (found != nullptr) return AmbiguousColumn(column, position);
       found = &candidate;
     }
-    if (found != nullptr) return found;
+    if (found != nullptr) return MarkedAsRead(found);
     return SqlError(sqlstate::kUndefinedColumn,
                     absl::StrCat("column ", table, ".", column, " does not exist"), position);
   }
@@ -166,7 +178,7 @@ absl::Status Scope::CheckUnambiguous(absl::Span<const std::string> table, int po
 
 const Scope::Column* Scope::Find(const syntax::ColumnKey& key) const {
   const auto found = std::ranges::find(columns_, key, &Column::key);
-  if (found != columns_.end()) return &*found;
+  if (found != columns_.end()) return MarkedAsRead(&*found);
   return outer_ == nullptr ? nullptr : outer_->Find(key);
 }
 
@@ -185,6 +197,7 @@ std::vector<Scope::Column> Scope::ColumnsOf(const TableEntry& table) const {
              (column.in_star || !column.alone);
     });
   }
+  for (const Column& column : columns) MarkedAsRead(&column);
   return columns;
 }
 
@@ -205,6 +218,7 @@ absl::StatusOr<std::vector<Scope::Column>> Scope::Star(const syntax::Name& table
     }
     std::copy_if(columns_.begin(), columns_.end(), std::back_inserter(columns),
                  [](const Column& column) { return column.in_star; });
+    for (const Column& column : columns) MarkedAsRead(&column);
     return columns;
   }
   if (const TableEntry* const range = FindRange(table)) return ColumnsOf(*range);

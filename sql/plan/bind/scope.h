@@ -60,6 +60,8 @@ class Scope {
     bool in_star = true;
     std::string_view range = {};  // The name of `table`.
     syntax::ColumnKey key = {};   // How a resolved tree refers to it.
+    // If not null, its place in Need::columns, which each lookup that finds the column marks.
+    uint8_t* needed = nullptr;
   };
   // A table of FROM, by its alias if it has one.
   struct TableEntry {
@@ -84,6 +86,9 @@ class Scope {
   // Without a `key`, the column is known by its position.
   void AddColumn(std::string_view name, Attribute attribute, bool in_star = true,
                  syntax::ColumnKey key = {});
+  // Lets lookups mark the columns of `relation`, which was added last, in `columns`.
+  void TrackReads(const Table& relation, uint8_t* columns);
+  void set_needed(size_t column, uint8_t* needed) { columns_[column].needed = needed; }
   // Gives this number to the tables and keys that have no range yet.
   void SetRange(uint32_t range);
   // Keeps those of `columns` that still exist, with their names there, and removes all others.

@@ -63,7 +63,12 @@ LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
 }  // namespace
 
 absl::StatusOr<Query> SelectBinder::Bind() {
-  ASSIGN_OR_RETURN(From from, BindFrom(&binding_, select_.from, outer_, with_));
+  const std::vector<std::string> all;
+  const std::vector<std::string>* const locked =
+      std::exchange(binding_.access().locks_next_query, false) ? &all
+      : select_.locking != syntax::Select::Locking::kNone      ? &select_.locked_names
+                                                               : nullptr;
+  ASSIGN_OR_RETURN(From from, BindFrom(&binding_, select_.from, outer_, with_, locked));
   found_.share_subqueries =
       select_.distinct || !select_.distinct_on.empty() || !select_.group_by.empty();
   scope_ = std::move(from.scope);

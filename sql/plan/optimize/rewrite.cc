@@ -151,11 +151,48 @@ Conditions TakeSubstituted(Conditions* conditions, const std::vector<logical::Co
   return taken;
 }
 
+// Whether a condition tells nothing about the values of `hidden`, by an error or an effect.
+bool IsLeakproof(const ExpressionPtr& condition, const AttributeSet& hidden) {
+  return !AnyPart(*condition, [&hidden](const Expression& part) {
+    const Function* function = nullptr;
+    if (const auto* call = std::get_if<Call>(&part.node)) function = call->function;
+    if (const auto* in = std::get_if<InExpression>(&part.node)) function = in->equal;
+    if (const auto* any = std::get_if<ArrayComparisonExpression>(&part.node))
+      function = any->function;
+    const bool harmless = function != nullptr
+                              ? function->comparison != Comparison::kNone
+                              : std::holds_alternative<ColumnRef>(part.node) ||
+                                    std::holds_alternative<AndExpression>(part.node) ||
+                                    std::holds_alternative<OrExpression>(part.node) ||
+                                    std::holds_alternative<NotExpression>(part.node) ||
+                                    std::holds_alternative<IsNullExpression>(part.node);
+    return !harmless && AttributesOf(part).HasAnyOf(hidden);
+  });
+}
+
+// What stays in the joins above a step. The planner may evaluate it as soon as a row is read.
+struct JoinsAbove {
+  const Conditions* conditions = nullptr;
+  const std::vector<RelationPtr>* inputs = nullptr;  // Null, or null for those that are done.
+  const JoinsAbove* next = nullptr;
+
+  bool MayReveal(const AttributeSet& hidden) const {
+    const auto leaks = [&](const ExpressionPtr& term) { return !IsLeakproof(term, hidden); };
+    const auto refers = [&](const RelationPtr& input) {
+      return input != nullptr && OuterAttributesOf(*input).HasAnyOf(hidden);
+    };
+    return std::ranges::any_of(*conditions, leaks) ||
+           (inputs != nullptr && std::ranges::any_of(*inputs, refers)) ||
+           (next != nullptr && next->MayReveal(hidden));
+  }
+};
+
 // Puts `conditions` as deep into a tree as they can go, and simplifies it on the way.
 class PushDown {
  public:
-  static RelationPtr Into(RelationPtr relation, Conditions conditions) {
-    PushDown push(std::move(conditions));
+  static RelationPtr Into(RelationPtr relation, Conditions conditions,
+                          const JoinsAbove* above = nullptr) {
+    PushDown push(std::move(conditions), above);
     RelationPtr result = std::visit(push, std::move(relation->node));
     return Filter(std::move(result), std::move(push.conditions_));
   }
@@ -214,7 +251,14 @@ class PushDown {
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::Limit node) {
-    node.input = Into(std::move(node.input), {});
+    const AttributeSet hidden = node.barrier ? node.input->attributes : AttributeSet();
+    Conditions below = TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
+      return node.barrier && IsLeakproof(condition, hidden);
+    });
+    node.input = Into(std::move(node.input), std::move(below));
+    // A barrier that has nothing to hold back would only keep joins from using an index.
+    if (node.barrier && !JoinsAbove{&conditions_, nullptr, above_}.MayReveal(hidden))
+      return node.input;
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::LockRows node) {
@@ -243,10 +287,12 @@ class PushDown {
   }
 
  private:
-  explicit PushDown(Conditions conditions) : conditions_(std::move(conditions)) {}
+  PushDown(Conditions conditions, const JoinsAbove* above)
+      : conditions_(std::move(conditions)), above_(above) {}
 
   // The conditions that remain above the step.
   Conditions conditions_;
+  const JoinsAbove* const above_;
 };
 
 // Returns an empty relation with these attributes.
@@ -321,7 +367,8 @@ RelationPtr PushDown::operator()(logical::Join node) {
     }
     if (logical::As<logical::Scan>(input) == nullptr) {
       Conditions below = TakeWithin(&terms, input->attributes, others);
-      input = Into(std::move(input), std::move(below));
+      const JoinsAbove here{&terms, &node.inputs, above_};
+      input = Into(std::move(input), std::move(below), &here);
     }
     joined = joined == nullptr ? std::move(input) : Combine(std::move(joined), std::move(input));
   }
@@ -342,7 +389,7 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
       (node.kind == JoinKind::kRight && rejects(left))) {
     RelationPtr inner =
         Filter(Combine(std::move(node.left), std::move(node.right)), std::move(node.conditions));
-    return Into(std::move(inner), std::exchange(conditions_, {}));
+    return Into(std::move(inner), std::exchange(conditions_, {}), above_);
   }
 
   Conditions terms;
@@ -358,8 +405,10 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
   }
   if (node.kind == JoinKind::kLeft || node.kind == JoinKind::kSemi || node.kind == JoinKind::kAnti)
     to_right = TakeWithin(&node.conditions, right, left);
-  node.left = Into(std::move(node.left), std::move(to_left));
-  node.right = Into(std::move(node.right), std::move(to_right));
+  const JoinsAbove rest{&conditions_, nullptr, above_};
+  const JoinsAbove here{&node.conditions, nullptr, &rest};
+  node.left = Into(std::move(node.left), std::move(to_left), &here);
+  node.right = Into(std::move(node.right), std::move(to_right), &here);
   if (node.kind != JoinKind::kSemi) return Make(std::move(node));
   return HasSubqueryToDelay(node) ? DelaySubquery(std::move(node)) : DriveByRight(std::move(node));
 }

@@ -164,12 +164,28 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
   return planner_.Project(planner_.Filter(std::move(step), returning.checks), returning.columns);
 }
 
+absl::StatusOr<std::vector<PolicyCheck>> ChangePlanner::PolicyChecksOf(CheckedRow row) {
+  if (!target_->has_policies()) return std::vector<PolicyCheck>();
+  const WithinView within(&binding_, target_->innermost_view());
+  ASSIGN_OR_RETURN(std::vector<PolicyCheck> checks,
+                   BindPolicyChecks(&binding_, table(), first_, row, target_->is_read()));
+  for (PolicyCheck& check : checks) {
+    if (Waits(*check.condition)) binding_.NeedReadPoint();
+    check.condition = planner_.Lower(check.condition, RowLayout(table(), first_));
+  }
+  return checks;
+}
+
 // --- UPDATE and DELETE ---
 
 absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock, bool only) {
-  if (table().kind != Table::Kind::kView)
-    return logical::Make(
+  if (table().kind != Table::Kind::kView) {
+    logical::RelationPtr scan = logical::Make(
         logical::Scan{.table = binding_.ColumnsOf(table(), first_, only), .lock = lock});
+    if (!target_->has_policies()) return scan;
+    barrier_ = Barrier(std::move(scan));
+    return barrier_;
+  }
   ASSIGN_OR_RETURN(Query query, ExpandView(&binding_, table(), -1));
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
   logical::Extend rows{.input = std::move(query.relation), .columns = {}};
@@ -209,6 +225,17 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   return From{.relation = std::move(rows), .scope = std::move(scope)};
 }
 
+absl::Status ChangePlanner::Authorize(PrivilegeSet privilege, const std::vector<size_t>& columns) {
+  target_->NeedToWrite(privilege, columns);
+  target_->NeedToRead();
+  if (barrier_ == nullptr) return absl::OkStatus();
+  const WithinView within(&binding_, target_->innermost_view());
+  logical::RelationPtr& rows = logical::As<logical::Limit>(barrier_)->input;
+  const PrivilegeSet commands = privilege | (target_->is_read() ? privilege::kSelect : 0);
+  ASSIGN_OR_RETURN(rows, KeepVisibleRows(&binding_, table(), first_, commands, rows));
+  return absl::OkStatus();
+}
+
 Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& wanted) {
   if (!others_.tables().empty() && table().kind != Table::Kind::kView) {
     // A row is changed once, however many others it is joined with.
@@ -237,6 +264,8 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
   plan.row_by_row = CallsSeeRows();
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(update.table, update.returning, /*new_rows=*/true));
+  RETURN_IF_ERROR(Authorize(privilege::kUpdate, plan.columns));
+  ASSIGN_OR_RETURN(plan.policies.updated, PolicyChecksOf(CheckedRow::kUpdated));
   AttributeSet wanted = returning.Inputs();
   wanted.AddAll(AttributesOf(plan.values));
   Step input =
@@ -257,6 +286,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
                                        RowLock::kDelete, deletion.position));
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(deletion.table, deletion.returning, /*new_rows=*/false));
+  RETURN_IF_ERROR(Authorize(privilege::kDelete, {}));
   const Step input = ReadRows(std::move(rows.relation), returning.Inputs());
   auto plan = NewPlan<DeletePlan>();
   plan.input = input.plan;

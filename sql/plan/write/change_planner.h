@@ -70,6 +70,9 @@ class ChangePlanner {
   // Builds the write step, whose rows have `layout`, and the steps that `returning` needs above it.
   Step Finish(sql::Plan::Node change, double rows, const Layout& layout, Returning returning);
 
+  // Binds the checks of row level security, once all clauses are bound.
+  absl::StatusOr<std::vector<PolicyCheck>> PolicyChecksOf(CheckedRow row);
+
   // --- UPDATE and DELETE ---
 
   // Binds the query that finds the rows to change.
@@ -79,13 +82,15 @@ class ChangePlanner {
                                 const syntax::ExpressionPtr& where, RowLock lock, int position);
   // Returns all rows of the target, whose attributes start at `first_`.
   absl::StatusOr<logical::RelationPtr> TargetRows(RowLock lock, bool only);
+  // Records the needs of the statement, and hides the rows that its policies do not show.
+  absl::Status Authorize(PrivilegeSet privilege, const std::vector<size_t>& columns);
   Step ReadRows(logical::RelationPtr rows, const AttributeSet& wanted);
 
   // --- INSERT and COPY (insert_planner.cc) ---
 
   // Returns the columns that receive `values`, whose positions in the text are given.
   absl::StatusOr<std::vector<size_t>> InsertColumns(const syntax::Insert& insert,
-                                                    const std::vector<int>& values) const;
+                                                    const std::vector<int>& values);
   absl::StatusOr<std::vector<size_t>> FindColumns(const std::vector<std::string>& names,
                                                   int position) const;
   // Prepares a value that INSERT gives explicitly. Returns null if the default takes its place.
@@ -106,8 +111,10 @@ class ChangePlanner {
   PhysicalPlanner planner_;
   CommonTables with_;
   std::optional<ChangeTarget> target_;
-  Attribute first_ = 0;  // The first attribute of the table's row.
-  Scope others_;         // The tables of UPDATE ... FROM and DELETE ... USING.
+  Attribute first_ = 0;           // The first attribute of the table's row.
+  logical::RelationPtr barrier_;  // Above the scan of a table with policies.
+  std::vector<size_t> given_;     // The columns that an INSERT names.
+  Scope others_;                  // The tables of UPDATE ... FROM and DELETE ... USING.
 };
 
 // Returns the error 428C9 for a value given to a generated column or an ALWAYS identity column.

@@ -124,8 +124,8 @@ absl::StatusOr<std::vector<size_t>> ChangePlanner::FindColumns(
   return columns;
 }
 
-absl::StatusOr<std::vector<size_t>> ChangePlanner::InsertColumns(
-    const syntax::Insert& insert, const std::vector<int>& values) const {
+absl::StatusOr<std::vector<size_t>> ChangePlanner::InsertColumns(const syntax::Insert& insert,
+                                                                 const std::vector<int>& values) {
   std::vector<std::string> names = insert.columns;
   for (const Column& column : target_->named().columns) {
     if (insert.columns.empty() && !column.hidden && names.size() < values.size())
@@ -138,6 +138,7 @@ absl::StatusOr<std::vector<size_t>> ChangePlanner::InsertColumns(
   }
   if (values.size() < columns.size())
     return SqlError(sqlstate::kSyntaxError, "INSERT has more target columns than expressions");
+  given_ = columns;
   return columns;
 }
 
@@ -236,6 +237,11 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   ExpressionBinder keys(&binding_, &scope, {.name = "index expression", .subqueries = false},
                         &found);
   ASSIGN_OR_RETURN(plan.index, FindArbiter(conflict, *target_, existing, &keys));
+  if (plan.index != nullptr) {
+    for (const IndexColumn& key : plan.index->columns) {
+      if (!table().columns[key.column].hidden) target_->NoteRead(key.column);
+    }
+  }
   if (!conflict.update) return plan;
 
   ASSIGN_OR_RETURN(plan.views, target_->BindConditions(views, &found));
@@ -281,6 +287,13 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
   if (plan.row_by_row) binding_.NeedReadPoint();
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(insert.table, insert.returning, /*new_rows=*/true));
+  if (role_ != Role::kPopulation) RETURN_IF_ERROR(Authorize(privilege::kInsert, given_));
+  ASSIGN_OR_RETURN(plan.policies.inserted, PolicyChecksOf(CheckedRow::kInserted));
+  if (plan.conflict && !plan.conflict->update.empty()) {
+    target_->NeedToWrite(privilege::kUpdate, plan.conflict->columns);
+    ASSIGN_OR_RETURN(plan.policies.conflicting, PolicyChecksOf(CheckedRow::kConflicting));
+    ASSIGN_OR_RETURN(plan.policies.updated, PolicyChecksOf(CheckedRow::kUpdated));
+  }
   return Finish(std::move(plan), source.plan->rows, RowLayout(table(), first_),
                 std::move(returning));
 }
@@ -296,6 +309,12 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
   for (size_t i = 0; copy.columns.empty() && i < table().columns.size(); ++i) {
     if (!table().columns[i].hidden && !table().columns[i].generated()) columns.push_back(i);
   }
+  if (target_->has_policies()) {
+    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                     .message = "COPY FROM not supported with row-level security",
+                     .hint = "Use INSERT statements instead."});
+  }
+  target_->NeedToWrite(privilege::kInsert, columns);
   // A placeholder row, which the executor replaces with the client's rows.
   ValuesPlan placeholder{.rows = {{}}};
   Layout given;

@@ -1,0 +1,15 @@
+// The privilege EXECUTE, for built-in functions and routines alike.
+#ifndef SQL_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
+#define SQL_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
+
+#include "sql/catalog/privileges.h"
+#include "sql/expression/function.h"
+
+namespace sql {
+
+// A routine's owner and ACL are those that it has in `catalog`.
+Securable SecurableOf(const Catalog& catalog, const Function& function);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_
