@@ -6,7 +6,8 @@
 // goes to the same index, it joins the request, and its result is kept for the item.
 //
 // Guarantees:  the items still run in order, and only these runs have results, errors and effects.
-//              A kept result equals a later read, because a statement does not see its own writes.
+//              A kept result equals a later read, because a statement sees neither its own writes
+//              nor those of its triggers and routines (RowAccess::has_read_point()).
 //              A step whose items read nothing rehearses nothing.
 // Memory:      about kBatchBytes for each index that the items read.
 // Place:       a member of the step. It does nothing unless ExecutionContext::reads_ahead is set.

@@ -24,12 +24,14 @@ class Rehearsal::StandIn final : public SessionFacts, public RowAccess {
   int64_t transaction_start() const override { return real_.transaction_start(); }
   int64_t statement_start() const override { return real_.statement_start(); }
   const std::string& user() const override { return real_.user(); }
+  const std::string& login_user() const override { return real_.login_user(); }
   const std::string& database() const override { return real_.database(); }
   int32_t process_id() const override { return real_.process_id(); }
   std::optional<std::string> Setting(absl::string_view name) const override {
     return real_.Setting(name);
   }
   const Catalog& catalog() const override { return real_.catalog(); }
+  int trigger_depth() const override { return real_.trigger_depth(); }
 
   int64_t clock() const override {
     diverged_ = true;
