@@ -49,10 +49,12 @@ action:
   ALTER [COLUMN] column {ADD GENERATED {ALWAYS | BY DEFAULT} AS IDENTITY | DROP IDENTITY}
   ADD table_constraint [NOT VALID]
   {VALIDATE | DROP} CONSTRAINT constraint
+  {DISABLE | ENABLE [REPLICA | ALWAYS]} TRIGGER trigger | {DISABLE | ENABLE} TRIGGER {ALL | USER}
   SET (parameter = value, ...)
   OWNER TO role
 
 \h CREATE TABLE shows the constraints and parameters.)"},
+    {"ALTER TRIGGER", "renames a trigger", "ALTER TRIGGER name ON table RENAME TO new_name"},
     {"ALTER TYPE", "changes an enum or a composite type", R"(ALTER TYPE name
     ADD VALUE [IF NOT EXISTS] 'label' [{BEFORE | AFTER} 'label'] | RENAME VALUE 'old' TO 'new'
   | ADD ATTRIBUTE name type | DROP ATTRIBUTE name | RENAME TO new_name)"},
@@ -105,6 +107,14 @@ parameter:
   split_at = '(1000), (2000)'   gives the table its own shards, split at these primary keys
   interleave_in = 'parent'      stores each row beside its parent row
   replicas = 5, zones = 'a, b', leader_zone = 'a', max_shard_size = '64MB', min_shard_size = '8MB')"},
+    {"CREATE TRIGGER,CREATE CONSTRAINT TRIGGER", "calls a function when rows change",
+     R"(CREATE [OR REPLACE] TRIGGER name {BEFORE | AFTER | INSTEAD OF} event [OR ...] ON table
+    [REFERENCING {OLD | NEW} TABLE AS name ...] [FOR EACH {ROW | STATEMENT}]
+    [WHEN (condition)] EXECUTE FUNCTION function(arguments)
+CREATE CONSTRAINT TRIGGER name AFTER event [OR ...] ON table [DEFERRABLE] [INITIALLY DEFERRED]
+    FOR EACH ROW [WHEN (condition)] EXECUTE FUNCTION function(arguments)
+
+event: INSERT | UPDATE [OF column, ...] | DELETE | TRUNCATE)"},
     {"CREATE TYPE", "creates an enum or a composite type",
      R"(CREATE TYPE name AS ENUM ('label', ...)
 CREATE TYPE name AS (attribute type, ...))"},
@@ -119,6 +129,7 @@ CREATE TYPE name AS (attribute type, ...))"},
     {"DROP", "removes objects; CASCADE also removes what depends on them",
      R"(DROP {TABLE | INDEX | [MATERIALIZED] VIEW | SEQUENCE | TYPE | DOMAIN | SCHEMA | EXTENSION}
     [IF EXISTS] name, ... [CASCADE]
+DROP TRIGGER [IF EXISTS] name ON table
 DROP DATABASE [IF EXISTS] name [WITH (FORCE)]
 DROP ROLE [IF EXISTS] name, ...)"},
     {"EXECUTE", "runs a prepared statement", "EXECUTE name [(value, ...)]"},
@@ -219,7 +230,7 @@ std::string ListOfStatements() {
 absl::StatusOr<std::string> HelpOnSql(absl::string_view topic) {
   std::vector<std::string> words = UpperWords(topic);
   if (words.empty()) return ListOfStatements();
-  // A shortened topic must be a whole name, so that CREATE TRIGGER does not show every CREATE.
+  // A shortened topic must be a whole name, so that CREATE RULE does not show every CREATE.
   for (bool whole = false; !words.empty(); words.pop_back(), whole = true) {
     const std::string wanted = absl::StrJoin(words, " ");
     const auto matches = [&](absl::string_view name) {

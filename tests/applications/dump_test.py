@@ -75,6 +75,30 @@ class Dump(unittest.TestCase):
             target.psql(source.run("pg_dump", "--create", "--no-owner", "tuned"))
             self.assertEqual(expected, target.psql("\\drds"))
 
+    def test_triggers_restore(self):
+        source, there = self.ours.create("fired"), self.theirs.create("fired")
+        source.psql("""
+            CREATE TABLE t (id int PRIMARY KEY, "N" int);
+            CREATE VIEW v AS SELECT DISTINCT id FROM t;
+            CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN NEW."N" := TG_NARGS; RETURN NEW; END';
+            CREATE TRIGGER a BEFORE INSERT OR UPDATE OF "N" ON t FOR EACH ROW WHEN (NEW.id > 0)
+                EXECUTE FUNCTION f('it''s', 2);
+            CREATE TRIGGER b AFTER DELETE ON t REFERENCING OLD TABLE gone EXECUTE FUNCTION f();
+            CREATE CONSTRAINT TRIGGER c AFTER UPDATE ON t INITIALLY DEFERRED FOR EACH ROW
+                EXECUTE FUNCTION f();
+            CREATE TRIGGER d INSTEAD OF INSERT ON v FOR EACH ROW EXECUTE FUNCTION f();
+            INSERT INTO t VALUES (1);
+            ALTER TABLE t DISABLE TRIGGER b, ENABLE ALWAYS TRIGGER c;
+            COMMENT ON TRIGGER a ON t IS 'counts';
+        """)
+        there.psql(dump(source))
+        back = self.ours.create("fired_back")
+        back.psql(dump(there))
+        self.assertIn("COMMENT ON TRIGGER a", dump(back))
+        script = "\\d t\n\\d v\nINSERT INTO t VALUES (2); SELECT * FROM t ORDER BY id"
+        self.assertEqual(there.psql(script), back.psql(script))
+
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
         source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")

@@ -126,6 +126,21 @@ TEST_F(RoundTrips, AreTheSameForQuietAndBusyClients) {
   EXPECT_LE(zones_.TripsOf(zones_.Run(1, {"SELECT * FROM orders_away WHERE code = 1"})), 2.5);
 }
 
+TEST_F(RoundTrips, DoNotGrowWithTheRowsOfATriggerThatRunsNoStatement) {
+  zones_.CreateTable("stamped (id serial PRIMARY KEY, at timestamptz)", 2);
+  Must(R"(CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS
+            'BEGIN NEW.at := now(); RETURN NEW; END';
+          CREATE TRIGGER stamp BEFORE INSERT OR UPDATE ON stamped FOR EACH ROW
+            EXECUTE FUNCTION stamp())");
+  zones_.AwaitLeaders();
+  const std::string insert = "INSERT INTO stamped (at) SELECT NULL FROM generate_series(1, 20)";
+  Must(insert);
+  zones_.universe().RunFor(600ms);
+  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"INSERT INTO stamped DEFAULT VALUES"})), 2);
+  EXPECT_LE(zones_.TripsOf(zones_.Run(1, {insert})), 4);
+  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"UPDATE stamped SET at = NULL"})), 2);
+}
+
 TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
   CreateAccounts("accounts", 1);
   zones_.CreateTable("log (id serial PRIMARY KEY)", 1);
