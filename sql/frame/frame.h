@@ -95,8 +95,8 @@ class Frame final : public SessionFacts {
     trigger_ = call;
     ++trigger_depth_;
   }
-  // For a definition that would outlive them.
-  void HideTransitionTables() { trigger_ = nullptr; }
+  // Hides the call and its transition tables, from another routine or from a stored definition.
+  void ForgetTrigger() { trigger_ = nullptr; }
   // No trigger fires for this frame and those that start above it.
   void SuppressTriggers() { suppresses_triggers_ = true; }
 

@@ -27,6 +27,7 @@ runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call)
   Frame frame(caller, /*statement=*/nullptr);
   if (frame.depth() > Frame::kDepthMax) co_return StackDepthExceeded();
   CO_RETURN_IF_ERROR(CheckStackDepth());
+  if (routine.result != pseudo_type::kTrigger) frame.ForgetTrigger();
   // The right to run a trigger's function was checked when the trigger was created.
   if (frame.stored_catalog()->enforces_rights() && frame.trigger() == nullptr)
     CO_RETURN_IF_ERROR(CheckExecute(frame.catalog(), routine));

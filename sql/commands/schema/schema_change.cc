@@ -285,7 +285,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
                         co_await HashPassword(&session.database.world(), *role->password));
   }
   const auto* const filling = syntax::CommandAs<syntax::CreateTableAs>(*statement);
-  if (filling == nullptr || filling->materialized_view) frame->HideTransitionTables();
+  if (filling == nullptr || filling->materialized_view) frame->ForgetTrigger();
   CO_ASSIGN_OR_RETURN(SchemaStep step, co_await DefineStep(frame, std::move(verifier)));
   CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   if (HasTruncateTriggers(*frame, step.edit.truncated, Trigger::Timing::kBefore)) {
