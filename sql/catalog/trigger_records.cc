@@ -21,6 +21,7 @@ void EncodeTrigger(const Trigger& trigger, isochron::sql::Trigger* out) {
   out->set_constraint(trigger.constraint);
   out->set_deferral(static_cast<uint32_t>(trigger.deferral));
   out->set_from_table(trigger.from_table.value());
+  out->set_inherited(trigger.inherited);
 }
 
 Trigger DecodeTrigger(const isochron::sql::Trigger& in) {
@@ -39,6 +40,7 @@ Trigger DecodeTrigger(const isochron::sql::Trigger& in) {
                   .constraint = in.constraint(),
                   .deferral = static_cast<Deferral>(in.deferral()),
                   .from_table = TableId(in.from_table())};
+  trigger.inherited = in.inherited();
   for (const uint32_t column : in.columns()) trigger.columns.emplace_back(column);
   return trigger;
 }

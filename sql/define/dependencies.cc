@@ -148,6 +148,8 @@ std::vector<Dependent> CopiesOf(const Editor& editor, const Table& table, const 
     };
     if (part.kind == Part::Kind::kIndex) add_copies(partition->indexes);
     if (part.kind == Part::Kind::kForeignKey) add_copies(partition->foreign_keys);
+    if (part.kind == Part::Kind::kTrigger && table.FindTrigger(part.name)->for_each_row)
+      found.push_back({{part.kind, partition->id, part.name}, true});
     if (part.kind == Part::Kind::kCheck || part.kind == Part::Kind::kColumn)
       found.push_back({DroppablePart(*partition, {part.kind, partition->id, part.name}), true});
   }

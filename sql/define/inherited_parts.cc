@@ -16,6 +16,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
+#include "sql/define/triggers.h"
 #include "sql/expression/functions/object_text.h"
 
 namespace sql::define {
@@ -315,7 +316,27 @@ class TreeAlteration {
   }
 
   absl::Status operator()(const AlterTable::SetDefault& /*action*/) const { return ApplyToAll(); }
-  absl::Status operator()(const AlterTable::SetTriggers& /*action*/) const { return ApplyToAll(); }
+
+  absl::Status operator()(const AlterTable::SetTriggers& action) const {
+    RETURN_IF_ERROR(apply_(&table_));
+    for (const Table* each : TreeOf(editor_, table_)) {
+      if (only_ || each == &table_) continue;
+      Table& partition = *editor_.Edit(each->id);
+      for (Trigger& copy : partition.triggers) {
+        const Trigger* const original = table_.FindTrigger(copy.name);
+        if (copy.inherited && original != nullptr &&
+            (action.name.empty() || action.name == copy.name))
+          copy.enabled = original->enabled;
+      }
+      for (ForeignKey& copy : partition.foreign_keys) {
+        if (copy.parent.empty() || !action.all) continue;
+        copy.referencing_side_enabled =
+            PartNamed(ParentOf(editor_, partition)->foreign_keys, copy.parent)
+                ->referencing_side_enabled;
+      }
+    }
+    return absl::OkStatus();
+  }
 
   // All other actions concern only the table that they name.
   template <typename Other>
@@ -477,7 +498,7 @@ absl::Status InheritConstraints(const Table& parent, Table* partition, Editor* e
     RETURN_IF_ERROR(InheritCheck(parent, check, partition, editor));
   for (const ForeignKey& key : parent.foreign_keys)
     RETURN_IF_ERROR(InheritForeignKey(parent, key, partition, editor));
-  return absl::OkStatus();
+  return InheritTriggers(parent, partition, editor);
 }
 
 absl::Status PassOnIndex(const std::string& name, bool only, Table* table, Editor* editor) {

@@ -1,7 +1,7 @@
-// What a partition takes over from its parent: columns, checks, indexes and foreign keys.
+// What a partition takes over from its parent: columns, checks, indexes, foreign keys and triggers.
 //
-// A partition has a copy of each. Columns and checks have the names of their originals. Indexes and
-// foreign keys have names of their own, and name their originals.
+// A partition has a copy of each. Indexes and foreign keys have names of their own, and name their
+// originals. The other copies have the names of their originals.
 #ifndef SQL_DEFINE_INHERITED_PARTS_H_
 #define SQL_DEFINE_INHERITED_PARTS_H_
 

@@ -15,6 +15,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/inherited_parts.h"
 #include "sql/define/names.h"
+#include "sql/define/triggers.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/partition_text.h"
@@ -444,6 +445,7 @@ absl::Status Apply(const AlterTable::DetachPartition& action, Table* table, Edit
   partition->partition.reset();
   for (Index& index : partition->indexes) index.parent.clear();
   for (ForeignKey& key : partition->foreign_keys) key.parent.clear();
+  DropInheritedTriggers(*table, *partition, editor);
   // Their writers must no longer act on the foreign keys to the former ancestors.
   for (const Table* below : TreeOf(*editor, *partition)) editor->Edit(below->id);
   ValidateReferencesAfterDetach(*table, *partition, editor);

@@ -15,6 +15,7 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
+#include "sql/define/partitions.h"
 #include "sql/expression/functions/trigger_text.h"
 
 namespace sql::define {
@@ -67,6 +68,10 @@ absl::Status DefineTransitionTables(const Table& table, const syntax::CreateTrig
   if (written.transition_tables.empty()) return absl::OkStatus();
   if (table.kind == Table::Kind::kView)
     return UnfitForTrigger(table, "Triggers on views cannot have transition tables.");
+  if (trigger->for_each_row && (table.partitioning || table.partition)) {
+    return Error(kRefused, "ROW triggers with transition tables are not supported on ",
+                 table.partitioning ? "partitioned tables" : "partitions");
+  }
   if (trigger->timing != Trigger::Timing::kAfter)
     return Error(kInvalid, "transition table name can only be specified for an AFTER trigger");
   if (trigger->Has(Trigger::kTruncate))
@@ -189,6 +194,56 @@ absl::Status TriggerExists(const Table& table, const std::string& name, const ch
                Quoted(table.name), " ", how);
 }
 
+// Returns the table and the partitions that have copies of its trigger.
+std::vector<const Table*> HoldersOf(const Editor& editor, const Table& table,
+                                    const std::string& name) {
+  return table.FindTrigger(name)->for_each_row ? TreeOf(editor, table) : std::vector{&table};
+}
+
+absl::Status InheritTrigger(const Table& parent, const Trigger& original, bool replace,
+                            Table* partition, Editor* editor);
+
+// Adds or replaces a trigger, in the table and in its partitions.
+absl::Status PutTrigger(Trigger trigger, bool replace, Table* table, Editor* editor) {
+  const std::string name = trigger.name;
+  auto place = std::ranges::lower_bound(table->triggers, name, {}, &Trigger::name);
+  if (place == table->triggers.end() || place->name != name) {
+    if (trigger.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, name));
+    place = table->triggers.insert(place, std::move(trigger));
+  } else {
+    if (!replace) return TriggerExists(*table, name, "already exists");
+    if (place->inherited && !trigger.inherited)
+      return TriggerExists(*table, name, "is an internal or a child trigger");
+    if (place->constraint) return TriggerExists(*table, name, "is a constraint trigger");
+    for (const Table* holder : HoldersOf(*editor, *table, name)) {
+      if (holder != table && !trigger.for_each_row)
+        std::erase_if(editor->Edit(holder->id)->triggers,
+                      [&name](const Trigger& copy) { return copy.name == name; });
+    }
+    trigger.oid = place->oid;
+    *place = std::move(trigger);
+  }
+  for (const Table* partition : PartitionsOf(*editor, *table))
+    RETURN_IF_ERROR(InheritTrigger(*table, *place, replace, editor->Edit(partition->id), editor));
+  return absl::OkStatus();
+}
+
+absl::Status InheritTrigger(const Table& parent, const Trigger& original, bool replace,
+                            Table* partition, Editor* editor) {
+  if (!original.for_each_row) return absl::OkStatus();
+  Trigger copy = original;
+  copy.oid = 0;
+  copy.inherited = true;
+  for (ColumnId& column : copy.columns) {
+    const std::string& name = parent.columns[*parent.FindColumn(column)].name;
+    column = partition->columns[*partition->FindColumn(name)].id;
+  }
+  const std::string condition =
+      ShownTriggerCondition(DisplayFor(editor->session()), parent, original);
+  RETURN_IF_ERROR(DefineTriggerCondition(*editor, *partition, condition, &copy));
+  return PutTrigger(std::move(copy), replace, partition, editor);
+}
+
 void SetForeignKeyTriggers(bool enabled, Table* table, Editor* editor) {
   for (ForeignKey& key : table->foreign_keys) key.referencing_side_enabled = enabled;
   const auto references_table = [table](const ForeignKey& key) {
@@ -230,24 +285,46 @@ absl::Status Apply(const syntax::CreateTrigger& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Table* const found, ResolveTriggerTable(*editor, written.table));
   ASSIGN_OR_RETURN(Trigger trigger, DefineTrigger(*editor, *found, written));
   editor->result().feature_of_level_2 = "CREATE TRIGGER";
-  Table* const table = editor->Edit(found->id);
-  const auto place = std::ranges::lower_bound(table->triggers, written.name, {}, &Trigger::name);
-  if (place == table->triggers.end() || place->name != written.name) {
-    if (trigger.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, written.name));
-    table->triggers.insert(place, std::move(trigger));
-    return absl::OkStatus();
+  return PutTrigger(std::move(trigger), written.replace, editor->Edit(found->id), editor);
+}
+
+absl::Status InheritTriggers(const Table& parent, Table* partition, Editor* editor) {
+  for (const Trigger& own : partition->triggers) {
+    if (!own.for_each_row || (own.old_table.empty() && own.new_table.empty())) continue;
+    return SqlError(
+        {.sqlstate = sqlstate::kFeatureNotSupported,
+         .message = absl::StrCat("trigger ", Quoted(own.name), " prevents table ",
+                                 Quoted(partition->name), " from becoming a partition"),
+         .detail = "ROW triggers with transition tables are not supported on partitions."});
   }
-  if (!written.replace) return TriggerExists(*table, written.name, "already exists");
-  if (place->constraint) return TriggerExists(*table, written.name, "is a constraint trigger");
-  trigger.oid = place->oid;
-  *place = std::move(trigger);
+  for (const Trigger& original : parent.triggers)
+    RETURN_IF_ERROR(InheritTrigger(parent, original, /*replace=*/false, partition, editor));
   return absl::OkStatus();
+}
+
+void DropInheritedTriggers(const Table& parent, const Table& partition, Editor* editor) {
+  const auto is_copy = [&parent](const Trigger& trigger) {
+    const Trigger* const original = parent.FindTrigger(trigger.name);
+    return original != nullptr && original->for_each_row;
+  };
+  for (const Table* each : TreeOf(*editor, partition))
+    std::erase_if(editor->Edit(each->id)->triggers, is_copy);
 }
 
 absl::Status Apply(const syntax::RenameTrigger& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Table* const table, ResolveTriggerTable(*editor, written.table));
   RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*table));
-  return RenameTriggerOf(written.from, written.to, editor->Edit(table->id));
+  RETURN_IF_ERROR(RequireTrigger(*table, written.from));
+  if (table->FindTrigger(written.from)->inherited) {
+    return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                     .message = absl::StrCat("cannot rename trigger ", Quoted(written.from),
+                                             " on table ", Quoted(table->name)),
+                     .hint = absl::StrCat("Rename the trigger on the partitioned table ",
+                                          Quoted(ParentOf(*editor, *table)->name), " instead.")});
+  }
+  for (const Table* holder : HoldersOf(*editor, *table, written.from))
+    RETURN_IF_ERROR(RenameTriggerOf(written.from, written.to, editor->Edit(holder->id)));
+  return absl::OkStatus();
 }
 
 absl::Status Apply(const syntax::DropTrigger& written, Editor* editor) {
@@ -263,8 +340,19 @@ absl::Status Apply(const syntax::DropTrigger& written, Editor* editor) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*found->table));
-  std::erase_if(editor->Edit(found->table->id)->triggers,
-                [&written](const Trigger& trigger) { return trigger.name == written.name; });
+  if (found->table->FindTrigger(written.name)->inherited) {
+    const std::string original = absl::StrCat("trigger ", written.name, " on table ",
+                                              ParentOf(*editor, *found->table)->name);
+    return SqlError(
+        {.sqlstate = sqlstate::kDependentObjects,
+         .message = absl::StrCat("cannot drop trigger ", written.name, " on table ",
+                                 found->table->name, " because ", original, " requires it"),
+         .hint = absl::StrCat("You can drop ", original, " instead.")});
+  }
+  for (const Table* holder : HoldersOf(*editor, *found->table, written.name)) {
+    std::erase_if(editor->Edit(holder->id)->triggers,
+                  [&written](const Trigger& trigger) { return trigger.name == written.name; });
+  }
   return absl::OkStatus();
 }
 

@@ -13,6 +13,10 @@ namespace sql::define {
 absl::Status RequireTrigger(const Table& table, const std::string& name);
 absl::Status RenameTriggerOf(const std::string& from, const std::string& to, Table* table);
 
+// Gives a partition and those below it copies of the parent's row triggers.
+absl::Status InheritTriggers(const Table& parent, Table* partition, Editor* editor);
+void DropInheritedTriggers(const Table& parent, const Table& partition, Editor* editor);
+
 }  // namespace sql::define
 
 #endif  // SQL_DEFINE_TRIGGERS_H_

@@ -35,6 +35,9 @@ void FillTrigger(const SessionFacts& session, ViewRows* rows) {
            {"tgqual", TextOrNull(ShownTriggerCondition(DisplayFor(session), *table, trigger))},
            {"tgoldtable", TextOrNull(trigger.old_table)},
            {"tgnewtable", TextOrNull(trigger.new_table)}});
+      if (!trigger.inherited) continue;
+      const Table& parent = *session.catalog().ParentOf(*table);
+      rows->Amend({{"tgparentid", Number(parent.FindTrigger(trigger.name)->oid)}});
     }
   }
 }

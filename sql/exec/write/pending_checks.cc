@@ -75,6 +75,22 @@ absl::StatusOr<std::vector<const Table*>> FindOwners(const Catalog& catalog,
                   absl::StrCat("constraint \"", name.back(), "\" does not exist"));
 }
 
+// Appends a constraint and the copies that partitions have of it.
+void AddWithCopies(const Catalog& catalog, const Table& table, const std::string& name,
+                   std::vector<PendingChecks::Constraint>* all) {
+  all->emplace_back(table.id, name);
+  for (const Table* partition : catalog.PartitionsOf(table)) {
+    for (const ForeignKey& key : partition->foreign_keys) {
+      if (key.parent == name) AddWithCopies(catalog, *partition, key.name, all);
+    }
+    for (const Index& index : partition->indexes) {
+      if (index.parent == name) AddWithCopies(catalog, *partition, index.name, all);
+    }
+    const Trigger* const trigger = partition->FindTrigger(name);
+    if (trigger != nullptr && trigger->inherited) AddWithCopies(catalog, *partition, name, all);
+  }
+}
+
 Task<absl::Status> CheckAgain(CheckContext context, PendingChecks::Constraint constraint,
                               ChangedSide side, Batch keys) {
   const Table* const table = context.catalog->FindTable(constraint.first);
@@ -169,7 +185,9 @@ absl::Status PendingChecks::Set(const Catalog& catalog, const syntax::SetConstra
         return SqlError(sqlstate::kWrongObjectType,
                         absl::StrCat("constraint \"", name.back(), "\" is not deferrable"));
       }
-      state_.deferred[{table->id, name.back()}] = statement.deferred;
+      std::vector<Constraint> named;
+      AddWithCopies(catalog, *table, name.back(), &named);
+      for (const Constraint& constraint : named) state_.deferred[constraint] = statement.deferred;
     }
   }
   return absl::OkStatus();

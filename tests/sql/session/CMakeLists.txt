@@ -30,6 +30,7 @@ add_isochron_test(
     system_catalog_test.cc
     failure_hint_test.cc
     schema_race_test.cc
+    partitions_test.cc
     table_lock_test.cc
     lock_waits_test.cc
     internal_error_test.cc
