@@ -187,10 +187,11 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
 absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
   const auto& copy = frame.node<syntax::Copy>();
   ASSIGN_OR_RETURN(const CopyTarget source, FindCopyTarget(copy, frame.catalog()));
-  if (const Table& table = *frame.catalog().FindTable(source.table); table.partitioning) {
+  const Table* const table = frame.catalog().FindTable(source.table);
+  if (table != nullptr && table->partitioning) {
     return SqlError(
         {.sqlstate = sqlstate::kWrongObjectType,
-         .message = absl::StrCat("cannot copy from partitioned table \"", table.name, "\""),
+         .message = absl::StrCat("cannot copy from partitioned table \"", table->name, "\""),
          .hint = "Try the COPY (SELECT ...) TO variant."});
   }
   frame.session().record.copy.relation = static_cast<int64_t>(source.table.value());

@@ -67,7 +67,8 @@ TEST(Partitions, AttachLeavesNoRowInTheDefaultPartition) {
     PartitionRace race(seed);
     const std::string outcome = race.Race(kAttachT, "INSERT INTO p VALUES (5)");
     // A pruned scan finds the row only if it is in the right partition.
-    EXPECT_EQ(race.Rows("SELECT a FROM p WHERE a = 5").size(), outcome.ends_with("written"))
+    EXPECT_EQ(race.Rows("SELECT a FROM p WHERE a = 5").size(),
+              outcome.ends_with("written") ? 1U : 0U)
         << seed << outcome;
   }
 }
