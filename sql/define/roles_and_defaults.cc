@@ -210,7 +210,9 @@ absl::Status RequireRightOverRole(const Editor& editor, const Role& role, const 
   const Rights rights = editor.rights();
   if (role.attributes.superuser) return rights.RequireSuperuser(absl::StrCat(verb, " superusers"));
   if (rights.Has(&Role::Attributes::creates_roles)) return absl::OkStatus();
-  return Error(sqlstate::kInsufficientPrivilege, "permission denied to ", verb, " role");
+  const bool alters = std::string_view(verb) == "alter";  // PostgreSQL does not name that.
+  return Error(sqlstate::kInsufficientPrivilege, "permission denied",
+               alters ? "" : absl::StrCat(" to ", verb, " role"));
 }
 
 absl::Status Apply(const syntax::ChangeRole& written, Editor* editor) {

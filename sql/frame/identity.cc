@@ -18,20 +18,6 @@ namespace {
 
 constexpr char kAuthorizationSetting[] = "session_authorization";
 
-absl::Status CheckMayBecome(const Catalog& catalog, const std::string& from, const std::string& to,
-                            bool of_session) {
-  if (from == to) return absl::OkStatus();
-  const Role* const role = catalog.FindRole(to);
-  if (role == nullptr) {
-    return SqlError(sqlstate::kInvalidParameter, absl::StrCat("role \"", to, "\" does not exist"));
-  }
-  const Rights rights(catalog, from);
-  if (of_session ? rights.is_superuser() : rights.IsMemberOf(role->id)) return absl::OkStatus();
-  return SqlError(sqlstate::kInsufficientPrivilege,
-                  absl::StrCat("permission denied to set ",
-                               of_session ? "session authorization" : "role", " \"", to, "\""));
-}
-
 // Returns null if a user without limits has to do without it. Such a user can go on reading a
 // snapshot while the catalog's shard is out of reach.
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestForRights(Frame* frame) {

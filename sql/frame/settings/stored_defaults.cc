@@ -53,6 +53,20 @@ std::map<std::string, StoredSetting> DefaultsInForce(const Catalog& catalog, Tab
 
 }  // namespace
 
+absl::Status CheckMayBecome(const Catalog& catalog, const std::string& from, const std::string& to,
+                            bool of_session) {
+  if (from == to) return absl::OkStatus();
+  const Role* const role = catalog.FindRole(to);
+  if (role == nullptr) {
+    return SqlError(sqlstate::kInvalidParameter, absl::StrCat("role \"", to, "\" does not exist"));
+  }
+  const Rights rights(catalog, from);
+  if (of_session ? rights.is_superuser() : rights.IsMemberOf(role->id)) return absl::OkStatus();
+  return SqlError(sqlstate::kInsufficientPrivilege,
+                  absl::StrCat("permission denied to set ",
+                               of_session ? "session authorization" : "role", " \"", to, "\""));
+}
+
 absl::Status RequireRightToSet(const Catalog& catalog, const std::string& name) {
   // It turns off foreign keys and triggers.
   constexpr char kGuarded[] = "session_replication_role";
@@ -99,7 +113,10 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
   for (const auto& [name, setting] : defaults) {
     // As in PostgreSQL, the modes of the current transaction do not outlast the login.
     if (name.starts_with("transaction_") || name == "session_authorization") continue;
-    const absl::Status set = settings->SetInitial(name, setting.value, SourceOfDefault(setting));
+    absl::Status set;
+    if (name == "role" && setting.value != "none")
+      set = CheckMayBecome(catalog, user, setting.value, /*of_session=*/false);
+    if (set.ok()) set = settings->SetInitial(name, setting.value, SourceOfDefault(setting));
     if (set.ok()) continue;
     warnings.push_back(ReportOf(set));
     warnings.back().sqlstate = sqlstate::kWarning;

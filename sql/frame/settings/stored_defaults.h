@@ -15,6 +15,9 @@
 
 namespace sql {
 
+// Checks SET SESSION AUTHORIZATION if `of_session` is set, and otherwise SET ROLE.
+absl::Status CheckMayBecome(const Catalog& catalog, const std::string& from, const std::string& to,
+                            bool of_session);
 // Fails with 42501 if the user of the catalog's scope may not change the setting.
 absl::Status RequireRightToSet(const Catalog& catalog, const std::string& name);
 

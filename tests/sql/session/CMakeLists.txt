@@ -22,6 +22,7 @@ add_isochron_test(
     printed_views_test.cc
     replay_test.cc
     retry_test.cc
+    rights_test.cc
     roles_and_comments_test.cc
     settings_test.cc
     sql_cluster.cc

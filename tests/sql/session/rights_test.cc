@@ -1,0 +1,263 @@
+// Rights where PostgreSQL's answers cannot be copied: how a cluster comes to enforce them, logins,
+// snapshots and concurrent changes (SC-RIGHTS). It also runs rights_matrix.txt.
+#include "sql/catalog/rights.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "runtime/cluster_level.h"
+#include "sql/types/error.h"
+#include "tests/sql/session/sql_cluster.h"
+
+namespace sql {
+namespace {
+
+class RightsCluster : public testing::Test {
+ protected:
+  // Returns the rows, or the SQLSTATE of an error. A session has the name of its user.
+  std::string Ask(const std::string& user, const std::string& text) {
+    Client& client = cluster_.Run(user, text);
+    if (!client.status().ok()) return ReportOf(client.status()).sqlstate;
+    return absl::StrJoin(client.TakeRows(), " ");
+  }
+  void Do(const std::string& user, const std::string& text) {
+    const Client& client = cluster_.Run(user, text);
+    EXPECT_TRUE(client.status().ok()) << text << ": " << client.status();
+  }
+  std::string Notices(const std::string& user) {
+    std::string all;
+    for (const ErrorReport& notice : cluster_.client(user)->session().TakeNotices())
+      all += notice.message;
+    return all;
+  }
+  void SetLevel(runtime::Level level) {
+    for (int node = 1; node <= txn::TransactionCluster::kNodes; ++node) {
+      cluster_.cluster().world(node).level().Set(level);
+    }
+  }
+  std::shared_ptr<const Catalog> Newest() {
+    return **cluster_.cluster().Await(4, cluster_.database(4)->NewestCatalog());
+  }
+  std::string LogIn(const std::string& user) {
+    SessionOptions options{.user = user, .defaults = Newest()};
+    const absl::Status admitted =
+        *cluster_.cluster().Await(4, cluster_.database(4)->Admit(&options));
+    return admitted.ok() ? "" : ReportOf(admitted).sqlstate;
+  }
+  // Gives "ann" a session on another node, and SELECT on a table with one row.
+  void LetAnnRead() {
+    Do("admin",
+       "CREATE TABLE t AS SELECT 1 AS id; CREATE ROLE ann LOGIN; GRANT SELECT ON t TO ann");
+    cluster_.client("ann", 4);
+    EXPECT_EQ(Ask("ann", "TABLE t"), "1");
+  }
+
+  SqlCluster cluster_;
+};
+
+TEST_F(RightsCluster, EveryRoleMayDoEverythingUntilThePrivilegeStatement) {
+  Do("maker", "CREATE TABLE t (id int)");
+  Do("admin", "CREATE ROLE app LOGIN");
+  EXPECT_NE(Notices("admin").find("may do everything"), std::string::npos);
+  // Release 0.1.0 accepted all of these.
+  Do("admin",
+     R"(ALTER ROLE app CREATEDB INHERIT NOREPLICATION CONNECTION LIMIT -1 VALID UNTIL 'infinity';
+      CREATE SCHEMA s AUTHORIZATION app; ALTER TABLE t OWNER TO admin; SET ROLE admin; RESET ROLE;
+      SET row_security = off; CREATE ROLE boss SUPERUSER CREATEROLE BYPASSRLS)");
+  Do("admin", "BEGIN; GRANT SELECT ON t TO app; ROLLBACK");
+  EXPECT_FALSE(Newest()->enforces_rights());
+  Do("maker", "CREATE TABLE u (id int)");
+  Do("app", "INSERT INTO t VALUES (1); CREATE ROLE other; DROP ROLE other");
+  EXPECT_EQ(Ask("app", "SELECT bool_and(rolsuper) FROM pg_roles"), "t");
+  EXPECT_EQ(LogIn("stranger"), "");
+
+  Do("admin", "GRANT SELECT ON t TO app");
+  EXPECT_EQ(Ask("app", "TABLE t"), "1");
+  EXPECT_EQ(Ask("app", "INSERT INTO t VALUES (2)"), "42501");
+  // The trusted users that have turned it on or own something keep their power.
+  EXPECT_EQ(Ask("app", "SELECT rolname FROM pg_roles WHERE rolsuper ORDER BY 1"),
+            "admin boss isochron maker");
+  EXPECT_EQ(Ask("app", "SELECT 10::regrole"), "isochron");
+  EXPECT_EQ(Ask("admin", "ALTER ROLE isochron NOSUPERUSER"), "2BP01");
+  EXPECT_EQ(LogIn("stranger"), "28000");
+}
+
+TEST_F(RightsCluster, RolesOfLevel1StaySuperusers) {
+  SetLevel(runtime::Level::k1);
+  Do("admin", "CREATE TABLE t (id int); CREATE ROLE old LOGIN");
+  for (const char* const text : {"GRANT SELECT ON t TO old", "ALTER ROLE old NOSUPERUSER",
+                                 "ALTER TABLE t ENABLE ROW LEVEL SECURITY",
+                                 "CREATE VIEW v WITH (security_invoker) AS TABLE t"}) {
+    EXPECT_FALSE(cluster_.Run("admin", text).status().ok()) << text;
+  }
+  SetLevel(runtime::Level::k2);
+  Do("admin", "REVOKE ALL ON t FROM old");
+  Do("old", "INSERT INTO t VALUES (1); ALTER ROLE old NOSUPERUSER");
+  EXPECT_EQ(Ask("old", "TABLE t"), "42501");
+  EXPECT_EQ(Ask("old", "SELECT tableowner FROM pg_tables WHERE tablename = 't'"), "admin");
+}
+
+TEST_F(RightsCluster, ALoginNeedsItsAttributesAndConnect) {
+  Do("admin", R"(CREATE ROLE ann LOGIN CONNECTION LIMIT 1; CREATE ROLE team;
+      CREATE ROLE late LOGIN PASSWORD 'x' VALID UNTIL '1999-01-01')");
+  EXPECT_EQ(LogIn("team"), "28000");
+  EXPECT_EQ((**cluster_.cluster().Await(4, cluster_.database(4)->FindRole("late")))->verifier, "");
+  EXPECT_EQ(LogIn("ann"), "");
+  cluster_.client("ann", 4);
+  EXPECT_EQ(LogIn("ann"), "53300");
+  Do("admin", "REVOKE CONNECT ON DATABASE isochron FROM PUBLIC");
+  EXPECT_EQ(LogIn("late"), "42501");
+  EXPECT_EQ(LogIn("admin"), "");
+}
+
+TEST_F(RightsCluster, ASnapshotHasTheRightsOfThePresent) {
+  LetAnnRead();
+  cluster_.cluster().RunFor(std::chrono::seconds(3));
+  for (const char* const snapshot :
+       {"BEGIN READ ONLY", "SET isochron.read_staleness = '1s'",
+        "SET isochron.isolation_levels = on; BEGIN ISOLATION LEVEL REPEATABLE READ"}) {
+    for (const auto& [change, undo, answer] :
+         {std::tuple("REVOKE SELECT ON t FROM ann", "GRANT SELECT ON t TO ann", "42501"),
+          std::tuple("ALTER TABLE t ENABLE ROW LEVEL SECURITY",
+                     "ALTER TABLE t DISABLE ROW LEVEL SECURITY", "")}) {
+      for (const absl::string_view step : absl::StrSplit(snapshot, "; "))
+        Do("ann", std::string(step));
+      EXPECT_EQ(Ask("ann", "TABLE t"), "1") << snapshot;
+      Do("admin", change);
+      EXPECT_EQ(Ask("ann", "TABLE t"), answer) << snapshot << change;
+      Do("ann", "ROLLBACK");
+      Do("ann", "RESET ALL");
+      Do("admin", undo);
+    }
+  }
+}
+
+TEST_F(RightsCluster, ASessionEndsWithItsRoleAndASetRoleWithItsMembership) {
+  LetAnnRead();
+  Do("admin", "CREATE ROLE team ROLE ann; GRANT SELECT ON t TO team");
+  EXPECT_EQ(Ask("ann", "SET ROLE team; TABLE t"), "1");
+  Do("admin", "REVOKE team FROM ann");
+  EXPECT_EQ(Ask("ann", "TABLE t"), "42501");
+  EXPECT_EQ(Ask("ann", "RESET ROLE; TABLE t"), "1");
+  Do("admin", "DROP OWNED BY ann; DROP ROLE ann; CREATE ROLE ann SUPERUSER");
+  EXPECT_FALSE(cluster_.Run("ann", "TABLE t").status().ok());
+}
+
+TEST_F(RightsCluster, ConcurrentChangesLoseNoRevoke) {
+  LetAnnRead();
+  cluster_.client("isochron", 2);
+  Do("isochron", "SET isochron.replay = off");
+  Do("isochron", "BEGIN; ALTER TABLE t ADD x int");
+  Do("admin", "REVOKE SELECT ON t FROM ann");
+  Do("isochron", "COMMIT");
+  EXPECT_EQ(Ask("ann", "TABLE t"), "42501");
+
+  Do("isochron", "BEGIN; GRANT INSERT ON t TO ann");
+  Do("admin", "GRANT UPDATE ON t TO ann");
+  EXPECT_EQ(Ask("isochron", "COMMIT"), "40001");
+  Do("admin", "CREATE ROLE bob");
+  Do("isochron", "BEGIN; DROP ROLE bob");
+  Do("admin", "GRANT SELECT ON t TO bob");
+  EXPECT_EQ(Ask("isochron", "COMMIT"), "40001");
+
+  // A GRANT does not abort the writers of its table.
+  Do("isochron", "BEGIN; INSERT INTO t VALUES (2)");
+  Do("admin", "GRANT DELETE ON t TO ann");
+  Do("isochron", "COMMIT");
+}
+
+TEST_F(RightsCluster, OthersStatementsAndValuesStayHidden) {
+  LetAnnRead();
+  cluster_.client("isochron", 4);
+  const std::string pid = Ask("isochron", "SELECT pg_backend_pid()");
+  const std::string query = "SELECT query FROM pg_stat_activity WHERE pid = " + pid;
+  EXPECT_EQ(Ask("ann", query), "<insufficient privilege>");
+  EXPECT_EQ(Ask("ann", "SELECT count(*) FROM isochron.sessions"), "42501");
+  EXPECT_EQ(Ask("ann", "SELECT passwd FROM pg_shadow"), "42501");
+  Do("admin", "GRANT pg_monitor, pg_signal_backend TO ann");
+  EXPECT_EQ(Ask("ann", query), "SELECT pg_backend_pid()");
+  EXPECT_EQ(Ask("ann", "SELECT count(*) FROM isochron.sessions"), "2");
+  EXPECT_EQ(Ask("ann", absl::StrCat("SELECT pg_cancel_backend(", pid, ")")), "42501");
+
+  Do("admin", R"(CREATE TABLE pay (name text NOT NULL, amount int); INSERT INTO pay VALUES ('x', 9);
+      GRANT UPDATE (name) ON pay TO ann)");
+  const ErrorReport violation =
+      ReportOf(cluster_.Run("ann", "UPDATE pay SET name = NULL").status());
+  EXPECT_EQ(violation.sqlstate, "23502");
+  EXPECT_EQ(violation.detail, "");
+}
+
+TEST_F(RightsCluster, APolicyLeavesTheIndexesToJoins) {
+  LetAnnRead();
+  Do("admin", R"(CREATE TABLE big (id int PRIMARY KEY, owner text); GRANT SELECT ON big TO ann;
+      INSERT INTO big SELECT generate_series(1, 2000), 'ann'; ANALYZE;
+      ALTER TABLE big ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON big USING (owner = user))");
+  for (const char* const query :
+       {"SELECT * FROM big WHERE id = 7", "SELECT * FROM t JOIN big USING (id)"}) {
+    const auto first_step = [&](const char* user) {
+      return std::string(
+          *absl::StrSplit(Ask(user, absl::StrCat("EXPLAIN (COSTS OFF) ", query)), "Filter")
+               .begin());
+    };
+    EXPECT_EQ(first_step("ann").find(first_step("admin")), 0U) << first_step("ann");
+  }
+}
+
+// --- Each kind of statement, with each right taken away ---
+
+struct RightsMatrix {
+  std::map<std::string, std::vector<std::string>> sections;
+  std::map<std::pair<std::string, std::string>, std::string> sqlstates;  // By statement and right.
+};
+
+RightsMatrix ReadRightsMatrix() {
+  RightsMatrix matrix;
+  std::ifstream file(ISOCHRON_LOGIC_FOLDER "/../session/rights_matrix.txt");
+  std::string section;
+  for (std::string line; std::getline(file, line);) {
+    if (line.empty() || line[0] == '#') continue;
+    if (line[0] == '[') {
+      section = line;
+    } else if (line[0] != ' ') {
+      matrix.sections[section].push_back(line);
+    } else {
+      for (const absl::string_view failure : absl::StrSplit(line, ' ', absl::SkipEmpty())) {
+        const std::pair<std::string, std::string> parts = absl::StrSplit(failure, '=');
+        matrix.sqlstates[{matrix.sections[section].back(), parts.first}] = parts.second;
+      }
+    }
+  }
+  return matrix;
+}
+
+TEST_F(RightsCluster, EachStatementFailsWithoutTheRightsThatPostgresAsksFor) {
+  RightsMatrix matrix = ReadRightsMatrix();
+  ASSERT_FALSE(matrix.sqlstates.empty());
+  for (const std::string& line : matrix.sections["[setup]"]) Do("admin", line);
+  for (const std::string& line : matrix.sections["[rights]"]) {
+    const std::pair<std::string, std::string> right = absl::StrSplit(line, ": ");
+    Do("admin", absl::StrCat("BEGIN; ", right.second, "; SET LOCAL ROLE worker; SAVEPOINT one"));
+    for (const std::string& statement : matrix.sections["[statements]"]) {
+      const absl::Status status = cluster_.Run("admin", statement).status();
+      EXPECT_EQ(status.ok() ? "" : ReportOf(status).sqlstate,
+                (matrix.sqlstates[{statement, right.first}]))
+          << statement << " without " << right.first << ": " << status.message();
+      Do("admin", "ROLLBACK TO one");
+    }
+    Do("admin", "ROLLBACK");
+  }
+}
+
+}  // namespace
+}  // namespace sql
