@@ -29,6 +29,9 @@ std::map<std::string, ObjectAddress> CommentableParts(const Object& object) {
     add_constraint(table->checks[i].name, OidOfCheck(*table, i));
   }
   for (const ForeignKey& key : table->foreign_keys) add_constraint(key.name, key.oid);
+  for (const Policy& policy : table->row_security.policies) {
+    parts[CommentKey(CommentOn::kPolicy, policy.name)] = {ObjectClass::kPolicy, policy.oid};
+  }
   for (const Trigger& trigger : table->triggers) {
     parts[CommentKey(CommentOn::kTrigger, trigger.name)] = {ObjectClass::kTrigger, trigger.oid};
     if (trigger.constraint) add_constraint(trigger.name, trigger.oid);

@@ -20,6 +20,7 @@ enum class CommentOn : char {
   kColumn = 'a',
   kIndex = 'i',  // An index is known by its name, because TRUNCATE changes its id.
   kConstraint = 'c',
+  kPolicy = 'p',
   kTrigger = 'g',
   // Only databases have these.
   kBuiltInSchema = 's',

@@ -1,4 +1,5 @@
 // COMMENT ON: finds the object, and edits the head that holds its comments.
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -55,6 +56,13 @@ absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& commen
   if (comment.kind == Kind::kColumn && found.index == nullptr) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, comment.name));
     return PlaceOfComment(table, table.database, CommentKey(table.columns[column].id));
+  }
+  if (comment.kind == Kind::kPolicy) {
+    if (std::ranges::count(table.row_security.policies, comment.name, &Policy::name) > 0) {
+      return CommentPlace{table.id, CommentKey(CommentOn::kPolicy, comment.name)};
+    }
+    return Error(sqlstate::kUndefinedObject, "policy ", Quoted(comment.name), " for table ",
+                 Quoted(table.name), " does not exist");
   }
   if (comment.kind == Kind::kTrigger) {
     RETURN_IF_ERROR(RequireTrigger(table, comment.name));

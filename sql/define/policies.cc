@@ -89,6 +89,7 @@ absl::Status Apply(const ChangePolicy& written, Editor* editor) {
   } else if (written.kind == Kind::kRename) {
     RETURN_IF_ERROR(CheckPolicyNameFree(table, written.new_name));
     policy->name = written.new_name;
+    MoveComment(CommentOn::kPolicy, written.name, written.new_name, editor->Edit(table.id));
   } else {
     policies.erase(policy);
   }

@@ -51,6 +51,8 @@ absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string
       return Comment::Kind::kIndex;
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
       return Comment::Kind::kConstraint;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return Comment::Kind::kPolicy;
     case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
       return Comment::Kind::kTrigger;
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
@@ -99,7 +101,7 @@ absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::str
   }
   Name parts = ToStrings(List(written.object->list->n_items, written.object->list->items));
   if (comment.kind == Comment::Kind::kColumn || comment.kind == Comment::Kind::kTrigger ||
-      comment.kind == Comment::Kind::kConstraint) {
+      comment.kind == Comment::Kind::kPolicy || comment.kind == Comment::Kind::kConstraint) {
     if (parts.size() < 2) return SqlError(sqlstate::kSyntaxError, "column name must be qualified");
     comment.name = std::move(parts.back());
     parts.pop_back();

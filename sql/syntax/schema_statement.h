@@ -446,6 +446,7 @@ struct Comment {
     kType,
     kDomain,
     kDomainConstraint,
+    kPolicy,
     kTrigger,
     kExtension,
     kCollation,

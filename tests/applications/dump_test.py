@@ -99,6 +99,38 @@ class Dump(unittest.TestCase):
         script = "\\d t\n\\d v\nINSERT INTO t VALUES (2); SELECT * FROM t ORDER BY id"
         self.assertEqual(there.psql(script), back.psql(script))
 
+    def test_rights_restore(self):
+        roles = "CREATE ROLE keeper; CREATE ROLE reader NOINHERIT IN ROLE keeper"
+        script = """
+            CREATE SCHEMA s AUTHORIZATION keeper; GRANT USAGE ON SCHEMA s TO reader;
+            REVOKE USAGE ON SCHEMA public FROM PUBLIC; SET ROLE keeper;
+            CREATE TABLE s.t (id serial, who text); CREATE TABLE s.u (id int);
+            CREATE VIEW s.v WITH (security_barrier, security_invoker = true) AS TABLE s.t;
+            CREATE FUNCTION s.f() RETURNS int RETURN 1; CREATE DOMAIN s.d AS int;
+            GRANT SELECT, UPDATE (who) ON s.t TO reader WITH GRANT OPTION;
+            GRANT USAGE ON s.t_id_seq TO PUBLIC; REVOKE ALL ON FUNCTION s.f FROM PUBLIC;
+            REVOKE ALL ON DOMAIN s.d FROM PUBLIC; REVOKE DELETE ON s.u FROM keeper;
+            ALTER DEFAULT PRIVILEGES IN SCHEMA s GRANT SELECT ON TABLES TO reader;
+            ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC;
+            ALTER TABLE s.t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+            CREATE POLICY p ON s.t TO reader USING (EXISTS (SELECT FROM s.u WHERE u.id = t.id));
+            CREATE POLICY q ON s.t AS RESTRICTIVE FOR INSERT WITH CHECK (who = current_user);
+            COMMENT ON POLICY q ON s.t IS 'own rows';
+            SET ROLE reader; GRANT SELECT ON s.t TO PUBLIC;
+        """
+        # The first GRANT changes a cluster for good, so this test has its own.
+        ours = self.enterContext(isochron(ISOCHRON, 1))[0].create("guarded")
+        theirs = self.theirs.create("guarded")
+        for database in (ours, theirs):
+            database.psql(roles + ";" + script)
+        there, back = theirs.create("guarded_there"), ours.create("guarded_back")
+        there.psql(ours.run("pg_dump"))
+        back.psql(there.run("pg_dump"))
+        shown = "\\dp s.*\n\\ddp\n\\dn+ s\n\\du reader\n\\d s.t\n\\d+ s.v"
+        for database in (ours, there, back):
+            self.assertEqual(theirs.psql(shown), database.psql(shown))
+        self.assertEqual(dump(theirs), dump(there))
+
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
         source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")

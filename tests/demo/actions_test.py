@@ -66,6 +66,30 @@ class ActionsTest(unittest.TestCase):
         self.post("logout")
         self.assertEqual(self.post("node")[0], 401)
 
+    def test_each_action_follows_the_rights_of_the_role_and_ends_with_it(self):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        self.node.start("--shards", "1", "--experiments", "--enforce-rights")
+        self.node.sql("CREATE ROLE ada LOGIN PASSWORD 'right'")
+        self.assertEqual(self.post("login", user="nobody")[0], 401)
+        self.token = self.post("login", PROXY, user="ada", password="right")[1]["token"]
+
+        def shown():
+            names = "nodes,shards,sessions,slow_statements,locks,lock_waits,transactions"
+            views = self.post("views", PROXY, names=names)[1]
+            return {name for name, rows in views.items() if rows is not None}
+
+        self.assertTrue(self.post("node", PROXY)[1]["enforces_rights"])
+        until("only the nodes are shown", lambda: shown() == {"nodes"})
+        self.assertEqual(self.post("experiment", PROXY, name="cut_off", node="1")[0], 403)
+        _, reply = self.post("sql", PROXY, text="SELECT isochron.drain(1)")
+        self.assertEqual(reply["error"]["sqlstate"], "42501")
+        self.node.sql("GRANT pg_monitor TO ada")
+        until("a monitor sees all views", lambda: len(shown()) == 7)
+        self.node.sql("DROP ROLE ada; CREATE ROLE ada LOGIN SUPERUSER PASSWORD 'right'")
+        until("the login ends", lambda: self.post("node", PROXY)[0] == 401)
+        self.assertEqual(self.post("sql", PROXY, text="SELECT 1")[0], 401)
+
     def test_malformed_requests_are_refused(self):
         for body in ("", "[]", '{"text": 1}', '{"text": "\\u0000"}', "[" * 50_000 + "]" * 50_000):
             self.assertEqual(self.request("POST", "/console/sql", body)[0], 400, body[:20])
