@@ -128,6 +128,7 @@ EXEMPTIONS: List[Exemption] = [
         "stamping from several threads is what is tested",
     ),
     Exemption("tests/told_file.h", {"environment", "file"}, "reads stories and writes them anew"),
+    Exemption("tests/sql/session/rights_test.cc", {"file"}, "reads the answers of PostgreSQL"),
     Exemption(
         "tests/paxos/kernel/walk_test.cc",
         {"environment"},
