@@ -85,8 +85,8 @@ absl::Status ReadRoutineOption(const PgQuery__DefElem& option, Conversion* conve
                      ToAlterDefaults(std::nullopt, "", *option.arg->variable_set_stmt, conversion));
     options->settings.push_back({std::move(set.setting), std::move(set.values), set.from_current});
   } else if (name == "cost" || name == "rows") {
-    ASSIGN_OR_RETURN(name == "cost" ? options->cost : options->rows,
-                     PositiveOption(option, conversion));
+    std::optional<float>& figure = name == "cost" ? options->cost : options->rows;
+    ASSIGN_OR_RETURN(figure, PositiveOption(option, conversion));
   } else if (name == "volatility") {
     options->volatility = option.arg->string->sval[0];
   } else if (name == "parallel") {

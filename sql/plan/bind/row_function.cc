@@ -1,5 +1,7 @@
 #include "sql/plan/bind/row_function.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "sql/expression/functions/records.h"
 #include "sql/types/error.h"
@@ -37,7 +39,8 @@ RowFunction RowFunctionOf(Binding* binding, const ExpressionPtr& call) {
                    .columns = {{named ? function->column : function->name, RowTypeOf(call)}},
                    .named_columns = named};
   if (!std::holds_alternative<SetBody>(function->body)) {
-    rows.function = binding->resolver().BuiltIn("unnest").functions[0];
+    const Overloads unnest = binding->resolver().BuiltIn("unnest");
+    rows.function = *std::ranges::find_if(unnest.functions, &Function::variadic);
     rows.arguments = {call};
   } else if (function->variadic) {
     rows.columns.clear();
