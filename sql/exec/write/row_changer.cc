@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/step.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/partition_changer.h"
 #include "sql/expression/evaluator.h"
