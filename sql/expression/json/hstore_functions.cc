@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -253,11 +254,12 @@ constexpr FunctionEntry kHstoreFunctions[] = {
     {"->(hstore, text) text", Wrap<ValueInHstore>},
     {"->(hstore, text[]) text[]", Wrap<ValuesInHstore>},
     {"||(hstore, hstore) hstore", Wrap<MergeHstores>},
-    {"?(hstore, text) bool", Wrap<ExistsInHstore>},
-    {"?&(hstore, text[]) bool", Wrap<KeysExistInHstore<true>>},
-    {"?|(hstore, text[]) bool", Wrap<KeysExistInHstore<false>>},
-    {"@>(hstore, hstore) bool", Wrap<HstoreContains>},
-    {"<@(hstore, hstore) bool", Wrap<HstoreIsContained>},
+    // An hstore is held as a jsonb object, so it has the same terms in an index.
+    {"?(hstore, text) bool", Wrap<ExistsInHstore>, 0, &kJsonbKeySupport},
+    {"?&(hstore, text[]) bool", Wrap<KeysExistInHstore<true>>, 0, &kJsonbAllKeysSupport},
+    {"?|(hstore, text[]) bool", Wrap<KeysExistInHstore<false>>, 0, &kJsonbAnyKeySupport},
+    {"@>(hstore, hstore) bool", Wrap<HstoreContains>, 0, &kJsonbContainsSupport},
+    {"<@(hstore, hstore) bool", Wrap<HstoreIsContained>, 0, &kJsonbContainedSupport},
     {"-(hstore, text) hstore", Wrap<HstoreWithoutKey>},
     {"-(hstore, text[]) hstore", Wrap<SelectHstoreKeys<false>>},
     {"-(hstore, hstore) hstore", Wrap<HstoreWithoutPairs>},
