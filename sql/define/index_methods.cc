@@ -12,6 +12,7 @@
 #include "sql/define/storage_hints.h"
 #include "sql/expression/function.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/collation.h"
 
 namespace sql::define {
 namespace {
@@ -51,6 +52,10 @@ absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const In
   if (!ClassAccepts(*found, type)) {
     return Error(sqlstate::kDatatypeMismatch, "operator class ", Quoted(name),
                  " does not accept data type ", TypeName(PlainTypeOf(type)));
+  }
+  if (name.ends_with("_pattern_ops") && type.collation && !type.collation->spec().deterministic) {
+    return Error(sqlstate::kFeatureNotSupported,
+                 "nondeterministic collations are not supported for operator class ", Quoted(name));
   }
   if (type.array) RETURN_IF_ERROR(CheckKeyType(type));
   return found;

@@ -21,6 +21,13 @@ using syntax::ObjectKind;
 
 constexpr size_t kNameBytesMax = 63;
 
+// Returns the extension that brings the type `name` to `schema`, or an empty name.
+absl::string_view ExtensionWithType(const Editor& editor, const std::string& schema,
+                                    const std::string& name) {
+  const std::optional<TypeId> id = FindExtensionType(name);
+  return id && HasExtensionIn(editor.catalog(), ExtensionOf(*id), schema) ? ExtensionOf(*id) : "";
+}
+
 // Truncates at a character boundary.
 absl::string_view Cut(absl::string_view text, size_t bytes) {
   if (text.size() <= bytes) return text;
@@ -124,6 +131,11 @@ absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,
     const CatalogObject found = type ? CatalogObject{editor.catalog().FindType(schema, name.back())}
                                      : editor.FindRelation(schema, name.back());
     if (found.table != nullptr) return found;
+    if (const absl::string_view extension = ExtensionWithType(editor, schema, name.back());
+        type && !extension.empty()) {
+      return Error(sqlstate::kDependentObjects, "cannot change or drop type ", name.back(),
+                   " because extension ", extension, " requires it");
+    }
   }
   return Error(type ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable,
                type ? "type " : "relation ", Quoted(absl::StrJoin(name, ".")), " does not exist");
@@ -205,9 +217,8 @@ absl::Status CheckRelationNameFree(const Editor& editor, const std::string& sche
 
 absl::Status CheckTypeNameFree(const Editor& editor, const std::string& schema,
                                const std::string& name) {
-  const std::optional<TypeId> brought = FindExtensionType(name);
   if (editor.catalog().FindType(schema, name) == nullptr &&
-      !(brought && HasExtensionIn(editor.catalog(), ExtensionOf(*brought), schema)))
+      ExtensionWithType(editor, schema, name).empty())
     return absl::OkStatus();
   return Error(sqlstate::kDuplicateObject, "type ", Quoted(name), " already exists");
 }

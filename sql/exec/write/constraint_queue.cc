@@ -27,7 +27,11 @@ namespace {
 bool Keeps(const Table& table, const std::vector<size_t>& columns, const Row* before,
            const Row* after) {
   return before != nullptr && after != nullptr && std::ranges::all_of(columns, [&](size_t i) {
-           return CompareForSort(table.columns[i].type, {}, (*before)[i], (*after)[i]) == 0;
+           // A referenced column may tell apart spellings that are equal in this one.
+           const Type& type = table.columns[i].type;
+           if (type.id == TypeId::kCitext || type.collation)
+             return AreIdentical((*before)[i], (*after)[i]);
+           return CompareForSort(type, {}, (*before)[i], (*after)[i]) == 0;
          });
 }
 

@@ -90,6 +90,21 @@ const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
 
 Datum SameString(const Datum& value) { return value; }
 
+std::string LowerByLocale(const Function& self, const std::string& text) {
+  return self.result.collation->ToCase(Collation::Case::kLower, text);
+}
+
+// ILIKE and its indexes know only Unicode's general rules. Turkish and Lithuanian have their own.
+void LowerForLocale(CollationPtr collation, std::vector<ExpressionPtr>* operands) {
+  if (collation.compares_bytes() || collation->ToCase(Collation::Case::kLower, "IÌ") == "iì")
+    return;
+  static const auto* const lower = new Function{
+      .name = "lower", .arguments = {kTextType}, .result = kTextType, .body = Wrap<LowerByLocale>};
+  const Function* const function = FunctionUnder(lower, collation);
+  for (ExpressionPtr& operand : *operands)
+    operand = MakeExpression(WithCollation(operand->type, collation), Call{function, {operand}});
+}
+
 bool TakesCollation(const Expression& expression) {
   return IsCollatable(expression.type) || IsUnknown(expression.type);
 }
@@ -206,6 +221,7 @@ absl::StatusOr<const Function*> ApplyCollation(const Function* function,
          .hint = "Use the COLLATE clause to set the collation explicitly."});
   }
   if (use->needs_determinism) {
+    if (function->name.ends_with("~~*")) LowerForLocale(common, arguments);
     if (common->spec().deterministic) return function;
     return SqlError(
         sqlstate::kFeatureNotSupported,
