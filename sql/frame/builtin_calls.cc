@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/expression/functions/function_rights.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_builtins.h"
 #include "sql/views/view_rows.h"
@@ -15,6 +17,12 @@ using runtime::Task;
 Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, Row arguments) {
   SessionState& session = frame->session();
   SqlTransaction* const transaction = frame->transaction();
+  // Defaults and the arguments of CALL are evaluated without a plan, so nobody has checked them.
+  if (frame->stored_catalog() != nullptr && frame->stored_catalog()->enforces_rights()) {
+    const Catalog& catalog = frame->catalog();
+    CO_RETURN_IF_ERROR(
+        Rights(catalog).Require(SecurableOf(catalog, *function), privilege::kExecute));
+  }
   if (function->Has(kInTransaction) && transaction == nullptr)
     co_return NotSupported(function->name + "() in this place");
   if (function->Has(kWritesRows) && transaction->read_only())

@@ -197,14 +197,18 @@ std::string NameTablesIn(const Catalog& catalog, const KeyRange& range) {
   return names.empty() ? "keys of no committed table" : absl::StrJoin(names, ", ");
 }
 
-std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence) {
+std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence, bool with_values) {
   std::string named;
   while (!sentence.empty()) {
     if (const std::optional<KeyRange> range = TakeKeys(&sentence)) {
       const TableId table = TableOf(range->start);
       const bool in_one_table = catalog.Find(table) != nullptr && !range->end.empty() &&
                                 range->end <= TableRange(table).end;
-      named += in_one_table ? NameKeys(catalog, *range) : NameTablesIn(catalog, *range);
+      if (!with_values) {
+        named += NameTablesIn(catalog, TableRange(table));
+      } else {
+        named += in_one_table ? NameKeys(catalog, *range) : NameTablesIn(catalog, *range);
+      }
     } else {
       named.push_back(sentence.front());
       sentence.remove_prefix(1);

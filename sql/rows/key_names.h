@@ -23,8 +23,9 @@ std::string NameKeys(const Catalog& catalog, const storage::KeyRange& range);
 std::string NameTablesIn(const Catalog& catalog, const storage::KeyRange& range);
 
 // Replaces the raw keys that txn::PrintKeys() wrote into a message with readable names. The
-// transaction layer cannot do this, because it does not know tables.
-std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence);
+// transaction layer cannot do this, because it does not know tables. Without `with_values`, only
+// the tables are named.
+std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence, bool with_values = true);
 
 }  // namespace sql
 

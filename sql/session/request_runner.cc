@@ -193,11 +193,7 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
   if (scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
-  absl::Status explained = status;
-  if (catalog != nullptr) {
-    explained = WithTableNames(status, *catalog, session_.database.gateway().map());
-  }
-  explained = co_await WithBlocker(std::move(explained), failing);
+  absl::Status explained = co_await WithBlocker(WithTableNames(status, failing), failing);
   co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/plpgsql/conditions.h"
+#include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/types/internal_error.h"
@@ -111,6 +112,7 @@ absl::Status SqlRunner::Specialize(const Sql& sql) {
   if (std::get<syntax::Select>(sql.parsed->statement().node).from.empty()) {
     ASSIGN_OR_RETURN(
         made.plan, sql.parsed->Plan(made.catalog, made.types, &frame_.session().database.sizes()));
+    RETURN_IF_ERROR(CheckRightsOf(*made.plan, frame_));
     if (made.plan == sql.shortcut.plan) {
       made.expression = sql.shortcut.expression;
     } else if (const ExpressionPtr expression = OnlyExpressionOf(*made.plan)) {

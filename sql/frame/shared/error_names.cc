@@ -16,10 +16,12 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/task_scope.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/rows/key_names.h"
 #include "sql/types/error.h"
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
 
@@ -31,6 +33,12 @@ namespace {
 
 // The error waits for the lookup, and so do the locks that its transaction still has.
 constexpr runtime::Duration kBlockerLookupMax = std::chrono::milliseconds(250);
+
+bool MaySeeOthers(FailingSession session) {
+  const std::shared_ptr<const Catalog>& stored = *session.catalog;
+  return stored == nullptr || !stored->enforces_rights() ||
+         Rights(session.facts->catalog()).HasRightsOf(kReadAllStatsRole);
+}
 
 bool IsFromSql(const absl::Status& error) {
   bool found = false;
@@ -109,7 +117,7 @@ Task<std::string> DescribeOwner(txn::TransactionId id, FailingSession session) {
 
 Task<void> DescribeLockWait(runtime::Duration after, FailingSession session, std::string* detail) {
   if (!(co_await runtime::SleepFor(after)).ok() || !session.record->transaction ||
-      !session.database->MayLookUpBlocker())
+      !MaySeeOthers(session) || !session.database->MayLookUpBlocker())
     co_return;
   const std::string waiter = txn::ToText(*session.record->transaction);
   std::vector<std::string> columns = {"waiter", "holder", "key"};
@@ -132,26 +140,30 @@ std::string DescribeSession(const SessionRecord& session, runtime::NodeId node) 
       ". ", session.state == "active" ? "It is running: " : "It is idle after: ", session.query);
 }
 
-absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map) {
-  if (error.ok() || IsFromSql(error)) return error;
+absl::Status WithTableNames(absl::Status error, FailingSession session) {
+  if (error.ok() || IsFromSql(error) || *session.catalog == nullptr) return error;
+  const Catalog& catalog = **session.catalog;
+  const bool sees_others = MaySeeOthers(session);
   if (txn::IsDeadlock(error)) {
     // The lines after the first quote statements, which must stay as they are.
     const absl::string_view cycle = error.message().substr(0, error.message().find('\n'));
-    return txn::DeadlockError(absl::StrCat(NameKeysIn(catalog, std::string(cycle)),
-                                           error.message().substr(cycle.size())));
+    return txn::DeadlockError(
+        absl::StrCat(NameKeysIn(catalog, cycle, /*with_values=*/sees_others),
+                     sees_others ? error.message().substr(cycle.size()) : ""));
   }
+  const txn::ShardMap& map = session.database->gateway().map();
   // An operator who passed a bad shard number to a function gets an answer about that number.
   const std::string sentence = absl::IsInvalidArgument(error)
                                    ? std::string(error.message())
                                    : NameShardsIn(error.message(), catalog, map);
-  return {error.code(), NameKeysIn(catalog, sentence)};
+  return {error.code(), NameKeysIn(catalog, sentence, /*with_values=*/sees_others)};
 }
 
 Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {
   if (!absl::IsAborted(error) || txn::IsDeadlock(error) || !txn::ExplainsConflict(error.message()))
     co_return error;
   const std::optional<txn::TransactionId> blocker = BlockerIn(error.message());
-  if (!blocker || !session.database->MayLookUpBlocker()) co_return error;
+  if (!blocker || !MaySeeOthers(session) || !session.database->MayLookUpBlocker()) co_return error;
   const std::string owner = co_await DescribeOwner(*blocker, session);
   ErrorReport report = ReportOf(error);
   report.detail += owner;

@@ -1,5 +1,6 @@
 // Gives the errors of lower layers the names that a client knows: tables and keys for raw keys and
 // shards, and a user, session and statement for the other transaction of a lock conflict (TX-WHY).
+// A user without the rights of pg_read_all_stats learns only the tables.
 #ifndef SQL_FRAME_SHARED_ERROR_NAMES_H_
 #define SQL_FRAME_SHARED_ERROR_NAMES_H_
 
@@ -13,13 +14,8 @@
 #include "sql/expression/evaluate.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/shared/node_shared.h"
-#include "txn/calls/shard_map.h"
 
 namespace sql {
-
-// Names the keys in the message, and adds its tables to the first mention of each shard. SQL's own
-// errors, and the error's code, stay as they are.
-absl::Status WithTableNames(absl::Status error, const Catalog& catalog, const txn::ShardMap& map);
 
 // Completes the sentence "Transaction T belongs to ...".
 std::string DescribeSession(const SessionRecord& session, runtime::NodeId node);
@@ -31,6 +27,10 @@ struct FailingSession {
   const SessionRecord* record;
   const std::shared_ptr<const Catalog>* catalog;  // Its current one, which may be null.
 };
+
+// Names the keys in the message, and adds its tables to the first mention of each shard. SQL's own
+// errors, and the error's code, stay as they are.
+absl::Status WithTableNames(absl::Status error, FailingSession session);
 
 // Adds the other transaction's session to the detail of a lock conflict, if that transaction is
 // still open and its node answers at once. Other errors stay as they are; that of a deadlock names

@@ -90,6 +90,7 @@ absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* bind
 absl::StatusOr<BoundAggregate> BindRoutineAggregate(Binding* binding, const Call& call) {
   const Function& aggregate = *call.function;
   RETURN_IF_ERROR(Rights(binding->catalog()).Require(*aggregate.routine, privilege::kExecute));
+  binding->access().for_one_user |= binding->catalog().enforces_rights();
   binding->inlined_routines().insert(aggregate.routine->id);
   ASSIGN_OR_RETURN(const AccumulatingFunction* const function,
                    AccumulatingFunctionOf(binding, aggregate));

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
+#include "sql/expression/functions/function_rights.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/polymorphism.h"
 #include "sql/expression/routine_function.h"
@@ -222,6 +223,12 @@ ExpressionPtr Inlined(Binding* binding, const ExpressionPtr& call) {
   inner.open_routines().push_back(routine.id);
   const ExpressionPtr body = BindBodyAsExpression(*function, &inner);
   if (body == nullptr) return call;
+  if (const Catalog& catalog = binding->catalog(); catalog.enforces_rights()) {
+    binding->access().for_one_user = true;
+    for (const Function* called : inner.resolver().called()) {
+      if (!(Rights(catalog).On(SecurableOf(catalog, *called)) & privilege::kExecute)) return call;
+    }
+  }
   binding->inlined_routines().insert(routine.id);
   binding->inlined_routines().merge(inner.inlined_routines());
 

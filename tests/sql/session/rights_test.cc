@@ -198,6 +198,38 @@ TEST_F(RightsCluster, OthersStatementsAndValuesStayHidden) {
   EXPECT_EQ(violation.detail, "");
 }
 
+TEST_F(RightsCluster, ALockTimeoutNamesItsBlockerOnlyToMonitors) {
+  LetAnnRead();
+  cluster_.client("isochron", 4);
+  Do("admin", "GRANT UPDATE ON t TO ann");
+  Do("isochron", "BEGIN; UPDATE t SET id = 424242");
+  Do("ann", "SET lock_timeout = '2s'");
+  const auto detail = [this] {
+    const ErrorReport report = ReportOf(cluster_.Run("ann", "UPDATE t SET id = 2").status());
+    EXPECT_EQ(report.sqlstate, "55P03");
+    return report.detail;
+  };
+  EXPECT_EQ(detail().find("424242"), std::string::npos);
+  Do("admin", "GRANT pg_read_all_stats TO ann");
+  EXPECT_NE(detail().find("424242"), std::string::npos);
+}
+
+TEST_F(RightsCluster, NoWayOfCallingAFunctionAvoidsExecute) {
+  LetAnnRead();
+  Do("admin", R"(REVOKE EXECUTE ON FUNCTION pg_sleep(float8), md5(text) FROM PUBLIC;
+      GRANT CREATE ON SCHEMA public TO ann;
+      CREATE FUNCTION one() RETURNS int LANGUAGE sql RETURN 1;
+      REVOKE EXECUTE ON FUNCTION one FROM PUBLIC)");
+  Do("ann", R"(CREATE FUNCTION inlined(text) RETURNS text LANGUAGE sql AS 'SELECT md5($1)';
+      CREATE PROCEDURE p(text) LANGUAGE sql AS 'SELECT 1'; CREATE TABLE own AS SELECT 1 AS id)");
+  for (const char* const text : {"SELECT inlined('x')", "SELECT one()", "CALL p(pg_sleep(0)::text)",
+                                 "DO $$ DECLARE x text := md5('x'); BEGIN END $$",
+                                 "ALTER TABLE own ADD x text DEFAULT pg_sleep(0)::text"}) {
+    Do("admin", absl::StrCat("BEGIN; ", text, "; ROLLBACK"));
+    EXPECT_EQ(Ask("admin", absl::StrCat("SET LOCAL ROLE ann; ", text)), "42501") << text;
+  }
+}
+
 TEST_F(RightsCluster, APolicyLeavesTheIndexesToJoins) {
   LetAnnRead();
   Do("admin", R"(CREATE TABLE big (id int PRIMARY KEY, owner text); GRANT SELECT ON big TO ann;
