@@ -29,6 +29,7 @@ add_floor(
     loop_lease.cc
     schema_lease.cc
     text_search.cc
+    search_records.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

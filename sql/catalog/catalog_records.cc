@@ -12,6 +12,8 @@
 #include "sql/catalog/partition_records.h"
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
+#include "sql/catalog/search_records.h"
+#include "sql/catalog/text_search.h"
 #include "sql/catalog/trigger_records.h"
 #include "sql/types/format.h"
 #include "sql/types/value_coding.h"
@@ -227,6 +229,8 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
   } else if (const auto* const routine = object.As<Routine>()) {
     EncodeRoutine(*routine, out->mutable_routine());
+  } else if (IsSearchObject(object)) {
+    EncodeSearchObject(object, out->mutable_text_search());
   } else if (const auto* const role = object.As<Role>()) {
     EncodeRole(*role, out->mutable_role());
   }
@@ -462,7 +466,8 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kCollation));
+  ASSIGN_OR_RETURN(const Object::Kind kind,
+                   DecodeEnum(in.kind(), Object::Kind::kSearchConfiguration));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -528,6 +533,8 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     }
   } else if (auto* const routine = object->As<Routine>()) {
     static_cast<RoutineBody&>(*routine) = DecodeRoutine(in.routine());
+  } else if (IsSearchObject(*object)) {
+    DecodeSearchObject(in.text_search(), object.get());
   } else if (auto* const role = object->As<Role>()) {
     DecodeRole(in.role(), role);
   }

@@ -119,6 +119,11 @@ absl::Span<const uint32_t> SearchConfiguration::DictionariesFor(TokenKind token)
   return found == mapping.end() ? absl::Span<const uint32_t>() : found->second;
 }
 
+bool HasStemmer(std::string_view language) {
+  return language == "porter" ||
+         std::ranges::count(kSearchLanguages, language, &SearchLanguage::name) > 0;
+}
+
 std::vector<ObjectId> DictionariesUsedBy(const Object& object) {
   std::set<ObjectId> used;
   const auto* const configuration = object.As<SearchConfiguration>();
@@ -144,7 +149,7 @@ const Object* FindSearchObject(const Catalog* catalog, int64_t oid) {
     return found->second.get();
   const Object* const stored =
       catalog == nullptr ? nullptr : catalog->Find(ObjectId(static_cast<uint64_t>(oid)));
-  const bool fits = ObjectAs<SearchDictionary>(stored) || ObjectAs<SearchConfiguration>(stored);
+  const bool fits = stored != nullptr && IsSearchObject(*stored);
   return fits && stored->database == catalog->scope().database ? stored : nullptr;
 }
 

@@ -41,5 +41,6 @@ add_floor(
     definitions.cc
     user_types.cc
     views.cc
+    search_objects.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/text_search.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
@@ -33,6 +34,11 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
   if (catalog.enforces_rights()) {
     for (const ObjectId role : RolesNamedBy(object)) ids.insert(role);
     if (object.owner.id != ObjectId()) ids.insert(object.owner.id);
+  }
+  if (IsSearchObject(object)) {
+    for (const ObjectId used : DictionariesUsedBy(object)) ids.insert(used);
+    const Object* const unaccent = scoped.FindExtension("unaccent");
+    if (unaccent != nullptr && UsesUnaccent(object)) ids.insert(unaccent->id);
   }
   ids.erase(object.id);
   return {ids.begin(), ids.end()};
@@ -188,9 +194,29 @@ std::vector<Dependent> CollationDependents(const Editor& editor, const Object& c
   return found;
 }
 
+// Adds the dictionaries and configurations of text search that depend on `used`.
+void AddSearchDependents(const Editor& editor, const Object& used, std::vector<Dependent>* found) {
+  for (const auto kind : {Object::Kind::kSearchDictionary, Object::Kind::kSearchConfiguration}) {
+    for (const Object* const user : SearchObjects(editor.original(), kind)) {
+      if (editor.FindObject(user->id) == user &&
+          std::ranges::count(DependenciesOf(editor.original(), *user), used.id) > 0)
+        found->push_back({{Part::Kind::kObject, user->id}});
+    }
+  }
+}
+
+std::vector<Dependent> SearchDependents(const Editor& editor, const Object& object) {
+  std::vector<Dependent> found;
+  AddSearchDependents(editor, object, &found);
+  for (const Table* user : editor.UsersOf(object.id))
+    AddUsingParts(*user, object.id, AnyUse, &found);
+  return found;
+}
+
 // Types and operator classes name their extension instead of its id, so no list has their users.
 std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& extension) {
   std::vector<Dependent> found;
+  AddSearchDependents(editor, extension, &found);
   for (const Table* user : editor.catalog().database_objects()) {
     for (const Column& column : user->columns) {
       if (ExtensionOf(column.type) != extension.name) continue;
@@ -236,6 +262,7 @@ std::vector<Dependent> RoutineDependents(const Editor& editor, const Object& rou
 std::vector<Dependent> OtherDependents(const Editor& editor, const Part& part) {
   const Object& head = *editor.FindObject(part.object);
   if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
+  if (IsSearchObject(head)) return SearchDependents(editor, head);
   if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
   if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
   if (head.kind == Object::Kind::kRoutine) return RoutineDependents(editor, head);
@@ -292,7 +319,9 @@ std::string Describe(const Editor& editor, const Part& part) {
     return "function " + SignatureText(editor.catalog(), *routine);
   const bool visible = object.schema.empty() || object.kind == Object::Kind::kExtension ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
-  std::string whole = absl::StrCat(object.is_type() ? "type" : NameOf(KindOf(object)), " ",
+  const char* const noun =
+      IsSearchObject(object) ? NounOfSearchObject(object.kind) : NameOf(KindOf(object));
+  std::string whole = absl::StrCat(object.is_type() ? "type" : noun, " ",
                                    visible ? QuoteIdentifier(object.name) : QualifiedName(object));
   switch (part.kind) {
     case Part::Kind::kObject:

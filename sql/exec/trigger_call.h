@@ -6,6 +6,7 @@
 #define SQL_EXEC_TRIGGER_CALL_H_
 
 #include <memory>
+#include <vector>
 
 #include "sql/catalog/table.h"
 #include "sql/exec/spill/row_store.h"
@@ -31,6 +32,8 @@ struct TriggerCall {
   Datum new_row = {};
   // Expires with the statement, which a cursor may outlive.
   std::weak_ptr<const TransitionTables> transition_tables = {};
+  // For a BEFORE row trigger of an UPDATE: the columns that the statement assigns.
+  const std::vector<ColumnId>* assigned = nullptr;
 };
 
 }  // namespace sql

@@ -32,7 +32,8 @@ add_floor(
           resolver/missing_functions.cc resolver/resolver.cc
           resolver/resolver_common.cc resolver/subscripts.cc
           search/analyzer.cc search/conversion.cc search/document_functions.cc search/headline.cc
-          search/matching.cc search/query_functions.cc search/ranking.cc search/tokenizer.cc
+          search/matching.cc search/query_functions.cc search/ranking.cc search/rewrite.cc
+          search/tokenizer.cc
           search/trigram_functions.cc search/vector_functions.cc search/word_lists.cc
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
           terms/term_query.cc terms/trigrams.cc

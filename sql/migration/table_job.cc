@@ -153,7 +153,8 @@ absl::Status TableJob::BindConstraints(const RowWork& work) {
 absl::Status TableJob::BindIndexes(const RowWork& work) {
   for (const Index& index : table_.indexes) {
     if (!rewrite_ && std::ranges::count(work.fill, index.id) == 0) continue;
-    ASSIGN_OR_RETURN(IndexRows rows, IndexRows::Make(*context_.after, table_, index));
+    ASSIGN_OR_RETURN(IndexRows rows,
+                     IndexRows::Make(*context_.after, table_, index, context_.session.get()));
     outputs_.push_back({&index, std::move(rows), IndexCodec(*context_.after, table_, index)});
   }
   return absl::OkStatus();
@@ -187,8 +188,8 @@ Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn:
     }
     for (Output& output : outputs_) {
       if (!output.rows.waits()) continue;
-      CO_RETURN_IF_ERROR(co_await output.rows.Learn(
-          IndexRows::kToWrite, std::vector<const Row*>(1, &*row), context_.session.get()));
+      CO_RETURN_IF_ERROR(
+          co_await output.rows.Learn(IndexRows::kToWrite, std::vector<const Row*>(1, &*row)));
     }
     CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(stored.key, &*row, &entries); }));
   }

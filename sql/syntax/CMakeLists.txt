@@ -26,5 +26,6 @@ add_floor(
     convert_objects.cc
     convert_view.cc
     keywords.cc
+    convert_search.cc
   FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -133,6 +133,10 @@ absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& 
 absl::StatusOr<Fetch> ToFetch(const PgQuery__FetchStmt& fetch);
 absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
                                                 Conversion* conversion);
+// These two are for all statements about a dictionary or a configuration of text search.
+bool ConcernsTextSearch(const PgQuery__Node& node);
+absl::StatusOr<Statement::Node> ToSearchStatement(const PgQuery__Node& node,
+                                                  Conversion* conversion);
 // Converts VACUUM, ANALYZE, REINDEX and CLUSTER.
 absl::StatusOr<Maintenance> ToMaintenance(const PgQuery__Node& node, Conversion* conversion);
 // Converts COMMENT, LOCK, VACUUM and the like. Refuses any other statement with 0A000.

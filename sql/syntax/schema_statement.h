@@ -13,6 +13,7 @@
 #include "sql/syntax/privilege_statement.h"
 #include "sql/syntax/role_statement.h"
 #include "sql/syntax/routine_statement.h"
+#include "sql/syntax/search_statement.h"
 #include "sql/syntax/statement.h"
 #include "sql/syntax/trigger_statement.h"
 
@@ -464,7 +465,7 @@ struct SchemaCommand {
                    CreateEnum, CreateComposite, CreateDomain, CreateSchema, CreateDatabase,
                    CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
                    RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
-                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine>;
+                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine, SearchCommand>;
   Node node;
 };
 

@@ -10,6 +10,7 @@ add_floor(
     session_views.cc
     sizes.cc
     trigger_functions.cc
+    search_functions.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/roles sql/views sql/coordination sql/frame sql/commands
   PACKAGES absl::span absl::status absl::statusor absl::strings)

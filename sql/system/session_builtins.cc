@@ -13,6 +13,7 @@ const Builtins& SessionBuiltins() {
        {kSubject, AdvisoryLockFunctions()},
        {kSubject, LargeObjectFunctions()},
        {kSubject, SizeFunctions()},
+       {"Text search", SearchFunctions()},
        {"Triggers", TriggerFunctions()},
        {"Session and server", BackendFunctions()}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews()}));

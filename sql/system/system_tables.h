@@ -11,6 +11,7 @@ FunctionEntries SequenceFunctions();
 FunctionEntries AdvisoryLockFunctions();
 FunctionEntries LargeObjectFunctions();
 FunctionEntries SizeFunctions();
+FunctionEntries SearchFunctions();
 FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();
 

@@ -12,12 +12,13 @@
 namespace sql {
 
 absl::StatusOr<IndexRows> IndexRows::Make(const Catalog& catalog, const Table& table,
-                                          const Index& index) {
+                                          const Index& index, const SessionFacts* session) {
   ASSIGN_OR_RETURN(IndexRules rules, BindIndexRules(catalog, table, index));
-  return IndexRows(std::move(rules));
+  return IndexRows(std::move(rules), session);
 }
 
-IndexRows::IndexRows(IndexRules rules) : rules_(std::move(rules)) {
+IndexRows::IndexRows(IndexRules rules, const SessionFacts* session)
+    : rules_(std::move(rules)), session_(session) {
   waits_ = rules_.predicate != nullptr && Waits(*rules_.predicate);
   for (const ComputedColumn& key : rules_.expressions) waits_ |= Waits(*key.value);
 }
@@ -28,15 +29,14 @@ std::string IndexRows::InputsOf(const Row& row) const {
   return inputs;
 }
 
-runtime::Task<absl::Status> IndexRows::Learn(Use use, std::vector<const Row*> rows,
-                                             const SessionFacts* session) {
+runtime::Task<absl::Status> IndexRows::Learn(Use use, std::vector<const Row*> rows) {
   learned_[use].clear();
   for (const Row* const row : rows) {
     if (row == nullptr) continue;
     const auto [entry, is_new] = learned_[use].try_emplace(InputsOf(*row));
     if (!is_new) continue;
     std::optional<Row>& values = entry->second;
-    const Evaluation in{.row = row, .session = session};
+    const Evaluation in{.row = row, .session = session_};
     if (rules_.predicate != nullptr) {
       Evaluator predicate(*rules_.predicate, in, Evaluator::Use::kFilter);
       if (!predicate.Run()) co_await predicate.Finish();
@@ -68,7 +68,7 @@ absl::StatusOr<bool> IndexRows::CompleteAsLearned(Row* row) const {
 
 absl::StatusOr<bool> IndexRows::Includes(const Row& row) const {
   if (rules_.predicate == nullptr) return true;
-  return Holds(*rules_.predicate, {.row = &row});
+  return Holds(*rules_.predicate, {.row = &row, .session = session_});
 }
 
 absl::StatusOr<bool> IndexRows::Complete(Row* row) const {
@@ -77,7 +77,7 @@ absl::StatusOr<bool> IndexRows::Complete(Row* row) const {
   ASSIGN_OR_RETURN(const bool included, Includes(*row));
   if (!included) return false;
   for (const ComputedColumn& key : rules_.expressions) {
-    ASSIGN_OR_RETURN((*row)[key.column], Evaluate(*key.value, {.row = row}));
+    ASSIGN_OR_RETURN((*row)[key.column], Evaluate(*key.value, {.row = row, .session = session_}));
   }
   return true;
 }

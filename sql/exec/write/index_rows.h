@@ -21,16 +21,16 @@ namespace sql {
 class IndexRows {
  public:
   static absl::StatusOr<IndexRows> Make(const Catalog& catalog, const Table& table,
-                                        const Index& index);
-  explicit IndexRows(IndexRules rules);
+                                        const Index& index, const SessionFacts* session);
+  // The expressions are immutable, but find configurations of text search through `session`.
+  IndexRows(IndexRules rules, const SessionFacts* session);
 
   // Whether the predicate or an expression calls a routine that is not inlined. The methods below
   // then know only the rows that were last given to Learn() for one of its uses.
   bool waits() const { return waits_; }
   enum Use : uint8_t { kToWrite, kToFindConflicts };
   // Null rows are skipped.
-  runtime::Task<absl::Status> Learn(Use use, std::vector<const Row*> rows,
-                                    const SessionFacts* session);
+  runtime::Task<absl::Status> Learn(Use use, std::vector<const Row*> rows);
 
   // Returns whether the index has an entry for the row. If so, sets the row's hidden columns for
   // the index's expressions, which IndexCodec needs.
@@ -47,6 +47,7 @@ class IndexRows {
   absl::StatusOr<bool> CompleteAsLearned(Row* row) const;
 
   IndexRules rules_;
+  const SessionFacts* session_;
   bool waits_ = false;
   // For each use, the values of the expressions by InputsOf(). They are unset without an entry.
   std::map<std::string, std::optional<Row>> learned_[2];

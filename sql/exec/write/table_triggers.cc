@@ -139,7 +139,8 @@ Task<absl::StatusOr<bool>> TableTriggers::FireBefore(const Row* before, Row* aft
   TriggerCall call{.table = &table_,
                    .event = EventOf(before, after),
                    .row_type = rules_.row_type,
-                   .old_row = TriggerRecord(rules_, before)};
+                   .old_row = TriggerRecord(rules_, before),
+                   .assigned = &updated_};
   for (const BoundTrigger* const bound : enabled_) {
     call.trigger = bound->definition;
     if (!call.trigger->for_each_row || call.trigger->timing == Trigger::Timing::kAfter ||

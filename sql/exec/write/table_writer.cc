@@ -37,7 +37,7 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
   for (const Index& index : table_.indexes) {
     Part& part = parts_.emplace_back(Part{.index = &index,
                                           .codec = IndexCodec(*context->catalog, table_, index),
-                                          .rows = IndexRows(rules->Of(index)),
+                                          .rows = IndexRows(rules->Of(index), context->session),
                                           .primary = &index == &table_.primary()});
     part.touched = assigned == nullptr || IsTouched(part, changing);
     needs_old_rows_ = needs_old_rows_ || part.touched;
@@ -121,8 +121,7 @@ Task<absl::Status> TableWriter::LearnChanges(const std::vector<Change>* changes)
       if (change.before == nullptr || change.after == nullptr || part.touched)
         rows.insert(rows.end(), {change.before, change.after});
     }
-    CO_RETURN_IF_ERROR(
-        co_await part.rows.Learn(IndexRows::kToWrite, std::move(rows), context_.session));
+    CO_RETURN_IF_ERROR(co_await part.rows.Learn(IndexRows::kToWrite, std::move(rows)));
   }
   co_return absl::OkStatus();
 }
@@ -132,8 +131,7 @@ Task<absl::Status> TableWriter::LearnProposed(const std::vector<Row>* proposed) 
   for (const Row& row : *proposed) rows.push_back(&row);
   for (Part& part : parts_) {
     if (!part.rows.waits() || !(part.index->unique || part.index->excludes())) continue;
-    CO_RETURN_IF_ERROR(
-        co_await part.rows.Learn(IndexRows::kToFindConflicts, rows, context_.session));
+    CO_RETURN_IF_ERROR(co_await part.rows.Learn(IndexRows::kToFindConflicts, rows));
   }
   co_return absl::OkStatus();
 }

@@ -11,6 +11,7 @@
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -153,6 +154,12 @@ bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
 
 // All functions and operators are in pg_catalog.
 bool IsVisible(int64_t) { return true; }
+
+std::optional<bool> SearchObjectIsVisible(const Evaluation& in, int64_t oid) {
+  const Object* const object = FindSearchObject(in.catalog(), oid);
+  if (object == nullptr) return std::nullopt;
+  return FindSearchObject(*in.catalog(), object->kind, "", object->name) == object;
+}
 
 // --- Collations ---
 
@@ -311,7 +318,8 @@ Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalo
 Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
   for (const ObjectClass kind :
        {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
-        ObjectClass::kExtension}) {
+        ObjectClass::kExtension, ObjectClass::kSearchDictionary,
+        ObjectClass::kSearchConfiguration}) {
     Datum comment = CommentOf(in, kind, oid);
     if (!comment.is_null()) return comment;
   }
@@ -354,8 +362,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_collation_actual_version(oid) text", Wrap<ActualCollationVersion>, kStable | kSinceLevel2},
     {"pg_conversion_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_statistics_obj_is_visible(oid) bool", Wrap<IsVisible>, kStable},
-    {"pg_ts_config_is_visible(oid) bool", Wrap<IsVisible>, kStable},
-    {"pg_ts_dict_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_ts_config_is_visible(oid) bool", Wrap<SearchObjectIsVisible>, kStable},
+    {"pg_ts_dict_is_visible(oid) bool", Wrap<SearchObjectIsVisible>, kStable},
     {"pg_ts_parser_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_ts_template_is_visible(oid) bool", Wrap<IsVisible>, kStable},
 

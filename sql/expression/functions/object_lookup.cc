@@ -110,9 +110,7 @@ absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const synta
   if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));
   if (const Object* const found = FindSearchObject(catalog, kind, schema, name.back()))
     return found;
-  return NoSuchObject(sqlstate::kUndefinedObject,
-                      kind == Object::Kind::kSearchDictionary ? "text search dictionary"
-                                                              : "text search configuration",
+  return NoSuchObject(sqlstate::kUndefinedObject, NounOfSearchObject(kind),
                       absl::StrJoin(name, "."));
 }
 

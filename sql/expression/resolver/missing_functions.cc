@@ -7,8 +7,7 @@ namespace sql {
 namespace {
 
 constexpr char kMissingFunctions[] =
-    // Text search and XML.
-    "ts_stat "
+    // XML.
     "query_to_xml table_to_xml xml_is_well_formed xmlagg xmlcomment xpath xpath_exists "
     // Geometry and multiranges.
     "area box center circle line lseg point polygon radius datemultirange int4multirange "

@@ -123,7 +123,9 @@ class Highlighter {
     if (occurrences_.size() > before) hits_.push_back({size(), before, occurrences_.size()});
     tokens_.push_back(word.token);
     shown_.push_back(false);
-    words_before_.push_back(words_before_.back() + (CountsAsWord(word.token.kind) ? 1 : 0));
+    // As in PostgreSQL, a word counts once for each lexeme of the query that it matches.
+    const int count = std::max(1, static_cast<int>(occurrences_.size() - before));
+    words_before_.push_back(words_before_.back() + (CountsAsWord(word.token.kind) ? count : 0));
     hits_before_.push_back(static_cast<int>(hits_.size()));
   }
 

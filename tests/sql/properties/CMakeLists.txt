@@ -1,4 +1,4 @@
-foreach(property access joins partitions session sorts)
+foreach(property access joins partitions search session sorts)
   add_node_test(sql.properties.${property} ${property}_test.py)
   add_node_test(sql.properties.${property}.long ${property}_test.py)
   set_property(TEST sql.properties.${property}.long APPEND PROPERTY LABELS long)

@@ -1,0 +1,15 @@
+// ts_rewrite(): replaces parts of a tsquery.
+#ifndef SQL_EXPRESSION_SEARCH_REWRITE_H_
+#define SQL_EXPRESSION_SEARCH_REWRITE_H_
+
+#include "absl/status/statusor.h"
+#include "sql/types/datum.h"
+
+namespace sql::search {
+
+// Puts `to` in place of each occurrence of `from`, whatever the order of the operands of & and |.
+absl::StatusOr<Datum> RewriteQuery(const Datum& value, const Datum& from, const Datum& to);
+
+}  // namespace sql::search
+
+#endif  // SQL_EXPRESSION_SEARCH_REWRITE_H_
