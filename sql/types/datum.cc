@@ -199,6 +199,17 @@ Datum::Datum(Record value) {
   value_ = Share(bytes, std::move(value));
 }
 
+void Datum::SetElement(size_t index, Datum element) {
+  if (copies() > 1) *this = Datum(Array(array()));
+  auto& own = const_cast<Shared<Array>&>(*std::get<SharedPtr<Array>>(value_));
+  std::vector<Datum>& elements = own.value.elements;
+  if (index == elements.size()) own.bytes += elements.emplace_back().bytes();
+  own.bytes -= elements[index].bytes();
+  elements[index] = std::move(element);
+  own.bytes += elements[index].bytes();
+  own.kept.type = KeptHash::kNone;
+}
+
 void Datum::ShareText() {
   std::string& text = *std::get_if<std::string>(&value_);
   const size_t bytes = text.capacity() + 1;

@@ -21,8 +21,8 @@
 //   arrays                                  Array
 // In dates and timestamps, the smallest and largest int64_t are -infinity and infinity.
 //
-// A value is immutable. Its copies share a numeric, an array, a record or a long string, so the
-// cost of a copy does not depend on the size of the value.
+// Copies of a value share a numeric, an array, a record or a long string, so the cost of a copy
+// does not depend on the size of the value. What is shared never changes.
 #ifndef SQL_TYPES_DATUM_H_
 #define SQL_TYPES_DATUM_H_
 
@@ -132,6 +132,9 @@ class Datum {
   const void* shared() const;
   // The number of values that share it at present.
   size_t copies() const;
+  // Replaces or appends an element of an array without a shape. The array changes in place if no
+  // other value shares it. `index` counts from 0, and is at most the number of elements.
+  void SetElement(size_t index, Datum element);
 
  private:
   // Sharing costs one more allocation, which a short string does not repay.

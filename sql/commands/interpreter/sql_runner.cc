@@ -46,6 +46,18 @@ ExpressionPtr OnlyExpressionOf(const PlannedStatement& planned) {
   return computed.size() == 1 && !Waits(*computed.front()) ? computed.front() : nullptr;
 }
 
+// Returns x if the assignment is `array := array || x`, or the same with array_append().
+const Expression* AppendedElementOf(const Expression& value, const Target& target) {
+  static const PlainBody kAppend = [] {
+    ParameterTypes none;
+    return Resolver(&none).BuiltIn("array_append").functions.front()->plain();
+  }();
+  const auto* const call = std::get_if<sql::Call>(&value.node);
+  if (call == nullptr || call->function->plain() != kAppend || !target.path.empty()) return nullptr;
+  const auto* const array = As<VariableRef>(call->arguments[0]);
+  return array != nullptr && array->index == target.slot ? call->arguments[1].get() : nullptr;
+}
+
 absl::Status CheckRunnableInRoutine(const syntax::Statement& statement, bool dynamic) {
   const char* refusal = nullptr;
   if (std::holds_alternative<syntax::Copy>(statement.node)) {
@@ -138,15 +150,19 @@ absl::StatusOr<bool> SqlRunner::ComputeInPlace(const Compute& compute) {
     RETURN_IF_ERROR(InSql(Specialize(sql), sql));
   }
   if (shortcut.expression == nullptr) return false;
-  absl::StatusOr<Datum> value =
-      Guarded([&] { return Evaluate(*shortcut.expression, variables_.evaluation()); });
+  const Slot slot = compute.target.slot;
+  const Expression* const element = AppendedElementOf(*shortcut.expression, compute.target);
+  const bool appends = element != nullptr && variables_.TakesElement(slot, element->type);
+  const Expression& computed = appends ? *element : *shortcut.expression;
+  absl::StatusOr<Datum> value = Guarded([&] { return Evaluate(computed, variables_.evaluation()); });
   const unsigned traits = shortcut.plan->traits;
   if (!value.ok()) {
     // PostgreSQL names the expression only if it fails while it is planned.
     const bool is_constant = sql.parameters.empty() && (traits & (kStable | kVolatile)) == 0;
     return InQuery(value.status(), sql.text, is_constant ? ContextOf(sql) : "", sql.shift);
   }
-  RETURN_IF_ERROR(variables_.Assign(compute.target, *std::move(value), shortcut.expression->type));
+  RETURN_IF_ERROR(appends ? variables_.SetElement(slot, variables_.value(slot).array().elements.size(), *std::move(value))
+                          : variables_.Assign(compute.target, *std::move(value), computed.type));
   // It may have changed the search path.
   if ((traits & kVolatile) != 0) RETURN_IF_ERROR(variables_.UseCatalogOfFrame());
   return true;

@@ -15,6 +15,7 @@
 #include "sql/types/altered_types.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
+#include "sql/types/value_limit.h"
 
 namespace sql::plpgsql {
 namespace {
@@ -114,6 +115,12 @@ absl::StatusOr<Type> Variables::Resolve(const Variable& variable) const {
 absl::Status Variables::Declare(const plpgsql::Declare& declaration) {
   const Slot slot = declaration.slot;
   ASSIGN_OR_RETURN(types_[slot], Resolve(program_.variables[slot]));
+  if (const syntax::Name& name = program_.variables[slot].collation; !name.empty()) {
+    if (!IsCollatable(types_[slot])) {
+      return SqlError(sqlstate::kDatatypeMismatch, "collations are not supported by type " + TypeName(types_[slot]));
+    }
+    ASSIGN_OR_RETURN(types_[slot].collation, RequireCollation(name, *catalog_));
+  }
   adapts_[slot] = types_[slot] == kRecordType;
   memory_.Give(SharedBytesOf(values_[slot]));
   values_[slot] = Datum();
@@ -143,7 +150,10 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
   // The values of one `record` expression may differ in their fields.
   const bool is_row = value.kind() == Datum::Kind::kRecord;
   const Type from = is_row ? value.record().type : type;
-  if (!target.path.empty()) return Convert(target, std::move(value), from);
+  if (!target.path.empty()) {
+    const std::optional<size_t> index = ElementIndexOf(target, from);
+    return index ? SetElement(slot, *index, std::move(value)) : Convert(target, std::move(value), from);
+  }
   if (adapts_[slot]) {
     const bool needs_row = !IsRowType(from) && !name(slot).empty();
     if (needs_row && !value.is_null()) {
@@ -159,6 +169,33 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
     return Set(slot, std::move(value));
   }
   return Convert(target, std::move(value), from);
+}
+
+bool Variables::TakesElement(Slot slot, const Type& type) const {
+  const Type& array = types_[slot];
+  return array.array && !IsDomain(array) && !values_[slot].is_null() &&
+         values_[slot].array().shape.empty() && NeedsNoConversion(type, ElementTypeOf(array));
+}
+
+std::optional<size_t> Variables::ElementIndexOf(const Target& target, const Type& type) const {
+  const Target::Part& part = target.path.front();
+  if (target.path.size() > 1 || part.slice || !part.upper || !TakesElement(target.slot, type) ||
+      types_[*part.upper] != kIntegerType || values_[*part.upper].is_null()) {
+    return std::nullopt;
+  }
+  const int64_t index = values_[*part.upper].integer() - 1;
+  if (index < 0 || index > std::ssize(values_[target.slot].array().elements)) return std::nullopt;
+  return index;
+}
+
+absl::Status Variables::SetElement(Slot slot, size_t index, Datum element) {
+  Datum& array = values_[slot];
+  const size_t most = array.bytes() + element.bytes();
+  RETURN_IF_ERROR(CheckValueBytes(most));
+  RETURN_IF_ERROR(memory_.Take(element.bytes()));
+  array.SetElement(index, std::move(element));
+  memory_.Give(most - array.bytes());
+  return absl::OkStatus();
 }
 
 absl::Status Variables::Convert(const Target& target, Datum value, const Type& type) {

@@ -8,6 +8,7 @@
 #define SQL_COMMANDS_INTERPRETER_VARIABLES_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,12 @@ class Variables {
   // A missing value is null, and a surplus one is dropped.
   absl::Status AssignRow(const Targets& targets, Row row, const std::vector<OutputColumn>& columns);
 
+  // Whether SetElement() can give the variable an element of this type: it is an array with one
+  // dimension that starts at 1. A loop that fills such an array does not copy it in each round.
+  bool TakesElement(Slot slot, const Type& type) const;
+  // `index` counts from 0, and is at most the number of elements.
+  absl::Status SetElement(Slot slot, size_t index, Datum element);
+
   bool has_unfinished_assignments() const { return !unfinished_.empty(); }
   runtime::Task<absl::Status> FinishAssignments();
 
@@ -60,6 +67,8 @@ class Variables {
   };
 
   absl::StatusOr<Type> Resolve(const Variable& variable) const;
+  // Returns the index for SetElement(), if that can make the assignment.
+  std::optional<size_t> ElementIndexOf(const Target& target, const Type& type) const;
   absl::Status Convert(const Target& target, Datum value, const Type& type);
 
   const Program& program_;

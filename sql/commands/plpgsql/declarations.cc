@@ -83,19 +83,11 @@ void DeclareCursor(const std::string& name, Compilation* out) {
   out->Emit(Declare{.slot = slot, .value = Datum(name)});
 }
 
-// A variable has the collation of its type, which orders text by bytes.
-void ReadCollation(TokenReader* in) {
-  const std::string name = in->TakeQualifiedName().back();
-  if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic") {
-    in->Fail(NotSupported(absl::StrCat("a variable with the collation \"", name, "\"")));
-  }
-}
-
 void DeclareVariable(const std::string& name, Compilation* out) {
   TokenReader& in = out->in;
   Variable variable{.name = name, .constant = in.Accept("constant"), .line = out->place.line};
   variable.type = ReadType(out);
-  if (in.Accept("collate")) ReadCollation(&in);
+  if (in.Accept("collate")) variable.collation = in.TakeQualifiedName();
   variable.not_null = in.Accept("not");
   if (variable.not_null) in.Expect("null");
   // The default does not see the variable itself.

@@ -50,6 +50,7 @@ using TypeSource = std::variant<Type, syntax::TypeName, ColumnType, RowType, Var
 struct Variable {
   std::string name = {};
   TypeSource type = kUnknownType;
+  syntax::Name collation = {};
   bool constant = false;
   bool not_null = false;
   int line = 0;
