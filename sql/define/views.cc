@@ -61,7 +61,11 @@ absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::Qu
                                           const std::vector<std::string>& names) {
   DefinitionSource source = SourceOf(editor);
   source.parameters = editor.context().parameter_types;
-  absl::StatusOr<ResolvedQuery> query = ResolveQuery(source, written.text);
+  absl::StatusOr<ResolvedQuery> query =
+      ResolveQuery(source, written.text, [&written](const syntax::Name& name) {
+        const auto found = written.variables.find(name);
+        return found != written.variables.end() ? found->second : syntax::VariableUse();
+      });
   if (!query.ok()) return Relocated(query.status(), written.position);
   if (names.size() > query->columns.size()) {
     return Error(sqlstate::kSyntaxError, "too many column names were specified");

@@ -109,9 +109,9 @@ absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
 
 }  // namespace
 
-absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source,
-                                           const std::string& text) {
-  ASSIGN_OR_RETURN(syntax::Tree tree, OpenQuery(*source.catalog, {.text = text}));
+absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text,
+                                           const syntax::VariableFinder& finder) {
+  ASSIGN_OR_RETURN(syntax::Tree tree, ParseQuery(text, finder));
   return ResolveQuery(source, &tree);
 }
 

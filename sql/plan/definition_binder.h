@@ -14,6 +14,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/expression/evaluate.h"
 #include "sql/plan/output_column.h"
+#include "sql/syntax/parse.h"
 #include "sql/syntax/resolved.h"
 
 namespace sql {
@@ -34,7 +35,8 @@ struct ResolvedQuery {
   Definition definition;
   std::vector<OutputColumn> columns;
 };
-absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text);
+absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text,
+                                           const syntax::VariableFinder& finder = nullptr);
 // The same for a parsed query, which it resolves in place.
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, syntax::Tree* tree);
 // Binds a stored query. Returns why a view with it takes no writes, or an empty string.

@@ -192,7 +192,9 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
   if (status.ok()) co_return status;
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
-  if (scope.cancelled() && !absl::IsUnknown(status)) status = scope.reason();
+  if (scope.cancelled() && !absl::IsUnknown(status)) {
+    status = WithContext(scope.reason(), ReportOf(status).context);
+  }
   absl::Status explained = co_await WithBlocker(WithTableNames(status, failing), failing);
   co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
 }

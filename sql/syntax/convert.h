@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -77,6 +78,7 @@ class Conversion {
   std::vector<Name> names_with_database = {};
   // Null outside the body of a routine.
   VariableFinder find_variable = nullptr;
+  std::map<Name, VariableUse> variables = {};  // What it has found.
 
  private:
   const int start_;

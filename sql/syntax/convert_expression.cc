@@ -40,6 +40,7 @@ ExpressionPtr FromColumn(const PgQuery__ColumnRef& column, Conversion* conversio
   Name name = ToStrings(fields);
   VariableUse variable;
   if (conversion->find_variable && !name.empty()) variable = conversion->find_variable(name);
+  if (variable.parameter != 0) conversion->variables.emplace(name, variable);
   if (fields.back()->node_case == PG_QUERY__NODE__NODE_A_STAR) {
     return MakeExpression(Star{std::move(name), variable}, position);
   }

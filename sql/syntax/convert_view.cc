@@ -120,6 +120,7 @@ absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& 
   create.query = QueryAfterAs(tokens, text);
   create.table.if_not_exists = written.if_not_exists != 0;
   create.materialized_view = written.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW;
+  if (!create.materialized_view) create.query.variables = conversion->variables;
   return create;
 }
 

@@ -3,6 +3,7 @@
 #define SQL_SYNTAX_SCHEMA_STATEMENT_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -57,6 +58,7 @@ enum class OnCommit : uint8_t { kUnspecified, kPreserveRows, kDeleteRows, kDrop 
 struct QueryText {
   std::string text;
   int position = -1;
+  std::map<Name, VariableUse> variables = {};  // The names that may mean variables of a routine.
 };
 
 struct ColumnDefinition {

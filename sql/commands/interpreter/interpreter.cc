@@ -27,13 +27,14 @@ constexpr char kNameOfDoBlock[] = "inline_code_block";
 
 absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(const Frame& frame, RoutineBody routine,
                                                            const std::string& name,
-                                                           std::string signature) {
+                                                           std::string signature,
+                                                           bool may_end_transaction) {
   const CompilerOptions options{
       .variable_conflict = frame.Setting("plpgsql.variable_conflict").value_or(""),
       .print_strict_params = IsSettingOn(frame, "plpgsql.print_strict_params", false)};
   ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, Compile(routine, name, options));
-  return std::make_shared<const Compiled>(
-      Compiled{std::move(routine), name, std::move(signature), std::move(program)});
+  return std::make_shared<const Compiled>(Compiled{std::move(routine), name, std::move(signature),
+                                                   std::move(program), may_end_transaction});
 }
 
 bool IsCompiledFrom(const Compiled& compiled, const Routine& routine) {
@@ -145,7 +146,8 @@ Interpreter::Interpreter(Portals* portals)
 
 absl::Status Interpreter::Check(Frame* frame, const Function& function) {
   const Routine& routine = *function.routine;
-  const absl::StatusOr<CompiledPtr> compiled = CompileFor(*frame, routine, routine.name, "");
+  const absl::StatusOr<CompiledPtr> compiled =
+      CompileFor(*frame, routine, routine.name, "", /*may_end_transaction=*/false);
   RETURN_IF_ERROR(InStatementOf(*frame, compiled.status()));
   const Program& program = *(*compiled)->program;
   Variables variables(&program, frame);
@@ -160,10 +162,13 @@ absl::StatusOr<Interpreter::CompiledPtr> Interpreter::Find(const Frame& frame,
   const std::pair key(routine.id, table);
   const auto found = programs_.find(key);
   if (found != programs_.end() && IsCompiledFrom(*found->second, routine)) return found->second;
+  const bool may_end_transaction = routine.form == Routine::Form::kProcedure &&
+                                   !routine.security_definer && routine.settings.empty();
   const Datum oid(static_cast<int64_t>(function.oid));
-  ASSIGN_OR_RETURN(CompiledPtr compiled,
-                   CompileFor(frame, routine, routine.name,
-                              ToText({TypeId::kRegprocedure}, oid, frame.format())));
+  ASSIGN_OR_RETURN(
+      CompiledPtr compiled,
+      CompileFor(frame, routine, routine.name, ToText({TypeId::kRegprocedure}, oid, frame.format()),
+                 may_end_transaction));
   if (programs_.size() >= kProgramsMax) programs_.clear();
   return programs_[key] = std::move(compiled);
 }
@@ -192,9 +197,9 @@ Task<absl::StatusOr<Datum>> Interpreter::RunBody(Frame* frame, RoutineCall* call
 // --- DO ---
 
 Task<absl::Status> Interpreter::RunDo(Frame* frame, ResultSink* sink) {
-  RoutineBody body{.form = RoutineBody::Form::kProcedure, .source = frame->node<syntax::Do>().body};
-  const absl::StatusOr<CompiledPtr> block =
-      CompileFor(*frame, std::move(body), kNameOfDoBlock, kNameOfDoBlock);
+  RoutineBody body{.source = frame->node<syntax::Do>().body};
+  const absl::StatusOr<CompiledPtr> block = CompileFor(
+      *frame, std::move(body), kNameOfDoBlock, kNameOfDoBlock, /*may_end_transaction=*/true);
   CO_RETURN_IF_ERROR(InStatementOf(*frame, block.status()));
   if ((*block)->program->controls_session) {
     CO_RETURN_IF_ERROR(co_await RunDoBlock(*block, frame, sink));

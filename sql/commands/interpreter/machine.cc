@@ -286,9 +286,7 @@ std::string Machine::OuterContext() const {
 Task<absl::Status> Machine::StartAnew(EndTransaction end) {
   SessionState& session = frame_.session();
   TransactionBlock& block = session.block;
-  const RoutineBody& routine = compiled_.routine;
-  if (frame_.transaction() != nullptr || block.is_explicit() || routine.security_definer ||
-      !routine.settings.empty() || routine.form != RoutineBody::Form::kProcedure) {
+  if (frame_.transaction() != nullptr || block.is_explicit() || !compiled_.may_end_transaction) {
     co_return SqlError(kInvalidTermination, "invalid transaction termination");
   }
   if (block.has_savepoints()) {

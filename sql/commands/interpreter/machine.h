@@ -35,6 +35,7 @@ struct Compiled {
   std::string name;
   std::string signature;  // How the context of errors names it.
   std::shared_ptr<const Program> program;
+  bool may_end_transaction;
 };
 
 // What the machines of a session share.
@@ -82,6 +83,7 @@ class Machine {
   absl::Status Execute(const Compute& compute);
   absl::Status Execute(const Jump& jump);
   absl::Status Execute(const plpgsql::Run& run) { return Await(sql_.Run(&run)); }
+  absl::Status Execute(const CallProcedure& call) { return Await(sql_.Call(&call.sql)); }
   absl::Status Execute(const Open& open);
   absl::Status Execute(const Fetch& fetch) { return Await(sql_.Fetch(&fetch)); }
   absl::Status Execute(const Close& close) { return Await(sql_.Close(&close)); }

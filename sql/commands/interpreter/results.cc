@@ -91,7 +91,8 @@ absl::Status Results::Add(Datum value) {
 }
 
 Datum Results::Take() {
-  return returns_set_ ? Datum(std::move(set_)) : variables_.value(program_.result.slot);
+  if (returns_set_) return Datum(std::move(set_));
+  return type_.id == TypeId::kVoid ? Datum("") : variables_.value(program_.result.slot);
 }
 
 }  // namespace sql::plpgsql

@@ -13,6 +13,7 @@
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/plan/procedure_call.h"
 #include "sql/types/internal_error.h"
 
 namespace sql::plpgsql {
@@ -35,7 +36,6 @@ absl::Status InSql(absl::Status error, const Sql& sql) {
 
 // Returns the expression of a plan that does nothing but compute it, or else null.
 ExpressionPtr OnlyExpressionOf(const PlannedStatement& planned) {
-  if (planned.writes || (planned.traits & (kReadsRoles | kReadsOwners)) != 0) return nullptr;
   const auto* const project = std::get_if<ProjectPlan>(&planned.plan->node);
   const Plan& input = project != nullptr ? *project->input : *planned.plan;
   const auto* const values = std::get_if<ValuesPlan>(&input.node);
@@ -43,7 +43,7 @@ ExpressionPtr OnlyExpressionOf(const PlannedStatement& planned) {
   if (project != nullptr && !values->rows.front().empty()) return nullptr;
   const std::vector<ExpressionPtr>& computed =
       project != nullptr ? project->expressions : values->rows.front();
-  return computed.size() == 1 && !Waits(*computed.front()) ? computed.front() : nullptr;
+  return computed.size() == 1 && !HasSubquery(computed.front()) ? computed.front() : nullptr;
 }
 
 // Returns x if the assignment is `array := array || x`, or the same with array_append().
@@ -56,6 +56,27 @@ const Expression* AppendedElementOf(const Expression& value, const Target& targe
   if (call == nullptr || call->function->plain() != kAppend || !target.path.empty()) return nullptr;
   const auto* const array = As<VariableRef>(call->arguments[0]);
   return array != nullptr && array->index == target.slot ? call->arguments[1].get() : nullptr;
+}
+
+// Only a query checks the right to run an inlined routine, and loads the roles.
+bool NeedsQuery(const PlannedStatement& plan, const Expression& expression) {
+  return plan.writes || !plan.routines.empty() ||
+         (plan.traits & (kReadsRoles | kReadsOwners)) != 0 || Waits(expression);
+}
+
+// Returns the variable or field that an argument names, if it does.
+std::optional<Target> TargetOf(const syntax::Expression& argument, const Sql& sql) {
+  const auto variable = [&sql](int number) {
+    return Target{sql.parameters[static_cast<size_t>(number) - 1]};
+  };
+  if (const auto* const parameter = std::get_if<syntax::Parameter>(&argument.node)) {
+    if (parameter->number <= std::ssize(sql.parameters)) return variable(parameter->number);
+  }
+  const auto* const column = std::get_if<syntax::ColumnName>(&argument.node);
+  if (column == nullptr || column->variable.parameter == 0) return std::nullopt;
+  Target target = variable(column->variable.parameter);
+  if (column->name.size() > column->variable.parts) target.path.push_back({column->name.back()});
+  return target;
 }
 
 absl::Status CheckRunnableInRoutine(const syntax::Statement& statement, bool dynamic) {
@@ -134,6 +155,7 @@ absl::Status SqlRunner::Specialize(const Sql& sql) {
         return MakeExpression(part->type, VariableRef{sql.parameters[parameter->index]});
       });
     }
+    made.waits = made.expression != nullptr && NeedsQuery(*made.plan, *made.expression);
   }
   sql.shortcut = std::move(made);
   return absl::OkStatus();
@@ -149,20 +171,26 @@ absl::StatusOr<bool> SqlRunner::ComputeInPlace(const Compute& compute) {
       !std::ranges::equal(sql.parameters, shortcut.types, has_type)) {
     RETURN_IF_ERROR(InSql(Specialize(sql), sql));
   }
-  if (shortcut.expression == nullptr) return false;
+  if (shortcut.expression == nullptr || shortcut.waits) return false;
   const Slot slot = compute.target.slot;
   const Expression* const element = AppendedElementOf(*shortcut.expression, compute.target);
   const bool appends = element != nullptr && variables_.TakesElement(slot, element->type);
   const Expression& computed = appends ? *element : *shortcut.expression;
-  absl::StatusOr<Datum> value = Guarded([&] { return Evaluate(computed, variables_.evaluation()); });
+  absl::StatusOr<Datum> value =
+      Guarded([&] { return Evaluate(computed, variables_.evaluation()); });
   const unsigned traits = shortcut.plan->traits;
-  if (!value.ok()) {
-    // PostgreSQL names the expression only if it fails while it is planned.
-    const bool is_constant = sql.parameters.empty() && (traits & (kStable | kVolatile)) == 0;
-    return InQuery(value.status(), sql.text, is_constant ? ContextOf(sql) : "", sql.shift);
+  absl::Status status = value.status();
+  if (status.ok()) {
+    status = appends ? variables_.SetElement(slot, variables_.value(slot).array().elements.size(),
+                                             *std::move(value))
+                     : variables_.Assign(compute.target, *std::move(value), computed.type);
   }
-  RETURN_IF_ERROR(appends ? variables_.SetElement(slot, variables_.value(slot).array().elements.size(), *std::move(value))
-                          : variables_.Assign(compute.target, *std::move(value), computed.type));
+  if (!status.ok()) {
+    // PostgreSQL names the text only if it fails while it is planned, as a constant does.
+    const bool is_constant = sql.parameters.empty() && (traits & (kStable | kVolatile)) == 0;
+    const bool is_named = is_constant && (!value.ok() || sql.kind == Sql::Kind::kAssignment);
+    return InQuery(std::move(status), sql.text, is_named ? ContextOf(sql) : "", sql.shift);
+  }
   // It may have changed the search path.
   if ((traits & kVolatile) != 0) RETURN_IF_ERROR(variables_.UseCatalogOfFrame());
   return true;
@@ -226,10 +254,13 @@ Task<absl::StatusOr<SqlRunner::Prepared>> SqlRunner::Prepare(const Source* sourc
 
 Task<absl::Status> SqlRunner::Execute(const BoundStatement* statement, const Sql* sql,
                                       Collector* result) {
-  running_ = sql;
+  // As in PostgreSQL, the context leaves out an expression that reads no table.
+  const bool is_named = sql->shortcut.expression == nullptr;
+  running_ = is_named ? sql : nullptr;
   absl::Status status = co_await RunStatement(&frame_, statement, result);
   running_ = nullptr;
-  co_return InSql(std::move(status), *sql);
+  co_return is_named ? InSql(std::move(status), *sql)
+                     : InQuery(std::move(status), sql->text, "", sql->shift);
 }
 
 Task<absl::Status> SqlRunner::Run(const plpgsql::Run* run) {
@@ -254,7 +285,6 @@ absl::Status SqlRunner::StoreResult(const plpgsql::Run& run, const BoundStatemen
   using Use = plpgsql::Run::Use;
   const auto* const sql = std::get_if<Sql>(&run.source);
   row_count_ = result->count;
-  if (run.use == Use::kCall) return StoreOutputs(*sql, statement, result);
   if (run.use == Use::kReturnQuery && !result->has_columns) {
     return SqlError(sqlstate::kSyntaxError, "query does not return tuples");
   }
@@ -289,10 +319,41 @@ absl::Status SqlRunner::StoreInto(const plpgsql::Run& run, const BoundStatement&
   return variables_.AssignRow(run.into, result->TakeFirst(), result->columns);
 }
 
-absl::Status SqlRunner::StoreOutputs(const Sql& call, const BoundStatement& statement,
-                                     Collector* result) {
-  if (!result->has_columns) return absl::OkStatus();
-  return NotSupported(absl::StrCat("CALL with output arguments", call.text, statement.nested));
+absl::StatusOr<Targets> SqlRunner::OutputsOfCall(const Sql& sql,
+                                                 const BoundStatement& statement) const {
+  const auto& node = std::get<syntax::CallProcedure>(statement.statement->node);
+  const absl::StatusOr<BoundProcedureCall> call =
+      BindProcedureCall(node, *variables_.catalog(), statement.types);
+  RETURN_IF_ERROR(InSql(call.status(), sql));
+  const syntax::Expressions& arguments = std::get<syntax::FunctionCall>(node.call->node).arguments;
+  Targets outputs;
+  for (const int position : call->output_arguments) {
+    std::optional<Target> target;
+    if (position >= 0) target = TargetOf(*arguments[static_cast<size_t>(position)], sql);
+    if (!target) {
+      return SqlError(
+          sqlstate::kSyntaxError,
+          absl::StrCat("procedure parameter \"", call->columns[outputs.size()].name,
+                       "\" is an output parameter but corresponding argument is not writable"));
+    }
+    const Variable& variable = program_.variables[target->slot];
+    if (variable.constant) return VariableIsConstant(variable);
+    outputs.push_back(*std::move(target));
+  }
+  return outputs;
+}
+
+Task<absl::Status> SqlRunner::Call(const Sql* sql) {
+  CO_RETURN_IF_ERROR(InSql(sql->refusal, *sql));
+  const BoundStatement statement = Bind(sql->parsed, sql->parameters);
+  CO_ASSIGN_OR_RETURN(const Targets outputs, OutputsOfCall(*sql, statement));
+  Collector result(1);
+  CO_RETURN_IF_ERROR(co_await Execute(&statement, sql, &result));
+  Row row = result.TakeFirst();
+  for (size_t i = 0; i < std::min(outputs.size(), row.size()); ++i) {
+    CO_RETURN_IF_ERROR(variables_.Assign(outputs[i], std::move(row[i]), result.columns[i].type));
+  }
+  co_return absl::OkStatus();
 }
 
 std::string SqlRunner::DescribeParameters(const Source& source) const {

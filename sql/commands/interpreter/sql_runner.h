@@ -43,6 +43,7 @@ class SqlRunner {
   absl::StatusOr<bool> ComputeInPlace(const Compute& compute);
   runtime::Task<absl::Status> ComputeByQuery(const Compute* compute);
   runtime::Task<absl::Status> Run(const plpgsql::Run* run);
+  runtime::Task<absl::Status> Call(const Sql* sql);
 
   // `loop` receives the name of the cursor. It is null unless the instruction begins a loop.
   runtime::Task<absl::Status> Open(const plpgsql::Open* open, LoopCursor* loop);
@@ -74,7 +75,8 @@ class SqlRunner {
                            Collector* result);
   absl::Status StoreInto(const plpgsql::Run& run, const BoundStatement& statement,
                          Collector* result);
-  absl::Status StoreOutputs(const Sql& call, const BoundStatement& statement, Collector* result);
+  // Returns the variables that get the output parameters of CALL.
+  absl::StatusOr<Targets> OutputsOfCall(const Sql& sql, const BoundStatement& statement) const;
   std::string DescribeParameters(const Source& source) const;
   absl::StatusOr<std::string> CursorName(Slot cursor) const;
   absl::Status SetFound(bool found) { return variables_.Set(program_.found, Datum(found)); }

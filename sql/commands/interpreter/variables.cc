@@ -117,7 +117,8 @@ absl::Status Variables::Declare(const plpgsql::Declare& declaration) {
   ASSIGN_OR_RETURN(types_[slot], Resolve(program_.variables[slot]));
   if (const syntax::Name& name = program_.variables[slot].collation; !name.empty()) {
     if (!IsCollatable(types_[slot])) {
-      return SqlError(sqlstate::kDatatypeMismatch, "collations are not supported by type " + TypeName(types_[slot]));
+      return SqlError(sqlstate::kDatatypeMismatch,
+                      "collations are not supported by type " + TypeName(types_[slot]));
     }
     ASSIGN_OR_RETURN(types_[slot].collation, RequireCollation(name, *catalog_));
   }
@@ -152,7 +153,8 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
   const Type from = is_row ? value.record().type : type;
   if (!target.path.empty()) {
     const std::optional<size_t> index = ElementIndexOf(target, from);
-    return index ? SetElement(slot, *index, std::move(value)) : Convert(target, std::move(value), from);
+    return index ? SetElement(slot, *index, std::move(value))
+                 : Convert(target, std::move(value), from);
   }
   if (adapts_[slot]) {
     const bool needs_row = !IsRowType(from) && !name(slot).empty();

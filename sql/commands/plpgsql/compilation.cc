@@ -18,6 +18,7 @@ bool ControlsSession(const syntax::Statement::Node& node) {
   if (const auto* const cursor = std::get_if<syntax::DeclareCursor>(&node)) return cursor->hold;
   if (const auto* const set = std::get_if<syntax::Set>(&node)) return set->name == "transaction";
   return std::holds_alternative<syntax::Do>(node) ||
+         std::holds_alternative<syntax::CallProcedure>(node) ||
          std::holds_alternative<syntax::Prepare>(node) ||
          std::holds_alternative<syntax::Deallocate>(node) ||
          std::holds_alternative<syntax::Discard>(node);

@@ -17,7 +17,7 @@ struct CompilerOptions {
   bool print_strict_params = false;
 };
 
-// `name` labels the parameters. A DO block is compiled like a procedure. Fails with 42601 for a
+// `name` labels the parameters. A DO block is like a void function. Fails with 42601 for a
 // syntax error. The position of an error refers to the source, which is its query.
 absl::StatusOr<std::shared_ptr<const Program>> Compile(const RoutineBody& routine,
                                                        const std::string& name,

@@ -1,7 +1,7 @@
 // Program: the body of a PL/pgSQL routine or DO block, compiled to a list of instructions.
 //
-// Only Compute, Run and Open contain SQL. The other instructions read variables, so an operand such
-// as the condition of IF is first computed into a variable without a name.
+// Only Compute contains an expression. The other instructions read variables, so an operand such as
+// the condition of IF is first computed into a variable without a name.
 //
 // Scopes:      each block, FOR and FOREACH adds a scope to a stack at run time. A jump says how
 //              many scopes remain, and leaves the others.
@@ -69,7 +69,7 @@ struct Specialized {
   std::vector<Type> types = {};
   PlannedPtr plan = {};
   ExpressionPtr expression = {};
-  bool waits = false;
+  bool waits = false;  // Evaluate() cannot compute the expression.
 };
 
 // A variable, or a part of one such as a[i].name.
@@ -101,7 +101,7 @@ struct Sql {
   absl::Status refusal = {};
   std::vector<Slot> parameters = {};
 
-  mutable Specialized shortcut = {};  // Has an expression if no query is needed to compute it.
+  mutable Specialized shortcut = {};  // Has an expression if it reads no table.
 };
 
 // The text of EXECUTE, and the values of its USING clause.
@@ -132,11 +132,14 @@ struct Jump {
 
 // Runs a statement.
 struct Run {
-  enum class Use : uint8_t { kStatement, kPerform, kCall, kReturnQuery };
+  enum class Use : uint8_t { kStatement, kPerform, kReturnQuery };
   Source source;
   Use use = Use::kStatement;
   Targets into = {};
   bool strict = false;
+};
+struct CallProcedure {
+  Sql sql;
 };
 // Opens a cursor, and gives its variable a name if it is null.
 struct Open {
@@ -222,9 +225,9 @@ struct Place {
 };
 
 struct Instruction {
-  using Operation =
-      std::variant<Declare, Compute, Jump, Run, Open, Fetch, Close, Count, Traverse, Next, Begin,
-                   Raise, Reraise, Fail, Diagnose, MakeResult, AddResult, EndTransaction>;
+  using Operation = std::variant<Declare, Compute, Jump, Run, CallProcedure, Open, Fetch, Close,
+                                 Count, Traverse, Next, Begin, Raise, Reraise, Fail, Diagnose,
+                                 MakeResult, AddResult, EndTransaction>;
   Operation operation;
   Place place;
 };

@@ -20,11 +20,11 @@ void ReadInto(Run* run, Compilation* out) {
 }
 
 // Reads an SQL statement. The parser gets blanks in place of its INTO clause.
-void CompilePlainSql(Run::Use use, Compilation* out) {
+void CompilePlainSql(Compilation* out) {
   TokenReader& in = out->in;
   const size_t start = in.position();
   const bool creates = in.Sees({"create"});
-  Run run{.source = Sql{}, .use = use};
+  Run run{.source = Sql{}};
   Tokens into;
   // Semicolons in parentheses, and in the BEGIN ATOMIC of a function, do not end the statement.
   int parentheses = 0;
@@ -209,10 +209,12 @@ void CompileSqlStatement(Compilation* out) {
   if (begins("close", "at CLOSE")) return out->Emit(Close{ReadCursor(out)});
   if (in.Sees({"commit", "rollback"})) return CompileEndOfTransaction(out);
   if (in.Peek().kind != Token::Kind::kWord) return in.RejectNext();
-  const bool calls = in.Sees({"call"});
-  out->program.controls_session |= calls;
-  out->place.activity = calls ? "at CALL" : in.Sees({"do"}) ? "at DO" : "at SQL statement";
-  CompilePlainSql(calls ? Run::Use::kCall : Run::Use::kStatement, out);
+  if (in.Sees({"call"})) {
+    out->place.activity = "at CALL";
+    return out->Emit(CallProcedure{out->ReadQuery({";"})});
+  }
+  out->place.activity = in.Sees({"do"}) ? "at DO" : "at SQL statement";
+  CompilePlainSql(out);
 }
 
 Source ReadSource(absl::string_view end, Compilation* out) {

@@ -236,8 +236,13 @@ absl::StatusOr<syntax::Tree> OpenExpression(const Catalog& catalog, const Defini
 }
 
 absl::StatusOr<syntax::Tree> OpenQuery(const Catalog& catalog, const Definition& definition) {
-  if (definition.resolved()) return OpenTree(catalog, definition);
-  ASSIGN_OR_RETURN(std::vector<syntax::Statement> parsed, syntax::Parse(definition.text));
+  return definition.resolved() ? OpenTree(catalog, definition)
+                               : ParseQuery(definition.text, nullptr);
+}
+
+absl::StatusOr<syntax::Tree> ParseQuery(const std::string& text,
+                                        const syntax::VariableFinder& finder) {
+  ASSIGN_OR_RETURN(std::vector<syntax::Statement> parsed, syntax::Parse(text, finder));
   auto* const query = parsed.size() == 1 ? std::get_if<syntax::Select>(&parsed[0].node) : nullptr;
   if (query == nullptr) return InternalError("the text of a definition is not a query");
   return syntax::Tree{.query = std::make_unique<syntax::Select>(std::move(*query))};

@@ -2,11 +2,13 @@
 #ifndef SQL_EXPRESSION_FUNCTIONS_STORED_TREE_H_
 #define SQL_EXPRESSION_FUNCTIONS_STORED_TREE_H_
 
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/definition.h"
+#include "sql/syntax/parse.h"
 #include "sql/syntax/resolved.h"
 
 namespace sql {
@@ -21,6 +23,9 @@ absl::StatusOr<syntax::Tree> OpenTree(const Catalog& catalog, const Definition& 
 // The same, but these parse the text of a definition that is not resolved.
 absl::StatusOr<syntax::Tree> OpenExpression(const Catalog& catalog, const Definition& definition);
 absl::StatusOr<syntax::Tree> OpenQuery(const Catalog& catalog, const Definition& definition);
+// `finder` is null outside a routine.
+absl::StatusOr<syntax::Tree> ParseQuery(const std::string& text,
+                                        const syntax::VariableFinder& finder);
 
 }  // namespace sql
 

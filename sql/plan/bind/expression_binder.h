@@ -99,6 +99,8 @@ class ExpressionBinder {
   // Binds one item of a select list or of ROW(...). `table.*` and `(record).*` yield several
   // values.
   absl::Status BindItem(const syntax::Expression& item, std::vector<NamedValue>* values);
+  // Like BindItem(), for an item of VALUES.
+  absl::Status BindValuesItem(const syntax::Expression& item, std::vector<ExpressionPtr>* values);
   // Returns the column value `whole` after SET `part` = `value`, where `part` is like
   // column[1].name.
   absl::StatusOr<ExpressionPtr> AssignPart(const ExpressionPtr& whole,

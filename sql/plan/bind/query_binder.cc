@@ -158,15 +158,16 @@ absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select,
   // Treat each row as a query, so that column types are resolved as in a UNION.
   std::vector<Query> rows;
   for (const syntax::Expressions& row : select.values) {
-    if (row.size() != select.values.front().size()) {
+    std::vector<ExpressionPtr> bound;
+    for (const syntax::ExpressionPtr& value : row)
+      RETURN_IF_ERROR(binder.BindValuesItem(*value, &bound));
+    if (!rows.empty() && bound.size() != rows.front().columns.size()) {
       return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length",
                       row.empty() ? select.position : row.front()->position);
     }
     Query query;
-    for (const syntax::ExpressionPtr& value : row) {
-      ASSIGN_OR_RETURN(ExpressionPtr bound, binder.Bind(*value));
-      query.columns.push_back({.name = {}, .value = std::move(bound)});
-    }
+    for (ExpressionPtr& value : bound)
+      query.columns.push_back({.name = {}, .value = std::move(value)});
     rows.push_back(std::move(query));
   }
   logical::Values values;

@@ -62,6 +62,22 @@ absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
   return absl::OkStatus();
 }
 
+absl::Status ExpressionBinder::BindValuesItem(const syntax::Expression& item,
+                                              std::vector<ExpressionPtr>* values) {
+  const auto* const field = std::get_if<syntax::Field>(&item.node);
+  const bool expands =
+      std::holds_alternative<syntax::Star>(item.node) || (field != nullptr && field->name.empty());
+  // A resolved tree has one node for each column of VALUES.
+  if (!expands || binding_.resolution() != nullptr) {
+    ASSIGN_OR_RETURN(values->emplace_back(), Bind(item));
+    return absl::OkStatus();
+  }
+  std::vector<NamedValue> fields;
+  RETURN_IF_ERROR(BindItem(item, &fields));
+  for (NamedValue& each : fields) values->push_back(std::move(each.value));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<ExpressionPtr>> ExpressionBinder::BindRow(
     const syntax::Expression& expression) {
   std::vector<ExpressionPtr> values;

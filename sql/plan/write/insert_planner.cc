@@ -175,24 +175,36 @@ std::vector<Query::Column> ChangePlanner::Named(const Values& values) const {
 
 absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
                                                const std::vector<syntax::Expressions>& rows) {
-  std::vector<int> positions;
-  for (const syntax::ExpressionPtr& value : rows.front()) positions.push_back(value->position);
-  ASSIGN_OR_RETURN(const std::vector<size_t> columns, InsertColumns(insert, positions));
   const Scope scope(nullptr, &with_);
   Found found;
   ExpressionBinder binder(&binding_, &scope, {.name = "VALUES"}, &found);
   const Layout layout = RowLayout(table(), first_);
   logical::Values values{.rows = {}, .columns = layout};
   values.rows.reserve(rows.size());
+  std::vector<size_t> columns;
+  std::vector<ExpressionPtr> given;  // Null for DEFAULT.
+  std::vector<int> positions;
   for (const syntax::Expressions& written : rows) {
-    if (written.size() != columns.size())
+    given.clear();
+    positions.clear();
+    for (const syntax::ExpressionPtr& item : written) {
+      if (std::holds_alternative<syntax::DefaultValue>(item->node)) {
+        given.emplace_back();
+      } else {
+        RETURN_IF_ERROR(binder.BindValuesItem(*item, &given));
+      }
+      positions.resize(given.size(), item->position);
+    }
+    if (values.rows.empty()) {
+      ASSIGN_OR_RETURN(columns, InsertColumns(insert, positions));
+    }
+    if (given.size() != columns.size())
       return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
     Values& row = values.rows.emplace_back(layout.size());
-    for (size_t i = 0; i < written.size(); ++i) {
-      if (std::holds_alternative<syntax::DefaultValue>(written[i]->node)) continue;
-      ASSIGN_OR_RETURN(ExpressionPtr value, binder.Bind(*written[i]));
+    for (size_t i = 0; i < given.size(); ++i) {
+      if (given[i] == nullptr) continue;
       ASSIGN_OR_RETURN(row[columns[i]],
-                       GivenValue(insert, columns[i], std::move(value), written[i]->position));
+                       GivenValue(insert, columns[i], std::move(given[i]), positions[i]));
     }
     RETURN_IF_ERROR(AddDefaults(&row));
   }
