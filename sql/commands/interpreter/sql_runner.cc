@@ -79,6 +79,10 @@ std::optional<Target> TargetOf(const syntax::Expression& argument, const Sql& sq
   return target;
 }
 
+absl::Status NothingForInto() {
+  return SqlError(sqlstate::kSyntaxError, "INTO used with a command that cannot return data");
+}
+
 absl::Status CheckRunnableInRoutine(const syntax::Statement& statement, bool dynamic) {
   const char* refusal = nullptr;
   if (std::holds_alternative<syntax::Copy>(statement.node)) {
@@ -277,7 +281,7 @@ Task<absl::Status> SqlRunner::Run(const plpgsql::Run* run) {
     CO_RETURN_IF_ERROR(co_await Execute(&statement, prepared.sql, &result));
     if (is_last) co_return StoreResult(*run, statement, &result);
   }
-  co_return absl::OkStatus();
+  co_return run->into.empty() ? absl::OkStatus() : NothingForInto();
 }
 
 absl::Status SqlRunner::StoreResult(const plpgsql::Run& run, const BoundStatement& statement,
@@ -302,9 +306,7 @@ absl::Status SqlRunner::StoreResult(const plpgsql::Run& run, const BoundStatemen
 
 absl::Status SqlRunner::StoreInto(const plpgsql::Run& run, const BoundStatement& statement,
                                   Collector* result) {
-  if (!result->has_columns) {
-    return SqlError(sqlstate::kSyntaxError, "INTO used with a command that cannot return data");
-  }
+  if (!result->has_columns) return NothingForInto();
   const bool is_static = std::holds_alternative<Sql>(run.source);
   const bool changes =
       statement.IsQuery() && !std::holds_alternative<syntax::Select>(statement.statement->node);
