@@ -329,6 +329,7 @@ class Explainer {
   void AddKeys(const std::vector<ExpressionPtr>& left, const std::vector<ExpressionPtr>& right,
                const char* name) {
     std::vector<std::string> terms;
+    terms.reserve(left.size());
     for (size_t i = 0; i < left.size(); ++i)
       terms.push_back(absl::StrCat(Text(left[i]), " = ", Text(right[i])));
     Detail(name, absl::StrJoin(terms, " and "));

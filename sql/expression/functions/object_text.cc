@@ -210,6 +210,7 @@ std::string PrettyExpression(Display display, const Table& table, const std::str
   if (!plain.starts_with('(') && std::ranges::adjacent_find(plain, groups) == plain.end())
     return plain;
   std::vector<std::function<std::string()>> expressions;
+  expressions.reserve(table.columns.size() + table.checks.size() + table.indexes.size());
   for (const Column& column : table.columns)
     expressions.emplace_back([&] { return ShownDefault(display, table, column); });
   for (const Check& check : table.checks)

@@ -388,7 +388,7 @@ absl::StatusOr<Type> Resolver::ElementTypeFor(const Function& function,
     return SqlError(sqlstate::kDatatypeMismatch,
                     "could not determine polymorphic type because input has type unknown");
   }
-  const Type common = CommonType(values, function.name, position).value_or(first);
+  Type common = CommonType(values, function.name, position).value_or(first);
   for (const ExpressionPtr& value : values) {
     if (!CanCast(value->type, common, CastContext::kImplicit))
       return FunctionError(Choice::Result::kNone, function.name, TypesOf(arguments), position);

@@ -221,8 +221,11 @@ void Resolution::Rewriter::Expand(syntax::SelectItem item, std::vector<syntax::S
   const ValueNote& note = notes_.values_[item.expression->serial];
   auto* const all = std::get_if<syntax::Field>(&item.expression->node);
   if (note.star) {
-    for (const auto& [column, type] : *note.star)
-      items->push_back({TypedNode(column.key, type), column.name});
+    for (const auto& [column, type] : *note.star) {
+      syntax::SelectItem& added = items->emplace_back();
+      added.expression = TypedNode(column.key, type);
+      added.alias = column.name;
+    }
   } else if (all != nullptr && all->name.empty()) {
     const Type type = all->row->type;
     syntax::Tree row{.expression = std::move(all->row)};

@@ -87,7 +87,7 @@ class PhysicalPlanner {
   // Plans a scan for the rows that satisfy all conditions.
   Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted);
   // Plans the same for rows that the executor keeps.
-  Step Scan(const logical::WorkingTable& table, std::vector<ExpressionPtr> conditions);
+  Step Scan(const logical::WorkingTable& table, const std::vector<ExpressionPtr>& conditions);
   // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
   ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
                     const Layout& outer);
@@ -114,7 +114,7 @@ class PhysicalPlanner {
   Step BuildNode(const logical::Values& node, const Wanted& wanted);
   Step BuildNode(const logical::Scan& node, const Wanted& wanted);
   // Reads a system view or a sequence.
-  Step ScanView(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
+  Step ScanView(const logical::Scan& scan, const std::vector<ExpressionPtr>& conditions,
                 const Wanted& wanted);
   Step BuildNode(const logical::FunctionScan& node, const Wanted& wanted);
   Step BuildNode(const logical::Subquery& node, const Wanted& wanted);

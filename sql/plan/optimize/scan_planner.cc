@@ -65,8 +65,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
   return plan;
 }
 
-Step PhysicalPlanner::ScanView(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
-                               const Wanted& wanted) {
+Step PhysicalPlanner::ScanView(const logical::Scan& scan,
+                               const std::vector<ExpressionPtr>& conditions, const Wanted& wanted) {
   const TableColumns& table = scan.table;
   Layout layout = LayoutOf(table, wanted.attributes, conditions);
   SystemViewPlan view{.view = table.table, .columns = {}};
@@ -106,7 +106,7 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   AttributeSet own;
   own.AddRange(table.first, table.table->columns.size());
   GuardKeys(own, &conditions);
-  if (table.table->indexes.empty()) return ScanView(scan, std::move(conditions), wanted);
+  if (table.table->indexes.empty()) return ScanView(scan, conditions, wanted);
   AccessPath path = ChooseAccess({.table = table,
                                   .conditions = conditions,
                                   .wanted = wanted.attributes,
@@ -216,7 +216,7 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
   step->long_scan = false;
 }
 
-Step PhysicalPlanner::Scan(const logical::WorkingTable& table, Conditions conditions) {
+Step PhysicalPlanner::Scan(const logical::WorkingTable& table, const Conditions& conditions) {
   Step all = BuildNode(table, {});
   if (table.query == nullptr || frame_ == nullptr || !frame_->repeated ||
       VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile)

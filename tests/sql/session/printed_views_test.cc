@@ -2,10 +2,10 @@
 // level 2 the catalog stores it.
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <istream>
 #include <map>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -20,14 +20,15 @@
 namespace sql {
 namespace {
 
-constexpr char kDefinitions[] = ISOCHRON_LOGIC_FOLDER "/printed_definitions.slt";
-
 class PrintedViewTest : public testing::Test {
  protected:
-  // Runs the file that defines a view for each construct, and checks its results.
-  void Define() {
+  // Runs the file that defines a view for each construct, checks its results, and returns its text.
+  std::string Define() {
     LogicStory story(cluster_.get());
-    tests::TellAgain(kDefinitions, [&](std::istream& file) { return story.Retell(file); });
+    std::string text;
+    tests::TellAgain(std::string(ISOCHRON_LOGIC_FOLDER) + "/printed_definitions.slt",
+                     [&](std::istream& file) { return text = story.Retell(file); });
+    return text;
   }
 
   void StayAtLevel1() {
@@ -73,15 +74,14 @@ TEST_F(PrintedViewTest, TheTextDefinesTheSameView) {
 }
 
 TEST_F(PrintedViewTest, TheTextOfLevel1GivesTheSameViews) {
-  Define();
+  std::istringstream file(Define());
   std::map<std::string, std::vector<std::string>> expected = ContentsOfViews();
   ASSERT_EQ(expected.erase("windows"), 1U);  // Its frame has EXCLUDE, which needs level 2.
 
   cluster_.reset();
   cluster_ = std::make_unique<SqlCluster>();
   StayAtLevel1();
-  // As after a dump and restore, some casts are printed in another place. So only rows are compared.
-  std::ifstream file(kDefinitions);
+  // Only rows are compared, because text moves some casts, as a dump and a restore do.
   LogicStory(cluster_.get()).Retell(file);
   EXPECT_EQ(ContentsOfViews(), expected);
 }
