@@ -28,6 +28,7 @@ Task<absl::StatusOr<Datum>> TextFromNode(NodeServices* node,
   co_return Datum(std::move(text));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it has the signature of a WaitingBody.
 Task<absl::StatusOr<Datum>> FinalizeUpgrade(const sql::Function*, sql::Row, sql::Frame* frame) {
   NodeServices& node = NodeServices::Of(*frame);
   return TextFromNode(&node, cluster::Finalize(&node.world, &node.directory, &node.gateway));

@@ -37,7 +37,8 @@ RemovedIndex RemovalOf(const Catalog& catalog, const Object& object, IndexId ind
                        .from = runtime::Timestamp::Min(),
                        .claim = claim};
   const Table* const table = object.As<Table>();
-  if (table != nullptr && table->sequence) removed.home = table->sequence->home;
+  if (table == nullptr) return removed;
+  if (table->sequence) removed.home = table->sequence->home;
   if (index == kNoIndex) return removed;
   removed.tables.push_back(std::make_shared<const Table>(*table));
   while (const std::optional<TableId> parent = removed.tables.back()->interleave_in) {

@@ -36,6 +36,7 @@ struct ViewLookup {
   Objects (*find)(const Catalog& catalog, const Datum& key) = nullptr;
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): tables list the members in this order.
 struct SystemView {
   // The view of a feature that Isochron lacks has no rows, so that clients' queries still succeed.
   struct AlwaysEmpty {};

@@ -99,7 +99,7 @@ Piece Joiner::Constant(const Type& type, const Datum& value) const {
   return {.text = text + label, .shape = Shape::kConstant, .type = type, .label = label.size()};
 }
 
-Piece Joiner::Cast(Piece operand, const Type& to) const {
+Piece Joiner::Cast(const Piece& operand, const Type& to) const {
   Type unmodified = to;
   unmodified.modifier = -1;
   const bool only_modifies = operand.shape == Shape::kConstant && operand.type == unmodified;
@@ -111,7 +111,7 @@ Piece Joiner::Cast(Piece operand, const Type& to) const {
 
 Piece Joiner::Shown(Piece piece) const {
   const std::optional<Type> to = std::exchange(piece.converted, std::nullopt);
-  return to ? Cast(std::move(piece), *to) : piece;
+  return to ? Cast(piece, *to) : piece;
 }
 
 Piece Joiner::Hidden(Piece piece) const {

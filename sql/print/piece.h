@@ -49,7 +49,7 @@ class Joiner {
   Piece Constant(const Type& type, const Datum& value) const;
   // Returns "::type".
   std::string Label(const Type& type) const;
-  Piece Cast(Piece operand, const Type& to) const;
+  Piece Cast(const Piece& operand, const Type& to) const;
   // These settle the implicit conversion: as a cast, or without one.
   Piece Shown(Piece piece) const;
   Piece Hidden(Piece piece) const;

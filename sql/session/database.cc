@@ -29,7 +29,7 @@ Task<absl::Status> DropTemporarySchema(Database* owner, TableId database, std::s
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-                   ClusterServices* cluster, DatabaseOptions options)
+                   ClusterServices* cluster, const DatabaseOptions& options)
     : core_(std::make_unique<LoopShared>(
           world, truetime, gateway, cluster,
           cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,

@@ -40,7 +40,7 @@ class Database {
  public:
   // `cluster` may be null.
   Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-           ClusterServices* cluster, DatabaseOptions options);
+           ClusterServices* cluster, const DatabaseOptions& options);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;

@@ -53,6 +53,7 @@ Task<absl::StatusOr<Datum>> TakeAdvisoryLock(unsigned how, AdvisoryKey key, Fram
 }
 
 template <unsigned kHow>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it has the signature of a WaitingBody.
 Task<absl::StatusOr<Datum>> AdvisoryLock(const Function*, Row arguments, Frame* frame) {
   return TakeAdvisoryLock(kHow, AdvisoryKeyOf(arguments, frame->catalog()), frame);
 }

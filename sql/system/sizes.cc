@@ -108,6 +108,7 @@ Task<absl::StatusOr<Datum>> MeasureRanges(absl::StatusOr<MeasuredRanges> ranges,
 }
 
 template <auto kRanges>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it has the signature of a WaitingBody.
 Task<absl::StatusOr<Datum>> Size(const Function*, Row arguments, Frame* frame) {
   return MeasureRanges(kRanges(arguments, *frame), &frame->session().database);
 }

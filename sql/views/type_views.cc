@@ -310,6 +310,7 @@ const char* VolatilityOf(const Function* function) {
 void FillProc(const SessionFacts& session, ViewRows* rows) {
   for (const Function* const function : LibraryOf(&session.catalog()).numbered()) {
     std::vector<int64_t> types;
+    types.reserve(function->arguments.size());
     for (const Type& type : function->arguments) types.push_back(DeclaredTypeOid(*function, type));
     Array names;
     for (const Function::Parameter& parameter : function->parameters)

@@ -26,7 +26,7 @@ runtime::Task<absl::Status> ProbeAll(RowStore* left, JoinTable* table, RowSorter
   BatchMeter meter;
   int64_t number = 0;
   for (size_t next = 0; table->in_row() || next < left->size();) {
-    CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+    const absl::Status probed = Guarded([&]() -> absl::Status {
       if (!table->in_row()) {
         ASSIGN_OR_RETURN(Row row, left->Take(next++));
         number = row.back().integer();
@@ -35,7 +35,8 @@ runtime::Task<absl::Status> ProbeAll(RowStore* left, JoinTable* table, RowSorter
       }
       RETURN_IF_ERROR(table->Continue(&meter, &batch));
       return MoveToRun(&batch, number, output);
-    }));
+    });
+    CO_RETURN_IF_ERROR(probed);
     if (table->waits()) co_await table->Wait();
   }
   co_return Guarded([&]() -> absl::Status {

@@ -55,8 +55,8 @@ absl::Status ConstraintQueue::Add(const Subject& subject, Row key) {
   const bool is_action = subject.kind <= Kind::kUpdateAction;
   std::vector<Work>& list = is_action ? actions_ : checks_;
   const size_t source = is_action ? source_ : 0;
-  for (size_t i = list.size(); i-- > 0 && list[i].source == source;) {
-    if (list[i].subject == subject) return list[i].keys->Add(std::move(key));
+  for (auto work = list.rbegin(); work != list.rend() && work->source == source; ++work) {
+    if (work->subject == subject) return work->keys->Add(std::move(key));
   }
   if (is_action && !acted_) {
     const auto children = std::ranges::find_if(checks_, [&](const Work& check) {
@@ -86,7 +86,7 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
       RETURN_IF_ERROR(NoteParent(reference, *before, after));
   }
   if (after == nullptr) return absl::OkStatus();
-  if (acted_) RETURN_IF_ERROR(NoteMove(*before, *after));
+  if (acted_ && before != nullptr) RETURN_IF_ERROR(NoteMove(*before, *after));
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
     ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));

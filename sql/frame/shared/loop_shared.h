@@ -35,7 +35,7 @@ class LoopShared {
  public:
   // `primary` belongs to DatabaseOptions::primary.
   LoopShared(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-             ClusterServices* cluster, const Builtins* builtins, DatabaseOptions options,
+             ClusterServices* cluster, const Builtins* builtins, const DatabaseOptions& options,
              LoopShared* primary, TemporarySchemas::Dropper drop_schema)
       : world_(*world),
         truetime_(*truetime),

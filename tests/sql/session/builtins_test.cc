@@ -124,8 +124,8 @@ TEST_F(BuiltinsTest, ALookupDoesNotGrowWithTheCatalog) {
       "SELECT * FROM pg_constraint WHERE conrelid = 'one.child'::regclass",
       "SELECT adbin FROM pg_attrdef WHERE adrelid = 'one.parent'::regclass",
       "SELECT * FROM information_schema.columns WHERE table_name = 'parent'",
-      "SELECT attname, typname FROM pg_attribute JOIN pg_class c ON attrelid = c.oid "
-      "LEFT JOIN pg_type t ON t.oid = atttypid WHERE relname = 'parent'",
+      ("SELECT attname, typname FROM pg_attribute JOIN pg_class c ON attrelid = c.oid "
+       "LEFT JOIN pg_type t ON t.oid = atttypid WHERE relname = 'parent'"),
   };
   std::vector<std::vector<std::string>> before;
   for (const std::string& query : queries) before.push_back(RowsComputed(query));
