@@ -63,12 +63,6 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kColumn, "extension"};
     case Object::Kind::kCollation:
       return {AclKind::kColumn, "collation"};
-    case Object::Kind::kCollation:
-      return {AclKind::kColumn, "collation"};
-    case Object::Kind::kSearchDictionary:
-      return {AclKind::kColumn, "text search dictionary"};
-    case Object::Kind::kSearchConfiguration:
-      return {AclKind::kColumn, "text search configuration"};
     case Object::Kind::kSearchDictionary:
       return {AclKind::kColumn, "text search dictionary"};
     case Object::Kind::kSearchConfiguration:

@@ -42,7 +42,7 @@ Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-                   ClusterServices* cluster, DatabaseOptions options)
+                   ClusterServices* cluster, const DatabaseOptions& options)
     : core_(std::make_unique<LoopShared>(
           world, truetime, gateway, cluster,
           cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,
