@@ -252,11 +252,15 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
                        .hint = "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the "
                                "partitions directly."});
     }
-    for (const Table* each : TreeOf(*editor, *table)) tables.push_back(each->id);
-  }
-  for (size_t next = 0; next < tables.size();) {
-    Table* const table = editor->Edit(tables[next++]);
     RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
+    for (const Table* each : TreeOf(*editor, *table)) {
+      if (std::ranges::count(tables, each->id) == 0) tables.push_back(each->id);
+    }
+  }
+  const size_t named = tables.size();  // Their partitions need no privileges of their own.
+  for (size_t next = 0; next < tables.size(); ++next) {
+    Table* const table = editor->Edit(tables[next]);
+    if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
     RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
     RenewIndexes(table);
     if (!written.restart_identity) continue;
