@@ -64,6 +64,9 @@ class NodeJs(unittest.TestCase):
     def test_kysely(self):
         self.start("kysely")
 
+    def test_pg_boss(self):
+        self.start("pg_boss")
+
     def test_sequelize(self):
         self.start("sequelize")
 

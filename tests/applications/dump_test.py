@@ -131,6 +131,23 @@ class Dump(unittest.TestCase):
             self.assertEqual(theirs.psql(shown), database.psql(shown))
         self.assertEqual(dump(theirs), dump(there))
 
+    def test_partitions_restore(self):
+        source, original = self.ours.create("parted"), self.theirs.create("parted")
+        for database in (source, original):
+            database.psql(Path(HERE, "partitions.sql").read_text(encoding="utf-8"))
+        there, back = self.theirs.create("parted_there"), self.ours.create("parted_back")
+        there.psql(source.run("pg_dump"))
+        back.psql(there.run("pg_dump"))
+        script = r"""
+            \d+ events*
+            \d notes*
+            SELECT tableoid::regclass, * FROM events ORDER BY id;
+            SELECT tableoid::regclass, * FROM notes ORDER BY event;
+            SELECT * FROM pg_partition_tree('events_pkey') ORDER BY relid::text;
+        """
+        for database in (source, there, back):
+            self.assertEqual(original.psql(script), database.psql(script))
+
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
         source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")
