@@ -224,6 +224,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     out->mutable_collation()->set_locale(collation->locale);
     out->mutable_collation()->set_icu(collation->icu);
     out->mutable_collation()->set_deterministic(collation->deterministic);
+    out->mutable_collation()->set_version(collation->version);
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
@@ -525,6 +526,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     collation->locale = in.collation().locale();
     collation->icu = in.collation().icu();
     collation->deterministic = in.collation().deterministic();
+    collation->version = in.collation().version();
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
     for (const proto::StoredSetting& setting : in.settings()) {

@@ -135,6 +135,7 @@ struct CollationDefinition : Object {
   std::string locale = {};
   bool icu = false;
   bool deterministic = true;
+  std::string version = {};  // As written. Empty means that of each node's library.
 };
 
 // A setting's default for new sessions, from ALTER DATABASE ... SET or ALTER ROLE ... SET.

@@ -61,7 +61,9 @@ absl::StatusOr<CollationSpec> SpecOf(const Editor& editor, const syntax::CreateC
       if (!spec.icu && absl::AsciiStrToLower(value) != "libc")
         return Error(sqlstate::kInvalidObjectDefinition,
                      "unrecognized collation provider: ", value);
-    } else if (name != "version") {  // Columns record the version that their keys really have.
+    } else if (name == "version") {
+      spec.version = value;
+    } else {
       return SqlError(sqlstate::kSyntaxError,
                       absl::StrCat("collation attribute ", Quoted(name), " not recognized"),
                       position);
@@ -72,6 +74,12 @@ absl::StatusOr<CollationSpec> SpecOf(const Editor& editor, const syntax::CreateC
                  "nondeterministic collations not supported with this provider");
   RETURN_IF_ERROR(ReadLocale(std::move(locales), &spec));
   return spec;
+}
+
+CollationPtr Refreshed(CollationPtr collation) {
+  CollationSpec spec = collation->spec();
+  spec.version.clear();
+  return Collation::Of(spec);
 }
 
 bool IsOutdatedCopy(const Type& type, CollationPtr current) {
@@ -116,17 +124,24 @@ absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
   collation->locale = spec.locale;
   collation->icu = spec.icu;
   collation->deterministic = spec.deterministic;
+  if (written.from.empty()) collation->version = spec.version;
   editor->result().feature_of_level_2 = "CREATE COLLATION";
   return absl::OkStatus();
 }
 
 // Unlike PostgreSQL's, it also builds the indexes again.
 absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor) {
-  ASSIGN_OR_RETURN(const CollationPtr current, RequireCollation(written.name, editor->catalog()));
+  ASSIGN_OR_RETURN(const CollationPtr named, RequireCollation(written.name, editor->catalog()));
+  const CollationPtr current = Refreshed(named);
+  bool changed = named->outdated() && named->spec().oid != 0;
+  if (changed) {
+    auto* const object = editor->Edit<CollationDefinition>(ObjectId(named->spec().oid));
+    RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*object));
+    object->version.clear();
+  }
   const auto is_outdated = [current](const Column& column) {
     return IsOutdatedCopy(column.type, current);
   };
-  bool changed = false;
   for (const Table* user : editor->catalog().database_objects()) {
     if (std::ranges::none_of(user->columns, is_outdated)) continue;
     RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*user));
@@ -134,8 +149,9 @@ absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor) {
     const bool has_keys = std::ranges::any_of(table->indexes, [table](const Index& index) {
       return OutdatedKeyColumn(*table, index) != nullptr;
     });
+    // All keys are made anew, so those of the table's other collations become current too.
     for (Column& column : table->columns) {
-      if (is_outdated(column)) column.type.collation = current;
+      if (column.type.collation) column.type.collation = Refreshed(column.type.collation);
     }
     if (has_keys) RewriteRows(table, editor);
     changed = true;

@@ -14,6 +14,7 @@
 #include "sql/expression/terms/inverted_index.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/row_job.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/types/internal_error.h"
@@ -153,6 +154,7 @@ absl::Status TableJob::BindConstraints(const RowWork& work) {
 absl::Status TableJob::BindIndexes(const RowWork& work) {
   for (const Index& index : table_.indexes) {
     if (!rewrite_ && std::ranges::count(work.fill, index.id) == 0) continue;
+    RETURN_IF_ERROR(CheckKeysAreCurrent(table_, index));
     ASSIGN_OR_RETURN(IndexRows rows,
                      IndexRows::Make(*context_.after, table_, index, context_.session.get()));
     outputs_.push_back({&index, std::move(rows), IndexCodec(*context_.after, table_, index)});

@@ -365,7 +365,7 @@ void FillCollation(const SessionFacts& session, ViewRows* rows) {
                {"collctype", libc},
                {"colliculocale", spec.icu ? Text(spec.locale) : Datum()}});
     if (spec.icu && rows->Wants("collversion"))
-      rows->Amend({{"collversion", TextOrNull(VersionOfLocale(spec.locale).value_or(""))}});
+      rows->Amend({{"collversion", TextOrNull(Collation::Of(spec)->spec().version)}});
     return true;
   };
   for (const BuiltInCollation& built_in : BuiltInCollations()) add(built_in.oid, built_in.spec);

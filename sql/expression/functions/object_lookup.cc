@@ -190,8 +190,8 @@ absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Ca
 }
 
 CollationPtr CollationDefinedBy(const CollationDefinition& object) {
-  return Collation::Of(
-      {object.name, OidOf(object), object.locale, object.icu, object.deterministic});
+  return Collation::Of({object.name, OidOf(object), object.locale, object.icu, object.deterministic,
+                        object.version});
 }
 
 bool DefinesType(const Table& object) {

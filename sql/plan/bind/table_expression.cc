@@ -44,23 +44,6 @@ absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table
   return ComputedColumn{position, std::move(value)};
 }
 
-// Fails if keys made now would not fit those that the index has.
-absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
-  const Column* const column = OutdatedKeyColumn(table, index);
-  if (column == nullptr) return absl::OkStatus();
-  const CollationSpec& spec = column->type.collation->spec();
-  return SqlError(
-      {.sqlstate = sqlstate::kNotInPrerequisiteState,
-       .message =
-           absl::StrCat("index \"", index.name, "\" was built with another version of collation \"",
-                        spec.name, "\""),
-       .detail =
-           absl::StrCat("Its version is ", spec.version, ", but the ICU library of this node has ",
-                        VersionOfLocale(spec.locale).value_or("none"), "."),
-       .hint =
-           "Give all nodes the same ICU library, and run ALTER COLLATION ... REFRESH VERSION."});
-}
-
 // Whether a referential action that follows the event can fire a trigger.
 bool ActionsReachTrigger(const Catalog& catalog, const Table& table, Trigger::Event event,
                          std::set<std::pair<TableId, Trigger::Event>>* seen) {
@@ -206,6 +189,22 @@ absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, con
   ASSIGN_OR_RETURN(PartitionTree tree, PartitionTree::Make(catalog, table));
   if (kept == nullptr) kept = std::make_unique<const PartitionTree>(std::move(tree));
   return kept.get();
+}
+
+absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
+  const Column* const column = OutdatedKeyColumn(table, index);
+  if (column == nullptr) return absl::OkStatus();
+  const CollationSpec& spec = column->type.collation->spec();
+  return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message =
+           absl::StrCat("index \"", index.name, "\" was built with another version of collation \"",
+                        spec.name, "\""),
+       .detail =
+           absl::StrCat("Its version is ", spec.version, ", but the ICU library of this node has ",
+                        VersionOfLocale(spec.locale).value_or("none"), "."),
+       .hint =
+           "Give all nodes the same ICU library, and run ALTER COLLATION ... REFRESH VERSION."});
 }
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,

@@ -14,6 +14,7 @@ add_isochron_test(
     copy_format_test.cc
     counted_tables_test.cc
     definitions_test.cc
+    exclusion_test.cc
     isolation_test.cc
     logic_story.cc
     logic_test.cc

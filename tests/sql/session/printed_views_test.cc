@@ -97,5 +97,22 @@ TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
   }
 }
 
+TEST_F(PrintedViewTest, ExtensionsIndexMethodsAndCollationsWaitForLevel2) {
+  StayAtLevel1();
+  Rows("CREATE TABLE t (n int, s text COLLATE \"C\", r int4range); CREATE EXTENSION pgcrypto");
+  Rows("CREATE INDEX ON t (s COLLATE \"POSIX\"); SELECT s COLLATE \"de-x-icu\" FROM t ORDER BY 1");
+  for (const char* const statement :
+       {"CREATE EXTENSION citext", "CREATE INDEX ON t USING hash (n)",
+        "CREATE INDEX ON t USING gist (r)", "ALTER TABLE t ADD EXCLUDE (n WITH =)",
+        "ALTER TABLE t ADD UNIQUE NULLS NOT DISTINCT (n)", "CREATE COLLATION c FROM \"C\"",
+        "ALTER TABLE t ADD de text COLLATE \"de-x-icu\"",
+        "CREATE INDEX ON t (s COLLATE \"de-x-icu\")",
+        "CREATE DOMAIN d AS text COLLATE \"de-x-icu\"",
+        "ALTER TABLE t ADD CHECK (s COLLATE \"de-x-icu\" > 'a')",
+        "CREATE VIEW v AS SELECT n FROM t ORDER BY s COLLATE \"de-x-icu\""}) {
+    EXPECT_TRUE(HasState(cluster_->Run("reader", statement).status(), "55000")) << statement;
+  }
+}
+
 }  // namespace
 }  // namespace sql
