@@ -43,9 +43,13 @@ const char* NameOf(JoinKind kind) {
 // Writes one step: its title, its details, then the steps below it.
 class Explainer {
  public:
-  Explainer(const Catalog* catalog, std::vector<std::string>* lines, const StepNote& note,
-            const Evaluation* in)
-      : catalog_(*catalog), lines_(*lines), note_(note), in_(*in) {}
+  Explainer(const PlannedStatement* statement, std::vector<std::string>* lines,
+            const StepNote& note, const Evaluation* in)
+      : statement_(*statement),
+        catalog_(*statement->catalog),
+        lines_(*lines),
+        note_(note),
+        in_(*in) {}
 
   void Add(const PlanPtr& plan, std::string_view role = {}) {
     const size_t indent = indent_;
@@ -207,7 +211,11 @@ class Explainer {
     Add(plan.first);
     Add(plan.next, "Again and again: ");
   }
-  void operator()(const WorkingTablePlan&) { Title("Scan of what was found last"); }
+  void operator()(const WorkingTablePlan& plan) {
+    const auto is_read = [&plan](const auto& table) { return table.first == plan.table; };
+    const bool transition = std::ranges::any_of(statement_.transition_tables, is_read);
+    Title(transition ? "Named Tuplestore Scan" : "Scan of what was found last");
+  }
   void operator()(const CommonTablePlan& plan) {
     Title("CTE Scan");
     if (plan.query != nullptr) AddOnce(plan);
@@ -394,6 +402,7 @@ class Explainer {
 
   static constexpr size_t kSpansShown = 5;
 
+  const PlannedStatement& statement_;
   const Catalog& catalog_;
   std::vector<std::string>& lines_;
   const StepNote& note_;
@@ -411,7 +420,7 @@ class Explainer {
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note,
                                  const Evaluation& in) {
   std::vector<std::string> lines;
-  Explainer explainer(statement.catalog.get(), &lines, note, &in);
+  Explainer explainer(&statement, &lines, note, &in);
   explainer.Add(statement.plan);
   for (const CommonTablePlan& change : statement.changes) explainer.AddOnce(change);
   return lines;

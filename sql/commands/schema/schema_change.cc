@@ -56,14 +56,20 @@ absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Por
       syntax::CommandAs<syntax::DropTrigger>(*frame.statement().statement) != nullptr) {
     return absl::OkStatus();
   }
+  const PendingChecks& pending = *frame.transaction()->pending_checks();
+  const std::string& tag = frame.node<syntax::SchemaChange>().tag;
+  const std::string command = step.edit.truncated.empty() ? tag : "TRUNCATE";
+  const bool drops = tag.starts_with("DROP");
   for (const auto& [id, object] : step.changes) {
     const Table* const table = step.before->FindTable(id);
     if (table == nullptr) continue;
     const bool is_read = portals.IsReading(frame, id) || frame.IsUsedByCaller(id);
-    if (!is_read && !frame.transaction()->pending_checks()->Concerns(id)) continue;
+    // The pending work of a dropped constraint or trigger goes with it.
+    const bool is_pending =
+        drops ? object == nullptr && pending.HasEventsOf(id) : pending.Concerns(id);
+    if (!is_read && !is_pending) continue;
     return SqlError(sqlstate::kObjectInUse,
-                    absl::StrCat("cannot ", frame.node<syntax::SchemaChange>().tag, " \"",
-                                 table->name, "\" because it ",
+                    absl::StrCat("cannot ", command, " \"", table->name, "\" because it ",
                                  is_read ? "is being used by active queries in this session"
                                          : "has pending trigger events"));
   }

@@ -164,13 +164,20 @@ std::vector<PendingChecks::DeferredTrigger> PendingChecks::TakeTriggers(const Ca
   return due;
 }
 
-bool PendingChecks::Concerns(TableId table) const {
+bool PendingChecks::HasEventsOf(TableId table) const {
   for (size_t i = 0; i < state_.trigger_count; ++i) {
     if ((*state_.triggers)[i].table == table) return true;
   }
   return std::ranges::any_of(state_.violations, [&](const auto& violations) {
-    return violations->constraint.first == table || violations->parent == table;
+    const bool of_child = violations->side == ChangedSide::kChild;
+    return (of_child ? violations->constraint.first : violations->parent) == table;
   });
+}
+
+bool PendingChecks::Concerns(TableId table) const {
+  return HasEventsOf(table) || std::ranges::any_of(state_.violations, [&](const auto& violations) {
+           return violations->constraint.first == table || violations->parent == table;
+         });
 }
 
 absl::Status PendingChecks::Set(const Catalog& catalog, const syntax::SetConstraints& statement) {

@@ -64,6 +64,8 @@ class PendingChecks {
   std::vector<DeferredTrigger> TakeTriggers(const Catalog& catalog, bool all);
   // Whether a pending check or trigger needs the table, which must then not be altered.
   bool Concerns(TableId table) const;
+  // Whether one stems from a change of the table itself, which must then not be dropped.
+  bool HasEventsOf(TableId table) const;
 
   // Changes the modes for SET CONSTRAINTS.
   absl::Status Set(const Catalog& catalog, const syntax::SetConstraints& statement);
