@@ -133,7 +133,8 @@ DROP TRIGGER [IF EXISTS] name ON table
 DROP DATABASE [IF EXISTS] name [WITH (FORCE)]
 DROP ROLE [IF EXISTS] name, ...)"},
     {"EXECUTE", "runs a prepared statement", "EXECUTE name [(value, ...)]"},
-    {"EXPLAIN", "shows a statement's plan; ANALYZE also runs it", "EXPLAIN [ANALYZE] statement"},
+    {"EXPLAIN", "shows a statement's plan; ANALYZE also runs it",
+     "EXPLAIN [ANALYZE] statement\nEXPLAIN ([ANALYZE,] FORMAT JSON) statement"},
     {"FETCH,MOVE", "reads rows from a cursor; MOVE skips them",
      "{FETCH | MOVE} [NEXT | PRIOR | FIRST | LAST | ABSOLUTE n | [BACKWARD] {n | ALL}] FROM "
      "cursor"},
@@ -145,6 +146,10 @@ DROP ROLE [IF EXISTS] name, ...)"},
      "LISTEN channel\nUNLISTEN {channel | *}"},
     {"LOCK", "locks tables until the transaction ends",
      "LOCK [TABLE] table, ... [IN mode MODE] [NOWAIT]"},
+    {"MERGE", "inserts, updates or deletes rows by their match in a source",
+     R"(MERGE INTO table [alias] USING source ON condition
+    WHEN MATCHED [AND condition] THEN {UPDATE SET column = expression, ... | DELETE | DO NOTHING}
+    WHEN NOT MATCHED [AND condition] THEN {INSERT [(column, ...)] VALUES (...) | DO NOTHING})"},
     {"NOTIFY", "sends a notification at commit", "NOTIFY channel [, 'payload']"},
     {"PREPARE", "names a statement with parameters $1, $2, ...",
      "PREPARE name [(type, ...)] AS statement"},
@@ -159,11 +164,11 @@ DROP ROLE [IF EXISTS] name, ...)"},
 SELECT [DISTINCT [ON (expression, ...)]] {* | expression [AS name]}, ...
     [FROM source [[LEFT | RIGHT | FULL] JOIN source {ON condition | USING (column, ...)}], ...]
     [WHERE condition]
-    [GROUP BY expression, ...] [HAVING condition]
+    [GROUP BY {expression | {ROLLUP | CUBE | GROUPING SETS} (...)}, ...] [HAVING condition]
     [WINDOW name AS ([PARTITION BY expression, ...] [ORDER BY expression, ...])]
     [{UNION | INTERSECT | EXCEPT} [ALL] query]
     [ORDER BY expression [DESC] [NULLS {FIRST | LAST}], ...]
-    [LIMIT n] [OFFSET n]
+    [LIMIT n | FETCH FIRST n ROWS WITH TIES] [OFFSET n]
     [FOR {UPDATE | SHARE} [NOWAIT | SKIP LOCKED]]
 TABLE table
 VALUES (expression, ...), ...

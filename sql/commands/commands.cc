@@ -110,6 +110,7 @@ class CommandTable {
   Command operator()(const syntax::Insert&) const { return {}; }
   Command operator()(const syntax::Update&) const { return {}; }
   Command operator()(const syntax::Delete&) const { return {}; }
+  Command operator()(const syntax::Merge&) const { return {}; }
 
  private:
   PreparedStatements* const statements_;

@@ -1,5 +1,6 @@
 #include "sql/commands/explain.h"
 
+#include <cmath>
 #include <functional>
 #include <memory>
 #include <string>
@@ -15,7 +16,7 @@
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/transact.h"
-#include "sql/plan/planner.h"
+#include "sql/plan/explain.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -24,10 +25,39 @@ using runtime::Task;
 
 namespace {
 
-std::vector<OutputColumn> ExplainColumns() { return {{.name = "QUERY PLAN", .type = kTextType}}; }
+bool ExplainsAsJson(const syntax::Explain& explain) {
+  return explain.format == syntax::Explain::Format::kJson;
+}
 
-std::string Milliseconds(runtime::Duration duration) {
-  return absl::StrFormat("%.3f ms", static_cast<double>(duration.count()) / 1e6);
+std::vector<OutputColumn> ExplainColumns(const syntax::Explain& explain) {
+  return {
+      {.name = "QUERY PLAN", .type = ExplainsAsJson(explain) ? Type{TypeId::kJson} : kTextType}};
+}
+
+std::string InMilliseconds(runtime::Duration duration) {
+  return absl::StrFormat("%.3f", static_cast<double>(duration.count()) / 1e6);
+}
+
+std::string Milliseconds(runtime::Duration duration) { return InMilliseconds(duration) + " ms"; }
+
+// `figures` are those of a run that took `execution`. They are null without ANALYZE.
+std::string PlanAsJson(const syntax::Explain& explain, const PlannedStatement& plan,
+                       const std::vector<StepFigures>* figures, runtime::Duration execution,
+                       const Evaluation& in) {
+  const StepMembers of_step = [&](const Plan& step) {
+    JsonMembers members;
+    if (explain.costs)
+      members.emplace_back("Plan Rows", absl::StrFormat("%.0f", std::floor(step.rows)));
+    if (figures == nullptr) return members;
+    const StepFigures& actual = figures->at(step.step);
+    if (explain.timing) members.emplace_back("Actual Total Time", InMilliseconds(actual.time));
+    members.emplace_back("Actual Rows", absl::StrCat(actual.rows));
+    return members;
+  };
+  JsonMembers summary;
+  if (figures != nullptr && explain.summary)
+    summary.emplace_back("Execution Time", InMilliseconds(execution));
+  return ExplainAsJson(plan, of_step, std::move(summary), in);
 }
 
 // The plan's lines and the execution time that EXPLAIN ANALYZE measured.
@@ -46,8 +76,12 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
                                  frame->transaction()->isolation()));
   CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
   const StepNote no_estimate = [](const Plan&) { return std::string(); };
-  result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate,
-                          {.parameters = &query.parameters, .session = frame});
+  const Evaluation in{.parameters = &query.parameters, .session = frame};
+  if (ExplainsAsJson(explain)) {
+    result->lines.assign(1, PlanAsJson(explain, *plan, nullptr, {}, in));
+  } else {
+    result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate, in);
+  }
   co_return absl::OkStatus();
 }
 
@@ -68,7 +102,13 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
     if (!explain.timing) return absl::StrCat(" (actual rows=", figures.rows, ")");
     return absl::StrCat(" (actual rows=", figures.rows, " time=", Milliseconds(figures.time), ")");
   };
-  result->lines = Explain(run->plan(), actual, {.parameters = &query.parameters, .session = frame});
+  const Evaluation in{.parameters = &query.parameters, .session = frame};
+  if (ExplainsAsJson(explain)) {
+    result->lines.assign(1,
+                         PlanAsJson(explain, run->plan(), &run->figures(), result->execution, in));
+  } else {
+    result->lines = Explain(run->plan(), actual, in);
+  }
   co_return absl::OkStatus();
 }
 
@@ -89,12 +129,10 @@ void ExplainCommit(const SessionState& session, runtime::Duration length,
 Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const auto& explain = frame->node<syntax::Explain>();
-  if (explain.format != "text") {
-    co_return NotSupported(absl::StrCat("EXPLAIN in the format ", explain.format));
-  }
   const BoundStatement query = frame->statement().Within(*explain.statement);
   if (!query.IsQuery()) {
-    co_return NotSupported("EXPLAIN of other statements than SELECT, INSERT, UPDATE and DELETE");
+    co_return NotSupported(
+        "EXPLAIN of other statements than SELECT, INSERT, UPDATE, DELETE and MERGE");
   }
   const bool writes = explain.analyze && !query.IsPlainSelect();
   Explanation result;
@@ -107,7 +145,7 @@ Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
   const absl::Status done = co_await Transact(frame, std::move(step), writes, /*sink=*/nullptr);
   session.request.wants_timeline = wanted;
   CO_RETURN_IF_ERROR(done);
-  if (explain.analyze && explain.summary) {
+  if (explain.analyze && explain.summary && !ExplainsAsJson(explain)) {
     result.lines.push_back(absl::StrCat("Execution Time: ", Milliseconds(result.execution)));
     if (writes && !session.block.open() && frame->transaction() == nullptr) {
       ExplainCommit(session, runtime::Now() - begun - result.execution, &result.lines);
@@ -116,7 +154,7 @@ Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
   std::vector<Row> rows;
   rows.reserve(result.lines.size());
   for (std::string& line : result.lines) rows.push_back({Datum(std::move(line))});
-  CO_RETURN_IF_ERROR(co_await sink->Columns(ExplainColumns()));
+  CO_RETURN_IF_ERROR(co_await sink->Columns(ExplainColumns(explain)));
   CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
   co_return co_await sink->Complete("EXPLAIN");
 }
@@ -127,7 +165,7 @@ Task<absl::StatusOr<StatementDescription>> DescribeExplain(Frame* frame) {
   if (query.IsQuery()) {
     CO_ASSIGN_OR_RETURN(description, co_await DescribeStatement(frame, &query));
   }
-  description.columns = ExplainColumns();
+  description.columns = ExplainColumns(frame->node<syntax::Explain>());
   co_return description;
 }
 

@@ -15,6 +15,7 @@ add_floor(
           spill/sort_rows.cc
           write/constraint_queue.cc write/constraints.cc write/exclusion_check.cc
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
+          write/modify_merge.cc
           write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
           write/partition_changer.cc
           write/table_triggers.cc write/table_writer.cc

@@ -86,9 +86,11 @@ absl::Status AggregateCalls::AddEntry(const Row& row, size_t group, Call* call) 
 }
 
 absl::Status AggregateCalls::SortOrAccumulate(Row entry, Call* call) {
-  if (call->sorter != nullptr) return call->sorter->Add(std::move(entry));
-  return Accumulate(absl::MakeConstSpan(entry).subspan(1, call->plan->arguments.size()),
-                    &call->states[entry[0].integer()]);
+  const auto arguments = absl::MakeConstSpan(entry).subspan(1, call->plan->arguments.size());
+  State* const state = &call->states[entry[0].integer()];
+  if (call->sorter == nullptr) return Accumulate(arguments, state);
+  state->accumulator->Preview(arguments);
+  return call->sorter->Add(std::move(entry));
 }
 
 absl::Status AggregateCalls::EndInput() {

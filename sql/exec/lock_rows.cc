@@ -143,6 +143,7 @@ class LockRowsCursor final : public Cursor {
       }
       // The stored bytes may predate a change of the table's columns, so encode the row again.
       if (newest && codec.Encode(*newest).value_or(StoredRow()) == stored) continue;
+      if (!newest && plan_.rechecks_deleted) newest.emplace(table->columns.size());
       states_[position] = newest && plan_.recheck != nullptr ? State::kChanged : State::kDropped;
       if (newest) std::ranges::move(*newest, rows_[position].begin() + first);
     }

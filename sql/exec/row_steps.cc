@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/key_table.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
@@ -145,17 +146,21 @@ class LimitCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(counts_[counts_known_], count.TakeValue());
     }
     if (!begun_) CO_RETURN_IF_ERROR(Begin());
-    while (left_ > 0) {
+    while (left_ > 0 || !last_keys_.empty()) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
       if (batch.empty()) break;
       const size_t skipped = std::min<uint64_t>(skip_, batch.size());
       skip_ -= skipped;
       batch.erase(batch.begin(), batch.begin() + static_cast<ptrdiff_t>(skipped));
-      if (batch.size() > left_) batch.resize(left_);
-      left_ -= batch.size();
+      size_t taken = std::min<uint64_t>(left_, batch.size());
+      left_ -= taken;
+      if (left_ == 0 && !plan_.ties.empty())
+        CO_RETURN_IF_ERROR(Guarded([&] { return TakeTies(batch, &taken); }));
+      batch.resize(taken);
       if (!batch.empty()) co_return batch;
     }
     left_ = 0;
+    last_keys_.clear();
     co_return Batch();
   }
   void Expect(size_t rows) override { expected_ = rows; }
@@ -172,7 +177,23 @@ class LimitCursor final : public Cursor {
     skip_ = offset.value_or(0);
     if (count) input_->Alternate();  // Effects must not run for rows beyond the limit.
     const uint64_t wanted = std::min<uint64_t>(left_, expected_);
-    if (wanted < kBatchRows && skip_ < kBatchRows) input_->Expect(wanted + skip_);
+    if (wanted < kBatchRows && skip_ < kBatchRows)
+      input_->Expect(wanted + skip_ + (plan_.ties.empty() ? 0 : 1));
+    return absl::OkStatus();
+  }
+
+  // Extends the first `*taken` rows by those that tie with the last row within the count.
+  absl::Status TakeTies(const Batch& batch, size_t* taken) {
+    if (*taken > 0)
+      RETURN_IF_ERROR(EvaluateAll(plan_.ties, &context_, &batch[*taken - 1], &last_keys_));
+    for (Row keys; *taken < batch.size(); ++*taken) {
+      RETURN_IF_ERROR(EvaluateAll(plan_.ties, &context_, &batch[*taken], &keys));
+      for (size_t i = 0; i < keys.size(); ++i) {
+        if (CompareForSort(plan_.ties[i]->type, {}, keys[i], last_keys_[i]) == 0) continue;
+        last_keys_.clear();
+        return absl::OkStatus();
+      }
+    }
     return absl::OkStatus();
   }
 
@@ -185,6 +206,7 @@ class LimitCursor final : public Cursor {
   bool begun_ = false;
   uint64_t left_ = std::numeric_limits<uint64_t>::max();
   uint64_t skip_ = 0;
+  Row last_keys_;  // Not empty while further rows may tie.
 };
 
 class AppendCursor final : public Cursor {

@@ -51,6 +51,7 @@ CursorPtr OpenStep(const WithPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context);
+CursorPtr OpenStep(const MergePlan& node, ExecutionContext* context);
 
 // Reads from the store even if the scan has a HashedScan.
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context);

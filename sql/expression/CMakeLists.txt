@@ -7,6 +7,7 @@ add_floor(
           function_library.cc function_text.cc registered.cc routine_function.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
+          functions/aggregates_ordered.cc
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
           functions/functions_array.cc functions/functions_bits.cc functions/functions_catalog.cc
           functions/functions_enum.cc functions/functions_extension.cc

@@ -94,6 +94,8 @@ class Arguments {
 class Accumulator {
  public:
   virtual ~Accumulator() = default;
+  // If the call has ORDER BY, this sees each row before the first Add(), in any order.
+  virtual void Preview(absl::Span<const Datum> /*arguments*/) {}
   // Adds one row. `arguments` have the aggregate's argument types and may be null.
   virtual absl::Status Add(absl::Span<const Datum> arguments) = 0;
   // Returns the result so far. More rows may be added afterwards, as window aggregates do.
@@ -156,6 +158,7 @@ enum FunctionTrait : unsigned {
   kCollects = 1 << 10,     // The result lists the values, so DISTINCT sorts them.
   kLeast = 1 << 11,        // The result is the least value, which an index can supply.
   kGreatest = 1 << 12,
+  kOrderedSet = 1 << 19,  // Its last argument is the key of WITHIN GROUP, and comes in that order.
 
   // What a function that waits needs from its statement.
   kInTransaction = 1 << 13,  // It acts in the statement's transaction.

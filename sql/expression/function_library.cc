@@ -74,6 +74,9 @@ std::vector<FunctionTable> CoreTables() {
       {"Aggregates", PlainAggregates()},
       {"Aggregates", StatisticAggregates()},
       {"Aggregates", JsonAggregates()},
+      {.subject = "Aggregates",
+       .entries = OrderedSetAggregates(),
+       .traits = kOrderedSet | kSinceLevel2},
       {"Windows", WindowFunctions()},
   };
 }

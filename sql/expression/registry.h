@@ -86,6 +86,7 @@ FunctionEntries SetFunctions();
 FunctionEntries WindowFunctions();
 FunctionEntries PlainAggregates();
 FunctionEntries StatisticAggregates();
+FunctionEntries OrderedSetAggregates();
 // These receive their arguments as JSON text, after any values that only DISTINCT needs.
 FunctionEntries JsonAggregates();
 // =, <>, <, <=, >, >= of all types that have an order.

@@ -28,7 +28,8 @@ bool BoundStatement::IsQuery() const {
   return std::holds_alternative<syntax::Select>(statement->node) ||
          std::holds_alternative<syntax::Insert>(statement->node) ||
          std::holds_alternative<syntax::Update>(statement->node) ||
-         std::holds_alternative<syntax::Delete>(statement->node);
+         std::holds_alternative<syntax::Delete>(statement->node) ||
+         std::holds_alternative<syntax::Merge>(statement->node);
 }
 
 bool BoundStatement::IsPlainSelect() const {

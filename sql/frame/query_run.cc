@@ -30,6 +30,8 @@ absl::string_view CommandThatWrites(PlannedStatement::Kind kind) {
       return "UPDATE";
     case PlannedStatement::Kind::kDelete:
       return "DELETE";
+    case PlannedStatement::Kind::kMerge:
+      return "MERGE";
     default:
       return "SELECT FOR UPDATE";
   }
@@ -230,6 +232,8 @@ std::string QueryRun::Tag(uint64_t rows_given) const {
       return absl::StrCat("UPDATE ", rows_changed());
     case PlannedStatement::Kind::kDelete:
       return absl::StrCat("DELETE ", rows_changed());
+    case PlannedStatement::Kind::kMerge:
+      return absl::StrCat("MERGE ", rows_changed());
     case PlannedStatement::Kind::kSelect:
       break;
   }

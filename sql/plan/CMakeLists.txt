@@ -1,7 +1,7 @@
 add_floor(
   sql/plan
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
-          estimates.cc explain.cc key_tests.cc
+          estimates.cc explain.cc explain_format.cc key_tests.cc
           term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
           needs.cc
@@ -9,7 +9,8 @@ add_floor(
           partition_tree.cc
           bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
-          bind/from_binder.cc bind/function_table.cc bind/grouping.cc bind/query_binder.cc
+          bind/from_binder.cc bind/function_table.cc bind/grouping.cc
+          bind/grouping_sets.cc bind/ordered_set_binder.cc bind/query_binder.cc
           bind/record_binder.cc bind/recursion_binder.cc bind/resolution.cc
           bind/routine_aggregate.cc bind/routine_binder.cc procedure_call.cc
           resolved_change.cc sql_body.cc
@@ -21,7 +22,8 @@ add_floor(
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
           optimize/partition_scan.cc
           optimize/rewrite.cc optimize/scan_planner.cc
-          write/change_planner.cc write/insert_planner.cc write/reference_planner.cc
+          write/change_planner.cc write/insert_planner.cc write/merge_planner.cc
+          write/reference_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

@@ -32,6 +32,14 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
     if (call != nullptr && call->over != nullptr &&
         call->over->frame.exclusion != syntax::WindowFrame::Exclusion::kNone)
       found_ = "EXCLUDE";
+    if (call != nullptr && call->within_group) found_ = "WITHIN GROUP";
+    const auto* const special = std::get_if<syntax::Special>(&node);
+    if (special != nullptr && special->kind == syntax::Special::Kind::kGrouping)
+      found_ = "GROUPING";
+  }
+  void Visit(syntax::Select* query) override {
+    if (!query->grouping.empty()) found_ = "GROUPING SETS";
+    if (query->with_ties) found_ = "WITH TIES";
   }
   void Visit(syntax::FromItem* item) override {
     if (const auto* const join = std::get_if<syntax::Join>(&item->node)) {

@@ -1,4 +1,5 @@
-// EXPLAIN: formats a plan in PostgreSQL's style, with each step's details below its title.
+#include "sql/plan/explain.h"
+
 #include <algorithm>
 #include <set>
 #include <string>
@@ -10,7 +11,6 @@
 #include "absl/strings/str_join.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/plan/optimize/partition_scan.h"
-#include "sql/plan/planner.h"
 #include "sql/plan/system_view.h"
 
 namespace sql {
@@ -40,40 +40,30 @@ const char* NameOf(JoinKind kind) {
   return " Null-Aware Anti";
 }
 
-// Writes one step: its title, its details, then the steps below it.
+// Describes a step, and then the steps below it.
 class Explainer {
  public:
-  Explainer(const PlannedStatement* statement, std::vector<std::string>* lines,
-            const StepNote& note, const Evaluation* in)
-      : statement_(*statement),
-        catalog_(*statement->catalog),
-        lines_(*lines),
-        note_(note),
-        in_(*in) {}
+  // The top steps become the inputs of `root`.
+  Explainer(const PlannedStatement* statement, const Evaluation* in, ExplainedStep* root)
+      : statement_(*statement), catalog_(*statement->catalog), in_(*in), step_(root) {}
 
-  void Add(const PlanPtr& plan, std::string_view role = {}) {
-    const size_t indent = indent_;
-    title_ = lines_.size();
-    lines_.push_back(
-        absl::StrCat(std::string(indent, ' '), depth_ == 0 ? "" : "->  ", std::string(role)));
-    indent_ += depth_ == 0 ? 2 : 6;
-    ++depth_;
-    const size_t title = title_;
+  // `relationship` is PostgreSQL's word for what the step is to its parent.
+  void Add(const PlanPtr& plan, const char* relationship = "Outer", std::string role = {}) {
+    ExplainedStep* const parent = Begin({.plan = plan.get(), .role = std::move(role)});
     const size_t outer_subplans = subplans_.size();
     std::visit(*this, plan->node);
-    for (size_t i = outer_subplans; i < subplans_.size(); ++i)
-      Add(subplans_[i]->plan->query, absl::StrCat("SubPlan ", subplans_[i]->number + 1, ": "));
+    if (relationship != nullptr) Fact("Parent Relationship", relationship);
+    for (size_t i = outer_subplans; i < subplans_.size(); ++i) {
+      const std::string name = absl::StrCat("SubPlan ", subplans_[i]->number + 1);
+      Add(subplans_[i]->plan->query, "SubPlan", name + ": ");
+      step_->inputs.back().facts.emplace_back("Subplan Name", name);
+    }
     subplans_.resize(outer_subplans);
-    absl::StrAppend(&lines_[title],
-                    note_ == nullptr
-                        ? absl::StrCat("  (rows=", static_cast<int64_t>(plan->rows), ")")
-                        : note_(*plan));
-    --depth_;
-    indent_ = indent;
+    step_ = parent;
   }
 
   void AddOnce(const CommonTablePlan& plan) {
-    if (shown_.insert(plan.table).second) Add(plan.query, "Once: ");
+    if (shown_.insert(plan.table).second) Add(plan.query, "InitPlan", "Once: ");
   }
 
   void operator()(const ValuesPlan& plan) {
@@ -91,51 +81,57 @@ class Explainer {
     Add(plan.hashed->all);
   }
   void operator()(const SystemViewPlan& plan) {
-    Title(absl::StrCat("System View Scan on ", NameOf(*plan.view)));
+    TitleOn("System View Scan", *plan.view, "System View Scan");
     if (plan.lookup == nullptr) return;
     Detail("Lookup", absl::StrCat(plan.lookup->column, plan.keys_in_array ? " = ANY (" : " IN (",
                                   Join(plan.keys), ")"));
   }
   void operator()(const FunctionScanPlan& plan) {
-    Title(absl::StrCat("Function Scan on ", plan.function->name));
+    Title(absl::StrCat("Function Scan on ", plan.function->name), "Function Scan");
+    Fact("Function Name", plan.function->name);
     Detail("Function Call", absl::StrCat(plan.function->name, "(", Join(plan.arguments), ")"));
   }
   void operator()(const FilterPlan& plan) {
-    Title("Filter");
+    Title("Filter", "Result");
     Detail("Filter", Text(plan.condition));
     Add(plan.input);
   }
   void operator()(const ProjectPlan& plan) {
-    Title("Project");
-    Detail(plan.appends ? "Append" : "Output", Join(plan.expressions));
+    Title("Project", "Result");
+    List(plan.appends ? "Append" : "Output", Texts(plan.expressions));
     Add(plan.input);
   }
   void operator()(const SortPlan& plan) {
-    Title(plan.limit == nullptr ? "Sort" : "Top-N Sort");
-    Detail("Sort Key", Join(plan.keys));
+    Title(plan.limit == nullptr ? "Sort" : "Top-N Sort", "Sort");
+    List("Sort Key", Texts(plan.keys));
     Add(plan.input);
   }
   void operator()(const LimitPlan& plan) {
     Title("Limit");
     if (plan.count != nullptr) Detail("Count", Text(plan.count));
     if (plan.offset != nullptr) Detail("Offset", Text(plan.offset));
+    if (!plan.ties.empty()) List("With Ties", Texts(plan.ties));
     Add(plan.input);
   }
   void operator()(const LockRowsPlan& plan) {
-    Title(plan.wait == LockRowsPlan::Wait::kSkip ? "LockRows Skip Locked" : "LockRows");
+    Title(plan.wait == LockRowsPlan::Wait::kSkip ? "LockRows Skip Locked" : "LockRows", "LockRows");
     Add(plan.input);
   }
   void operator()(const DistinctPlan& plan) {
     Title("Unique");
-    Detail("Key", Join(plan.keys));
+    List("Key", Texts(plan.keys));
     Add(plan.input);
   }
   void operator()(const AggregatePlan& plan) {
-    Title(plan.groups.empty() ? "Aggregate" : plan.sorted ? "GroupAggregate" : "HashAggregate");
-    if (!plan.groups.empty()) Detail("Group Key", Join(plan.groups));
+    Title(plan.groups.empty() ? "Aggregate"
+          : plan.sorted       ? "GroupAggregate"
+                              : "HashAggregate",
+          "Aggregate");
+    Fact("Strategy", plan.groups.empty() ? "Plain" : plan.sorted ? "Sorted" : "Hashed");
+    if (!plan.groups.empty()) List("Group Key", Texts(plan.groups));
     std::vector<std::string> calls;
     for (const AggregateCallPlan& call : plan.aggregates) calls.push_back(TextOf(call));
-    if (!calls.empty()) Detail("Aggregates", absl::StrJoin(calls, ", "));
+    if (!calls.empty()) List("Aggregates", std::move(calls));
     if (plan.at_shards) Detail("At Shards", "partial sums");
     Add(plan.input);
   }
@@ -153,80 +149,84 @@ class Explainer {
   }
   void operator()(const AppendPlan& plan) {
     Title("Append");
-    for (const PlanPtr& input : plan.inputs) Add(input);
+    for (const PlanPtr& input : plan.inputs) Add(input, "Member");
   }
   void operator()(const SetOperationPlan& plan) {
-    Title(absl::StrCat(plan.except ? "Except" : "Intersect", plan.all ? " All" : ""));
+    Title(absl::StrCat(plan.except ? "Except" : "Intersect", plan.all ? " All" : ""), "SetOp");
+    Fact("Command", step_->title);
     Add(plan.left);
-    Add(plan.right);
+    Add(plan.right, "Inner");
   }
   void operator()(const HashJoinPlan& plan) {
-    Title(absl::StrCat("Hash", NameOf(plan.kind), " Join"));
+    JoinTitle("Hash", plan.kind, "Hash Join");
     AddKeys(plan.left_keys, plan.right_keys, "Hash Cond");
     AddCondition(plan.condition);
     Add(plan.left);
-    Add(plan.right, "Hash of ");
+    Add(plan.right, "Inner", "Hash of ");
   }
   void operator()(const MergeJoinPlan& plan) {
-    Title(absl::StrCat("Merge", NameOf(plan.kind), " Join"));
+    JoinTitle("Merge", plan.kind, "Merge Join");
     AddKeys(plan.left_keys, plan.right_keys, "Merge Cond");
     AddCondition(plan.condition);
     Add(plan.left);
-    Add(plan.right);
+    Add(plan.right, "Inner");
   }
   void operator()(const NestedLoopPlan& plan) {
-    Title(absl::StrCat("Nested Loop", NameOf(plan.kind), " Join"));
+    JoinTitle("Nested Loop", plan.kind, "Nested Loop");
     AddCondition(plan.condition);
     Add(plan.left);
-    Add(plan.right);
+    Add(plan.right, "Inner");
   }
   void operator()(const LookupJoinPlan& plan) {
-    Title(absl::StrCat("Lookup", NameOf(plan.kind), " Join"));
+    JoinTitle("Lookup", plan.kind, "Nested Loop");
     AddCondition(plan.condition);
     Add(plan.left);
-    // The lookups have no plan node, but are shown as a child scan.
-    lines_.push_back(absl::StrCat(std::string(indent_, ' '), "->  "));
-    title_ = lines_.size() - 1;
-    indent_ += 6;
+    ExplainedStep* const join = Begin({});
     AddScan(plan.right);
-    indent_ -= 6;
+    Fact("Parent Relationship", "Inner");
+    step_ = join;
   }
   void operator()(const SubqueryPlan& plan) {
     Title(plan.kind == SubqueryPlan::Kind::kExists  ? "Exists"
           : plan.kind == SubqueryPlan::Kind::kArray ? "Array Subquery"
-                                                    : "Subquery");
+                                                    : "Subquery",
+          "Result");
     AddArguments(plan.arguments);
     Add(plan.input);
-    Add(plan.subquery, plan.arguments.empty() ? "Once: " : "For each row: ");
+    Add(plan.subquery, plan.arguments.empty() ? "InitPlan" : "SubPlan",
+        plan.arguments.empty() ? "Once: " : "For each row: ");
   }
   void operator()(const LateralJoinPlan& plan) {
-    Title(absl::StrCat("Lateral", NameOf(plan.kind), " Join"));
+    JoinTitle("Lateral", plan.kind, "Nested Loop");
     AddCondition(plan.condition);
     AddArguments(plan.arguments);
     Add(plan.input);
-    Add(plan.subquery, "For each row: ");
+    Add(plan.subquery, "Inner", "For each row: ");
   }
   void operator()(const RecursionPlan& plan) {
-    Title(plan.distinct ? "Recursive Union" : "Recursive Union All");
+    Title(plan.distinct ? "Recursive Union" : "Recursive Union All", "Recursive Union");
     Add(plan.first);
-    Add(plan.next, "Again and again: ");
+    Add(plan.next, "Inner", "Again and again: ");
   }
   void operator()(const WorkingTablePlan& plan) {
     const auto is_read = [&plan](const auto& table) { return table.first == plan.table; };
-    const bool transition = std::ranges::any_of(statement_.transition_tables, is_read);
-    Title(transition ? "Named Tuplestore Scan" : "Scan of what was found last");
+    if (std::ranges::any_of(statement_.transition_tables, is_read)) {
+      Title("Named Tuplestore Scan");
+    } else {
+      Title("Scan of what was found last", "WorkTable Scan");
+    }
   }
   void operator()(const CommonTablePlan& plan) {
     Title("CTE Scan");
     if (plan.query != nullptr) AddOnce(plan);
   }
   void operator()(const WithPlan& plan) {
-    Title("With");
+    Title("With", "Result");
     for (const CommonTablePlan& query : plan.queries) AddOnce(query);
     Add(plan.input);
   }
   void operator()(const InsertPlan& plan) {
-    Title(absl::StrCat("Insert on ", NameOf(*plan.table)));
+    ChangeTitle("Insert", *plan.table);
     if (plan.conflict.has_value()) {
       Detail("Conflict Resolution", plan.conflict->update.empty() ? "NOTHING" : "UPDATE");
       if (plan.conflict->index != nullptr)
@@ -238,26 +238,59 @@ class Explainer {
     Add(plan.input);
   }
   void operator()(const UpdatePlan& plan) {
-    Title(absl::StrCat("Update on ", NameOf(*plan.table)));
+    ChangeTitle("Update", *plan.table);
     std::vector<std::string> assignments;
     for (size_t i = 0; i < plan.columns.size(); ++i) {
       assignments.push_back(
           absl::StrCat(plan.table->columns[plan.columns[i]].name, " = ", Text(plan.values[i])));
     }
-    Detail("Set", absl::StrJoin(assignments, ", "));
+    List("Set", std::move(assignments));
     NoteSubplans(plan.returning);
     Add(plan.input);
   }
   void operator()(const DeletePlan& plan) {
-    Title(absl::StrCat("Delete on ", NameOf(*plan.table)));
+    ChangeTitle("Delete", *plan.table);
     NoteSubplans(plan.returning);
+    Add(plan.input);
+  }
+  void operator()(const MergePlan& plan) {
+    ChangeTitle("Merge", *plan.table);
+    for (const MergePlan::Action& action : plan.actions) NoteSubplans(action.values);
     Add(plan.input);
   }
 
  private:
-  void Title(const std::string& text) { lines_[title_] += text; }
-  void Detail(const char* name, const std::string& text) {
-    lines_.push_back(absl::StrCat(std::string(indent_, ' '), name, ": ", text));
+  // Makes `step` the next input of the current step, and then the current one. Returns its parent.
+  ExplainedStep* Begin(ExplainedStep step) {
+    return std::exchange(step_, &step_->inputs.emplace_back(std::move(step)));
+  }
+  // `type` is the name of the most similar step of PostgreSQL, if that is not the title.
+  void Title(std::string text, const char* type = nullptr) {
+    Fact("Node Type", type != nullptr ? type : text);
+    step_->title = std::move(text);
+  }
+  void TitleOn(const std::string& text, const Table& table, const char* type) {
+    Title(absl::StrCat(text, " on ", NameOf(table)), type);
+    Fact("Relation Name", table.name);
+    Fact("Schema", table.schema);
+  }
+  void JoinTitle(const char* method, JoinKind kind, const char* type) {
+    Title(absl::StrCat(method, NameOf(kind), " Join"), type);
+    if (kind == JoinKind::kNullAnti) kind = JoinKind::kAnti;
+    Fact("Join Type", kind == JoinKind::kInner ? "Inner" : std::string(NameOf(kind)).substr(1));
+  }
+  void ChangeTitle(const char* operation, const Table& table) {
+    TitleOn(operation, table, "ModifyTable");
+    Fact("Operation", operation);
+  }
+  void Fact(const char* key, std::string value) {
+    step_->facts.emplace_back(key, std::move(value));
+  }
+  void Detail(const char* name, std::string text) {
+    step_->details.push_back({name, {std::move(text)}});
+  }
+  void List(const char* name, std::vector<std::string> items) {
+    step_->details.push_back({name, std::move(items), /*is_list=*/true});
   }
 
   // Formats an expression, and notes its subqueries for the end of the step.
@@ -276,19 +309,22 @@ class Explainer {
     }
   }
 
-  std::string Join(const std::vector<ExpressionPtr>& expressions) {
-    return absl::StrJoin(expressions, ", ",
-                         [this](std::string* out, const ExpressionPtr& expression) {
-                           absl::StrAppend(out, Text(expression));
-                         });
+  std::string Text(const SortKey& key) {
+    std::string text = Text(key.expression) + (key.order.descending ? " DESC" : "");
+    if (key.order.nulls_first != key.order.descending)
+      text += key.order.nulls_first ? " NULLS FIRST" : " NULLS LAST";
+    return text;
   }
-
-  std::string Join(const std::vector<SortKey>& keys) {
-    return absl::StrJoin(keys, ", ", [this](std::string* out, const SortKey& key) {
-      absl::StrAppend(out, Text(key.expression), key.order.descending ? " DESC" : "");
-      if (key.order.nulls_first != key.order.descending)
-        absl::StrAppend(out, key.order.nulls_first ? " NULLS FIRST" : " NULLS LAST");
-    });
+  template <typename Item>
+  std::vector<std::string> Texts(const std::vector<Item>& items) {
+    std::vector<std::string> texts;
+    texts.reserve(items.size());
+    for (const Item& item : items) texts.push_back(Text(item));
+    return texts;
+  }
+  template <typename Item>
+  std::string Join(const std::vector<Item>& items) {
+    return absl::StrJoin(Texts(items), ", ");
   }
 
   std::string SearchText(const KeySpan::Search& search, const KeySpan& span, const ScanPlan& scan) {
@@ -338,14 +374,15 @@ class Explainer {
     const PartitionScan& partitions = *plan.partitions;
     const std::vector<size_t> leaves = partitions.Leaves(in_);
     const std::vector<std::vector<size_t>> chains = partitions.Chains(leaves);
-    Title(absl::StrCat(chains.size() > 1 ? "Merge " : "", "Append on ", NameOf(*plan.table)));
+    const char* const type = chains.size() > 1 ? "Merge Append" : "Append";
+    TitleOn(type, *plan.table, type);
     AddArguments(plan.keys);
     Detail("Partitions", absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
     for (const std::vector<size_t>& chain : chains) {
       for (const size_t leaf : chain) {
         const absl::StatusOr<const LeafScan*> scan = partitions.PlanOf(plan, leaf);
         if (!scan.ok()) return Detail("Error", std::string(scan.status().message()));
-        Add((*scan)->plan);
+        Add((*scan)->plan, "Member");
       }
     }
   }
@@ -353,14 +390,21 @@ class Explainer {
   void AddScan(const ScanPlan& plan) {
     if (plan.partitions != nullptr) return AddPartitions(plan);
     const bool all = plan.spans.empty() && plan.index == &plan.table->primary();
-    Title(all ? absl::StrCat("Seq Scan on ", NameOf(*plan.table))
-              : absl::StrCat("Index Scan using ", plan.index->name, " on ", NameOf(*plan.table)));
-    if (plan.backward) Title(" Backward");
+    if (all) {
+      TitleOn("Seq Scan", *plan.table, "Seq Scan");
+    } else {
+      TitleOn("Index Scan using " + plan.index->name, *plan.table, "Index Scan");
+      Fact("Index Name", plan.index->name);
+    }
+    if (!all || plan.backward) Fact("Scan Direction", plan.backward ? "Backward" : "Forward");
+    if (plan.backward) step_->title += " Backward";
     AddArguments(plan.keys);
+    std::vector<std::string> spans;
     for (size_t i = 0; i < plan.spans.size() && i < kSpansShown; ++i)
-      Detail(i == 0 ? "Index Cond" : "        or", SpanText(plan.spans[i], plan));
+      spans.push_back(SpanText(plan.spans[i], plan));
     if (plan.spans.size() > kSpansShown)
-      Detail("        or", absl::StrCat(plan.spans.size() - kSpansShown, " more"));
+      spans.push_back(absl::StrCat(plan.spans.size() - kSpansShown, " more"));
+    if (!spans.empty()) step_->details.push_back({"Index Cond", std::move(spans)});
     if (plan.filter != nullptr)
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter", Text(plan.filter));
     if (plan.hashed != nullptr)
@@ -389,7 +433,7 @@ class Explainer {
           ToText(*MakeExpression(argument.value->type, VariableRef{argument.variable})), " = ",
           Text(argument.value)));
     }
-    Detail("Arguments", absl::StrJoin(terms, ", "));
+    List("Arguments", std::move(terms));
   }
   std::string TextOf(const AggregateCallPlan& call) {
     std::string text =
@@ -404,26 +448,21 @@ class Explainer {
 
   const PlannedStatement& statement_;
   const Catalog& catalog_;
-  std::vector<std::string>& lines_;
-  const StepNote& note_;
   const Evaluation& in_;
+  ExplainedStep* step_;     // The step that is being described.
   std::set<size_t> shown_;  // The materialized queries that have been written.
   std::set<size_t> subplans_shown_;
   std::vector<const SubqueryExpression*> subplans_;  // The open steps still have to write these.
-  size_t title_ = 0;                                 // The line of the step that is being written.
-  size_t indent_ = 0;
-  size_t depth_ = 0;
 };
 
 }  // namespace
 
-std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note,
-                                 const Evaluation& in) {
-  std::vector<std::string> lines;
-  Explainer explainer(&statement, &lines, note, &in);
-  explainer.Add(statement.plan);
+std::vector<ExplainedStep> DescribeSteps(const PlannedStatement& statement, const Evaluation& in) {
+  ExplainedStep root;
+  Explainer explainer(&statement, &in, &root);
+  explainer.Add(statement.plan, /*relationship=*/nullptr);
   for (const CommonTablePlan& change : statement.changes) explainer.AddOnce(change);
-  return lines;
+  return std::move(root.inputs);
 }
 
 }  // namespace sql

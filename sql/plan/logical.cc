@@ -147,6 +147,7 @@ struct References {
     Add(node.input);
     Add(node.count);
     Add(node.offset);
+    Add(node.ties);
   }
   void operator()(const SetOperation& node) const {
     for (const SetOperation::Input& input : node.inputs) Add(input);

@@ -115,6 +115,7 @@ struct Limit {
   ExpressionPtr offset;  // Null without OFFSET.
   // It limits nothing, and only holds back the conditions that might reveal hidden rows.
   bool barrier = false;
+  std::vector<ExpressionPtr> ties = {};  // See LimitPlan.
 };
 // Locks each row's part in each of `tables`, as LockRowsPlan describes.
 struct LockRows {
@@ -123,6 +124,7 @@ struct LockRows {
   RowLock lock = RowLock::kExclusive;
   LockRowsPlan::Wait wait = LockRowsPlan::Wait::kWait;
   bool for_change = false;  // The rows are those of an UPDATE or DELETE.
+  bool rechecks_deleted = false;
 };
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {

@@ -182,6 +182,8 @@ struct LimitPlan {
   PlanPtr input;
   ExpressionPtr count = {};  // A null pointer or SQL NULL means no limit.
   ExpressionPtr offset = {};
+  // WITH TIES: the rows after the last one follow as long as they equal it in these keys.
+  std::vector<ExpressionPtr> ties = {};
 };
 // Locks the table rows in each input row, which were read without locks (TX-ROW-LOCKS). If another
 // transaction has changed one since, SERIALIZABLE drops the input row, REPEATABLE READ fails, and
@@ -200,6 +202,8 @@ struct LockRowsPlan {
   PlanPtr recheck = {};
   std::vector<SubqueryArgument> arguments = {};
   std::vector<const PartitionTree*> partitions = {};  // For each of `tables`. May be null.
+  // For MERGE: a table row that has been deleted becomes nulls, and its input row is rechecked.
+  bool rechecks_deleted = false;
 };
 
 // Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.
@@ -214,6 +218,7 @@ struct AggregateCallPlan {
   ExpressionPtr filter = {};
   bool distinct = false;
   std::vector<SortKey> order = {};
+  size_t direct = 0;  // This many arguments precede WITHIN GROUP, and are constant in a group.
 };
 // Outputs one row per group: the keys, then the aggregates. Without `groups`, it always outputs
 // exactly one row.
@@ -391,6 +396,8 @@ struct InsertPlan {
   };
   std::optional<Conflict> conflict = {};
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
+  // If set, the new row is followed by 1 if it was updated, and by 0 if it was inserted.
+  bool marks_updates = false;
   bool row_by_row = false;  // A function that the statement calls must see its earlier rows.
   PolicyChecks policies = {};
 };
@@ -417,13 +424,34 @@ struct DeletePlan {
   std::vector<ExpressionPtr> returning = {};  // Evaluated on the input row.
 };
 
+// Each input row is a row of the source with its match. It starts with all columns of the table,
+// which are null without a match. A matched row is locked.
+struct MergePlan {
+  struct Action {
+    Trigger::Event event = Trigger::kInsert;
+    // The columns that get `values`, which are evaluated on the input row. An insert has all.
+    std::vector<size_t> columns = {};
+    std::vector<ExpressionPtr> values = {};
+    std::vector<PolicyCheck> old_row_checks = {};
+  };
+  const Table* table = nullptr;
+  const TableRules* rules = nullptr;
+  bool counted = true;  // Its rows count in the command tag.
+  PlanPtr input = {};
+  std::vector<Action> actions = {};
+  size_t choice = 0;  // The input column with a position in `actions`, or NULL for no action.
+  std::vector<size_t> assigned = {};  // The columns that any update assigns.
+  bool row_by_row = false;            // As in InsertPlan.
+  PolicyChecks policies = {};
+};
+
 struct Plan {
   using Node =
       std::variant<ValuesPlan, ScanPlan, SystemViewPlan, FunctionScanPlan, FilterPlan, ProjectPlan,
                    SortPlan, LimitPlan, LockRowsPlan, DistinctPlan, AggregatePlan, WindowPlan,
                    AppendPlan, SetOperationPlan, HashJoinPlan, MergeJoinPlan, NestedLoopPlan,
                    LookupJoinPlan, SubqueryPlan, LateralJoinPlan, RecursionPlan, WorkingTablePlan,
-                   CommonTablePlan, WithPlan, InsertPlan, UpdatePlan, DeletePlan>;
+                   CommonTablePlan, WithPlan, InsertPlan, UpdatePlan, DeletePlan, MergePlan>;
 
   Node node;
   std::vector<OutputColumn> output;

@@ -18,7 +18,7 @@
 namespace sql {
 
 struct PlannedStatement {
-  enum class Kind : uint8_t { kSelect, kInsert, kUpdate, kDelete };
+  enum class Kind : uint8_t { kSelect, kInsert, kUpdate, kDelete, kMerge };
 
   Kind kind = Kind::kSelect;
   PlanPtr plan;
@@ -34,14 +34,14 @@ struct PlannedStatement {
   Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
-  // The statement, or a query of its WITH clause, is an INSERT, UPDATE or DELETE.
+  // The statement, or a query of its WITH clause, is an INSERT, UPDATE, DELETE or MERGE.
   bool changes_rows = false;
   // The statement reads tables after it has written, and those reads must not see the writes.
   bool needs_read_point = false;
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
-  std::vector<TableId> targets;  // The tables that its INSERT, UPDATE and DELETE change.
+  std::vector<TableId> targets;  // The tables that it changes.
   // The routines that it may have inlined. Those that it calls are noted when they run.
   std::vector<ObjectId> routines;
   std::vector<std::shared_ptr<const Function>> own_functions;  // See Binding.

@@ -119,6 +119,8 @@ absl::StatusOr<PlannedStatement> PlanNode(const syntax::Statement& statement, Bi
     return PlanChange(Kind::kInsert, *insert, binding, std::move(catalog));
   if (const auto* update = std::get_if<syntax::Update>(&statement.node))
     return PlanChange(Kind::kUpdate, *update, binding, std::move(catalog));
+  if (const auto* merge = std::get_if<syntax::Merge>(&statement.node))
+    return PlanChange(Kind::kMerge, *merge, binding, std::move(catalog));
   const auto* const deletion = std::get_if<syntax::Delete>(&statement.node);
   if (deletion == nullptr) return InternalError("this kind of statement has no plan");
   return PlanChange(Kind::kDelete, *deletion, binding, std::move(catalog));

@@ -2,9 +2,7 @@
 #ifndef SQL_PLAN_PLANNER_H_
 #define SQL_PLAN_PLANNER_H_
 
-#include <functional>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -17,9 +15,9 @@
 
 namespace sql {
 
-// Plans SELECT, INSERT, UPDATE or DELETE, and fails with XX000 for other statements. `parameters`
-// holds the types that the client declared, with kUnknown for the rest. `sizes` supplies row counts
-// and may be null. Errors carry a SQLSTATE and a position.
+// Plans SELECT, INSERT, UPDATE, DELETE or MERGE, and fails with XX000 for other statements.
+// `parameters` holds the types that the client declared, with kUnknown for the rest. `sizes`
+// supplies row counts and may be null. Errors carry a SQLSTATE and a position.
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,
@@ -36,13 +34,6 @@ absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
 // rows have one value for each of `copy.columns`, or for all columns if that list is empty.
 absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,
                                               std::shared_ptr<const Catalog> catalog);
-
-// Returns the text that EXPLAIN appends to a step's title.
-using StepNote = std::function<std::string(const Plan& step)>;
-// Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.
-// It lists the partitions that remain after pruning with the parameters and the session of `in`.
-std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr,
-                                 const Evaluation& in = {});
 
 }  // namespace sql
 

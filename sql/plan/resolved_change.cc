@@ -85,6 +85,7 @@ class ChangeStorer {
   }
 
   absl::Status TakeInsert(syntax::Insert* insert) {
+    if (!insert->parts.empty()) return NotInUnquotedBody("INSERT into a part of a column");
     for (const std::string& column : insert->columns) change_.columns.push_back(IdOf(column));
     change_.source = std::move(insert->source);
     change_.overriding = insert->overriding;

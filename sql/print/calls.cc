@@ -187,7 +187,9 @@ Piece PrintCall(Printer* printer, const syntax::FunctionCall& call, const Type& 
   std::string text =
       absl::StrCat(FunctionName(printer->options, call), "(", call.distinct ? "DISTINCT " : "",
                    PrintArguments(printer, call, type));
-  if (!call.order_by.empty()) text += " ORDER BY " + PrintOrder(printer, call.order_by);
+  if (!call.order_by.empty())
+    absl::StrAppend(&text, call.within_group ? ") WITHIN GROUP (" : " ", "ORDER BY ",
+                    PrintOrder(printer, call.order_by));
   text += ")";
   if (call.filter != nullptr)
     absl::StrAppend(&text, " FILTER (WHERE ", WithoutCast(printer, *call.filter), ")");

@@ -366,7 +366,7 @@ Piece NodePrinter::operator()(const syntax::Case& node) const {
 }
 
 Piece NodePrinter::operator()(const syntax::Special& node) const {
-  constexpr const char* kNames[] = {"COALESCE", "GREATEST", "LEAST", "NULLIF"};
+  constexpr const char* kNames[] = {"COALESCE", "GREATEST", "LEAST", "NULLIF", "GROUPING"};
   std::vector<Piece> arguments = All(node.arguments);
   if (node.kind == syntax::Special::Kind::kNullIf) DropWidening("=", &arguments[0], &arguments[1]);
   return {kNames[static_cast<size_t>(node.kind)] + Parenthesized(List(std::move(arguments)))};

@@ -35,6 +35,29 @@ std::string NameList(const std::vector<std::string>& names) {
 
 size_t LastBreak(const std::string& text) { return text.find_last_of({'\n', kBreak}); }
 
+// Within GROUPING SETS, even a single key has parentheses.
+std::string GroupingText(Printer* printer, const Select& query,
+                         const syntax::GroupingElement& element, bool within_sets) {
+  using Kind = syntax::GroupingElement::Kind;
+  constexpr const char* kWords[] = {"", "ROLLUP", "CUBE", "GROUPING SETS "};
+  std::vector<std::string> parts;
+  parts.reserve(element.keys.size() + element.parts.size());
+  for (const uint32_t key : element.keys) parts.push_back(PrintKey(printer, *query.group_by[key]));
+  if (parts.size() == 1 && !within_sets) return parts[0];
+  for (const syntax::GroupingElement& part : element.parts)
+    parts.push_back(GroupingText(printer, query, part, element.kind == Kind::kSets));
+  return kWords[static_cast<size_t>(element.kind)] + Parenthesized(absl::StrJoin(parts, ", "));
+}
+
+std::string GroupByList(Printer* printer, const Select& query) {
+  if (query.grouping.empty()) return PrintKeys(printer, query.group_by);
+  std::vector<std::string> elements;
+  elements.reserve(query.grouping.size());
+  for (const syntax::GroupingElement& element : query.grouping)
+    elements.push_back(GroupingText(printer, query, element, /*within_sets=*/false));
+  return (query.distinct_sets ? "DISTINCT " : "") + absl::StrJoin(elements, ", ");
+}
+
 // Prints one query. While it lives, it is the printer's innermost level.
 class QueryPrinter {
  public:
@@ -240,8 +263,7 @@ std::string QueryPrinter::PlainSelect() {
   AppendItems(&text);
   text += from;
   if (query_.where != nullptr) text += Clause("WHERE", 1) + WithoutCast(printer_, *query_.where);
-  if (!query_.group_by.empty())
-    text += Clause("GROUP BY", 1) + PrintKeys(printer_, query_.group_by);
+  if (query_.has_group_by()) text += Clause("GROUP BY", 1) + GroupByList(printer_, query_);
   if (query_.having != nullptr) text += Clause("HAVING", 0) + WithoutCast(printer_, *query_.having);
   return text;
 }
@@ -250,6 +272,10 @@ std::string QueryPrinter::Limits() {
   std::string text;
   if (query_.offset != nullptr) text = Clause("OFFSET", 0) + WithoutCast(printer_, *query_.offset);
   if (query_.limit == nullptr) return text;
+  if (query_.with_ties) {
+    return absl::StrCat(text, Clause("FETCH FIRST", 0),
+                        Parenthesized(WithoutCast(printer_, *query_.limit)), " ROWS WITH TIES");
+  }
   const auto* const constant = std::get_if<syntax::TypedValue>(&query_.limit->node);
   const bool all = constant != nullptr && constant->value.is_null();
   return absl::StrCat(text, Clause("LIMIT", 0), all ? "ALL" : WithoutCast(printer_, *query_.limit));

@@ -120,6 +120,7 @@ absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::str
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& insert, Conversion* conversion);
 absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& update, Conversion* conversion);
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& remove, Conversion* conversion);
+absl::StatusOr<Merge> ToMerge(const PgQuery__MergeStmt& merge, Conversion* conversion);
 absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& copy, absl::string_view text,
                             Conversion* conversion);
 // Converts a schema change. Passes any other statement on to ToUtility().

@@ -1,4 +1,6 @@
-// Converts INSERT, UPDATE, DELETE and COPY.
+// Converts INSERT, UPDATE, DELETE, MERGE and COPY.
+#include <set>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -9,9 +11,12 @@
 namespace sql::syntax {
 namespace {
 
-absl::Status RefuseParts(const PgQuery__ResTarget& target, Conversion* conversion) {
-  if (target.n_indirection == 0) return absl::OkStatus();
-  return NotSupported("INSERT into an array element or a field", conversion->At(target.location));
+// Returns null if the target is a whole column.
+absl::StatusOr<ExpressionPtr> ToAssignedPart(const PgQuery__ResTarget& target,
+                                             Conversion* conversion) {
+  if (target.n_indirection == 0) return nullptr;
+  return ToIndirection(MakeExpression(ColumnName{{target.name}}, conversion->At(target.location)),
+                       List(target.n_indirection, target.indirection), conversion);
 }
 
 // Extracts one column's value from SET (a, b) = (1, 2). In PostgreSQL's tree, each column refers to
@@ -46,12 +51,7 @@ absl::StatusOr<std::vector<Assignment>> ToAssignments(PgNodes nodes, Conversion*
     Assignment& assignment = result.emplace_back();
     assignment.column = target.name;
     assignment.position = conversion->At(target.location);
-    if (target.n_indirection > 0) {
-      ExpressionPtr column = MakeExpression(ColumnName{{target.name}}, assignment.position);
-      ASSIGN_OR_RETURN(assignment.part,
-                       ToIndirection(std::move(column),
-                                     List(target.n_indirection, target.indirection), conversion));
-    }
+    ASSIGN_OR_RETURN(assignment.part, ToAssignedPart(target, conversion));
     if (target.val->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
       ASSIGN_OR_RETURN(assignment.value,
                        FromRow(*target.val->multi_assign_ref, &assignment, conversion));
@@ -98,22 +98,52 @@ absl::StatusOr<std::unique_ptr<OnConflict>> ToOnConflict(const PgQuery__OnConfli
   return result;
 }
 
+absl::Status ReadInsertColumns(PgNodes columns, PgQuery__OverridingKind overriding, Insert* insert,
+                               Conversion* conversion) {
+  if (overriding == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
+    insert->overriding = Insert::Overriding::kSystemValue;
+  } else if (overriding == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+    insert->overriding = Insert::Overriding::kUserValue;
+  }
+  for (const PgQuery__Node* node : columns) {
+    insert->columns.emplace_back(node->res_target->name);
+    if (node->res_target->n_indirection == 0) continue;
+    insert->parts.resize(columns.size());
+    ASSIGN_OR_RETURN(insert->parts[insert->columns.size() - 1],
+                     ToAssignedPart(*node->res_target, conversion));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Merge::When> ToMergeWhen(const PgQuery__MergeWhenClause& written,
+                                        Conversion* conversion) {
+  using Action = Merge::When::Action;
+  Merge::When when{.matched = written.matched != 0};
+  ASSIGN_OR_RETURN(when.condition, ToExpression(written.condition, conversion));
+  const PgNodes targets = List(written.n_target_list, written.target_list);
+  if (written.command_type == PG_QUERY__CMD_TYPE__CMD_INSERT) {
+    when.action = Action::kInsert;
+    RETURN_IF_ERROR(ReadInsertColumns(targets, written.override, &when.insert, conversion));
+    ASSIGN_OR_RETURN(when.values,
+                     ToExpressions(List(written.n_values, written.values), conversion));
+  } else if (written.command_type == PG_QUERY__CMD_TYPE__CMD_UPDATE) {
+    when.action = Action::kUpdate;
+    ASSIGN_OR_RETURN(when.assignments, ToAssignments(targets, conversion));
+  } else if (written.command_type == PG_QUERY__CMD_TYPE__CMD_DELETE) {
+    when.action = Action::kDelete;
+  }
+  return when;
+}
+
 }  // namespace
 
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* conversion) {
   Insert insert{.table = ToTableName(*written.relation, conversion),
                 .position = conversion->At(written.relation->location)};
-  if (written.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE) {
-    insert.overriding = Insert::Overriding::kSystemValue;
-  } else if (written.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
-    insert.overriding = Insert::Overriding::kUserValue;
-  }
   const Conversion::WithScope with_scope(conversion);
   ASSIGN_OR_RETURN(insert.with, ToCommonTables(written.with_clause, conversion));
-  for (const PgQuery__Node* node : List(written.n_cols, written.cols)) {
-    RETURN_IF_ERROR(RefuseParts(*node->res_target, conversion));
-    insert.columns.emplace_back(node->res_target->name);
-  }
+  RETURN_IF_ERROR(
+      ReadInsertColumns(List(written.n_cols, written.cols), written.override, &insert, conversion));
   if (written.select_stmt != nullptr) {
     ASSIGN_OR_RETURN(insert.source, ToSelect(written.select_stmt, "INSERT", conversion));
   }
@@ -153,6 +183,28 @@ absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& written, Conversion* 
       remove.returning,
       ToSelectItems(List(written.n_returning_list, written.returning_list), conversion));
   return remove;
+}
+
+absl::StatusOr<Merge> ToMerge(const PgQuery__MergeStmt& written, Conversion* conversion) {
+  Merge merge{.table = ToTableName(*written.relation, conversion),
+              .position = conversion->At(written.relation->location)};
+  if (written.with_clause != nullptr && written.with_clause->recursive)
+    return SqlError(sqlstate::kSyntaxError, "WITH RECURSIVE is not supported for MERGE statement");
+  const Conversion::WithScope with_scope(conversion);
+  ASSIGN_OR_RETURN(merge.with, ToCommonTables(written.with_clause, conversion));
+  ASSIGN_OR_RETURN(merge.source, ToFrom({&written.source_relation, 1}, conversion));
+  ASSIGN_OR_RETURN(merge.on, ToExpression(written.join_condition, conversion));
+  std::set<bool> ended;  // Whether a clause takes all matched rows, or all others.
+  for (const PgQuery__Node* node : List(written.n_merge_when_clauses, written.merge_when_clauses)) {
+    ASSIGN_OR_RETURN(Merge::When when, ToMergeWhen(*node->merge_when_clause, conversion));
+    if (ended.contains(when.matched)) {
+      return SqlError(sqlstate::kSyntaxError,
+                      "unreachable WHEN clause specified after unconditional WHEN clause");
+    }
+    if (when.condition == nullptr) ended.insert(when.matched);
+    merge.whens.push_back(std::move(when));
+  }
+  return merge;
 }
 
 absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& written, absl::string_view text,

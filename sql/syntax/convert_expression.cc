@@ -311,9 +311,9 @@ Converted FromOther(const PgQuery__Node& node, Conversion* conversion) {
     case PG_QUERY__NODE__NODE_XML_SERIALIZE:
       return NotSupported("XML", conversion->At(node.xml_serialize->location));
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
-      return NotSupported("GROUPING", conversion->At(node.grouping_func->location));
-    case PG_QUERY__NODE__NODE_GROUPING_SET:
-      return NotSupported("GROUPING SETS", conversion->At(node.grouping_set->location));
+      return FromSpecial(Special::Kind::kGrouping,
+                         List(node.grouping_func->n_args, node.grouping_func->args),
+                         node.grouping_func->location, conversion);
     case PG_QUERY__NODE__NODE_NAMED_ARG_EXPR:
       return NotSupported("an argument by name", conversion->At(node.named_arg_expr->location));
     case PG_QUERY__NODE__NODE_CURRENT_OF_EXPR:

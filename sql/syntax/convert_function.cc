@@ -108,13 +108,13 @@ absl::StatusOr<std::unique_ptr<WindowDefinition>> ToWindow(const PgQuery__Window
 absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call,
                                              Conversion* conversion) {
   const int position = conversion->At(call.location);
-  if (call.agg_within_group) return NotSupported("WITHIN GROUP", position);
   FunctionCall result{.name = ToStrings(List(call.n_funcname, call.funcname)),
                       .arguments = {},
                       .star = call.agg_star != 0,
                       .distinct = call.agg_distinct != 0,
                       .sql_syntax = call.funcformat == PG_QUERY__COERCION_FORM__COERCE_SQL_SYNTAX,
-                      .variadic = call.func_variadic != 0};
+                      .variadic = call.func_variadic != 0,
+                      .within_group = call.agg_within_group != 0};
   for (const PgQuery__Node* argument : List(call.n_args, call.args)) {
     if (argument->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR) {
       const char* const name = argument->named_arg_expr->name;

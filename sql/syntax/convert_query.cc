@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <variant>
 
@@ -208,12 +209,65 @@ absl::Status ReadLocking(const PgQuery__SelectStmt& written, Select* select) {
   return absl::OkStatus();
 }
 
+// Appends a key to `element`, or several for (a, b). The expressions go to Select::group_by.
+absl::Status ReadGroupKeys(const PgQuery__Node* node, GroupingElement* element, Select* select,
+                           Conversion* conversion) {
+  if (node->node_case == PG_QUERY__NODE__NODE_ROW_EXPR &&
+      node->row_expr->row_format == PG_QUERY__COERCION_FORM__COERCE_IMPLICIT_CAST) {
+    for (const PgQuery__Node* key : List(node->row_expr->n_args, node->row_expr->args))
+      RETURN_IF_ERROR(ReadGroupKeys(key, element, select, conversion));
+    return absl::OkStatus();
+  }
+  element->keys.push_back(static_cast<uint32_t>(select->group_by.size()));
+  ASSIGN_OR_RETURN(select->group_by.emplace_back(), ToExpression(node, conversion));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<GroupingElement> ToGroupingElement(const PgQuery__Node* node, Select* select,
+                                                  Conversion* conversion) {
+  using Kind = GroupingElement::Kind;
+  GroupingElement element;
+  if (node->node_case != PG_QUERY__NODE__NODE_GROUPING_SET) {
+    RETURN_IF_ERROR(ReadGroupKeys(node, &element, select, conversion));
+    return element;
+  }
+  const PgQuery__GroupingSet& set = *node->grouping_set;
+  if (set.kind == PG_QUERY__GROUPING_SET_KIND__GROUPING_SET_ROLLUP) element.kind = Kind::kRollup;
+  if (set.kind == PG_QUERY__GROUPING_SET_KIND__GROUPING_SET_CUBE) element.kind = Kind::kCube;
+  if (set.kind == PG_QUERY__GROUPING_SET_KIND__GROUPING_SET_SETS) element.kind = Kind::kSets;
+  constexpr size_t kCubeElementsMax = 12;
+  if (element.kind == Kind::kCube && set.n_content > kCubeElementsMax) {
+    return SqlError(sqlstate::kTooManyColumns, "CUBE is limited to 12 elements",
+                    conversion->At(set.location));
+  }
+  for (const PgQuery__Node* written : List(set.n_content, set.content)) {
+    ASSIGN_OR_RETURN(GroupingElement part, ToGroupingElement(written, select, conversion));
+    if (part.kind == Kind::kSets) {
+      std::ranges::move(part.parts, std::back_inserter(element.parts));
+    } else {
+      element.parts.push_back(std::move(part));
+    }
+  }
+  return element;
+}
+
+absl::Status ReadGroupBy(const PgQuery__SelectStmt& written, Select* select,
+                         Conversion* conversion) {
+  bool has_sets = false;
+  for (const PgQuery__Node* node : List(written.n_group_clause, written.group_clause)) {
+    has_sets |= node->node_case == PG_QUERY__NODE__NODE_GROUPING_SET;
+    ASSIGN_OR_RETURN(select->grouping.emplace_back(), ToGroupingElement(node, select, conversion));
+  }
+  if (!has_sets) select->grouping.clear();
+  select->distinct_sets = has_sets && written.group_distinct != 0;
+  return absl::OkStatus();
+}
+
 // Converts the clauses that a plain query has and a set operation lacks.
 absl::Status ReadQuery(const PgQuery__SelectStmt& written, Select* select, Conversion* conversion) {
   if (written.into_clause != nullptr) {
     return NotSupported("SELECT INTO", conversion->At(written.into_clause->rel->location));
   }
-  if (written.group_distinct) return NotSupported("GROUP BY DISTINCT");
   for (const PgQuery__Node* row : List(written.n_values_lists, written.values_lists)) {
     ASSIGN_OR_RETURN(select->values.emplace_back(),
                      ToExpressions(List(row->list->n_items, row->list->items), conversion));
@@ -224,8 +278,7 @@ absl::Status ReadQuery(const PgQuery__SelectStmt& written, Select* select, Conve
   ASSIGN_OR_RETURN(select->from,
                    ToFrom(List(written.n_from_clause, written.from_clause), conversion));
   ASSIGN_OR_RETURN(select->where, ToExpression(written.where_clause, conversion));
-  ASSIGN_OR_RETURN(select->group_by,
-                   ToExpressions(List(written.n_group_clause, written.group_clause), conversion));
+  RETURN_IF_ERROR(ReadGroupBy(written, select, conversion));
   ASSIGN_OR_RETURN(select->having, ToExpression(written.having_clause, conversion));
   // PostgreSQL's tree has no position for a query, so use that of its first expression.
   if (!select->items.empty()) {
@@ -300,10 +353,13 @@ absl::StatusOr<std::unique_ptr<Select>> ToSelect(const PgQuery__SelectStmt& writ
   }
   ASSIGN_OR_RETURN(select->order_by,
                    ToOrderBy(List(written.n_sort_clause, written.sort_clause), conversion));
-  if (written.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES) {
-    return NotSupported("WITH TIES");
-  }
   ASSIGN_OR_RETURN(select->limit, ToExpression(written.limit_count, conversion));
+  select->with_ties = written.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
+  if (select->with_ties && written.limit_count->node_case == PG_QUERY__NODE__NODE_A_CONST &&
+      written.limit_count->a_const->isnull) {
+    return SqlError(sqlstate::kInvalidLimit,
+                    "row count cannot be null in FETCH FIRST ... WITH TIES clause");
+  }
   ASSIGN_OR_RETURN(select->offset, ToExpression(written.limit_offset, conversion));
   RETURN_IF_ERROR(ReadLocking(written, select.get()));
   return select;

@@ -34,6 +34,20 @@ ConvertedStatement ToPrepare(const PgQuery__PrepareStmt& written, absl::string_v
   return prepare;
 }
 
+absl::StatusOr<Explain::Format> ToExplainFormat(const PgQuery__DefElem& option,
+                                                Conversion* conversion) {
+  ASSIGN_OR_RETURN(std::string name, OptionValue(option, conversion));
+  absl::AsciiStrToLower(&name);
+  if (name == "text") return Explain::Format::kText;
+  if (name == "json") return Explain::Format::kJson;
+  const int position = conversion->At(option.location);
+  if (name == "xml" || name == "yaml")
+    return NotSupported("EXPLAIN in the format " + absl::AsciiStrToUpper(name), position);
+  return SqlError(sqlstate::kInvalidParameter,
+                  absl::StrCat("unrecognized value for EXPLAIN option \"format\": \"", name, "\""),
+                  position);
+}
+
 ConvertedStatement ToExplain(const PgQuery__ExplainStmt& written, absl::string_view text,
                              Conversion* conversion) {
   Explain explain;
@@ -55,8 +69,7 @@ ConvertedStatement ToExplain(const PgQuery__ExplainStmt& written, absl::string_v
     if (const auto flag = flags.find(name); flag != flags.end()) {
       ASSIGN_OR_RETURN(*flag->second, BooleanOption(option, conversion));
     } else if (name == "format") {
-      ASSIGN_OR_RETURN(explain.format, OptionValue(option, conversion));
-      absl::AsciiStrToLower(&explain.format);
+      ASSIGN_OR_RETURN(explain.format, ToExplainFormat(option, conversion));
     } else {
       return SqlError(sqlstate::kSyntaxError,
                       absl::StrCat("unrecognized EXPLAIN option \"", name, "\""),
@@ -101,6 +114,8 @@ absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::str
       return ToUpdate(*node->update_stmt, conversion);
     case PG_QUERY__NODE__NODE_DELETE_STMT:
       return ToDelete(*node->delete_stmt, conversion);
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
+      return ToMerge(*node->merge_stmt, conversion);
     case PG_QUERY__NODE__NODE_COPY_STMT:
       return ToCopy(*node->copy_stmt, text, conversion);
     case PG_QUERY__NODE__NODE_TRANSACTION_STMT:

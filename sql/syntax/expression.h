@@ -139,6 +139,7 @@ struct FunctionCall {
   bool sql_syntax = false;  // Written with keywords, like EXTRACT(... FROM ...) or AT TIME ZONE.
   bool variadic = false;    // The last argument follows the keyword VARIADIC.
   uint64_t routine = 0;  // In a resolved tree, the id of a user's routine, which replaces the name.
+  bool within_group = false;  // `order_by` is that of WITHIN GROUP.
 };
 
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,
@@ -207,9 +208,9 @@ struct Case {
   ExpressionPtr otherwise;  // The ELSE branch. If null, the result is NULL.
 };
 
-// COALESCE, GREATEST, LEAST and NULLIF, which are grammar and not functions.
+// COALESCE, GREATEST, LEAST, NULLIF and GROUPING, which are grammar and not functions.
 struct Special {
-  enum class Kind : uint8_t { kCoalesce, kGreatest, kLeast, kNullIf };
+  enum class Kind : uint8_t { kCoalesce, kGreatest, kLeast, kNullIf, kGrouping };
   Kind kind = Kind::kCoalesce;
   Expressions arguments;
 };

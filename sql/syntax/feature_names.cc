@@ -61,14 +61,8 @@ std::string FeatureOf(absl::string_view text) {
 }
 
 std::string FeatureOf(const PgQuery__Node& statement, absl::string_view text) {
-  switch (statement.node_case) {
-    case PG_QUERY__NODE__NODE_MERGE_STMT:
-      return "MERGE";
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_MOVE_ALL_STMT:
-      return FeatureOf(text) + " ALL IN TABLESPACE";
-    default:
-      return FeatureOf(text);
-  }
+  const bool moves_all = statement.node_case == PG_QUERY__NODE__NODE_ALTER_TABLE_MOVE_ALL_STMT;
+  return FeatureOf(text) + (moves_all ? " ALL IN TABLESPACE" : "");
 }
 
 std::string FeatureOf(PgQuery__AlterTableType action) {

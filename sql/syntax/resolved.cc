@@ -36,7 +36,7 @@ auto Members(WindowDefinition& n) {
 }
 auto Members(FunctionCall& n) {
   return std::tie(n.name, n.arguments, n.star, n.distinct, n.order_by, n.filter, n.over,
-                  n.argument_names, n.sql_syntax, n.variadic, n.routine);
+                  n.argument_names, n.sql_syntax, n.variadic, n.routine, n.within_group);
 }
 auto Members(Operator& n) { return std::tie(n.name, n.left, n.right); }
 auto Members(ArrayComparison& n) { return std::tie(n.operator_name, n.all, n.left, n.array); }
@@ -75,10 +75,12 @@ auto Members(CommonTable& n) {
   return std::tie(n.name, n.column_aliases, n.select, n.recursive, n.materialized,
                   n.not_materialized, n.refers_to_itself, n.used_twice);
 }
+auto Members(GroupingElement& n) { return std::tie(n.kind, n.keys, n.parts); }
 auto Members(Select& n) {
   return std::tie(n.with, n.operation, n.all, n.left, n.right, n.values, n.items, n.distinct,
                   n.distinct_on, n.from, n.where, n.group_by, n.having, n.order_by, n.limit,
-                  n.offset, n.locking, n.lock_wait, n.locked_names);
+                  n.offset, n.locking, n.lock_wait, n.locked_names, n.grouping, n.distinct_sets,
+                  n.with_ties);
 }
 
 template <typename T>

@@ -94,6 +94,14 @@ struct CommonTable {
   bool used_twice = false;  // The rest of the statement names it more than once.
 };
 
+// An element of a GROUP BY that has grouping sets.
+struct GroupingElement {
+  enum class Kind : uint8_t { kKeys, kRollup, kCube, kSets };
+  Kind kind = Kind::kKeys;
+  std::vector<uint32_t> keys = {};          // For kKeys, positions in Select::group_by.
+  std::vector<GroupingElement> parts = {};  // Those of kRollup and kCube are all kKeys.
+};
+
 // A SELECT, a VALUES list, or a set operation (UNION, INTERSECT, EXCEPT) on two queries.
 struct Select {
   enum class SetOperation : uint8_t { kNone, kUnion, kIntersect, kExcept };
@@ -114,16 +122,21 @@ struct Select {
   Expressions distinct_on = {};
   std::vector<FromItemPtr> from = {};  // The comma-separated items of FROM.
   ExpressionPtr where = {};
-  Expressions group_by = {};
+  Expressions group_by = {};                   // All keys, also those within grouping sets.
+  std::vector<GroupingElement> grouping = {};  // Empty if GROUP BY is a plain list of keys.
+  bool distinct_sets = false;                  // GROUP BY DISTINCT.
   ExpressionPtr having = {};
 
   std::vector<OrderBy> order_by = {};
   ExpressionPtr limit = {};
   ExpressionPtr offset = {};
+  bool with_ties = false;
   Locking locking = Locking::kNone;
   LockWait lock_wait = LockWait::kWait;
   std::vector<std::string> locked_names = {};  // The list of FOR UPDATE OF.
   int position = -1;
+
+  bool has_group_by() const { return !group_by.empty() || !grouping.empty(); }
 };
 
 // --- Changes of rows ---
@@ -155,7 +168,9 @@ struct Insert {
   enum class Overriding : uint8_t { kNone, kSystemValue, kUserValue };
   TableName table;
   std::vector<std::string> columns = {};  // If empty, all columns in table order.
-  std::unique_ptr<Select> source = {};    // Null for DEFAULT VALUES.
+  // For each of `columns`, as in Assignment::part. Empty if all are whole columns.
+  Expressions parts = {};
+  std::unique_ptr<Select> source = {};  // Null for DEFAULT VALUES.
   std::unique_ptr<OnConflict> on_conflict = {};
   std::vector<SelectItem> returning = {};
   std::vector<CommonTable> with = {};
@@ -178,6 +193,25 @@ struct Delete {
   std::vector<FromItemPtr> using_tables = {};
   ExpressionPtr where = {};
   std::vector<SelectItem> returning = {};
+  std::vector<CommonTable> with = {};
+  int position = -1;
+};
+
+struct Merge {
+  struct When {
+    enum class Action : uint8_t { kNothing, kInsert, kUpdate, kDelete };
+    bool matched = false;
+    ExpressionPtr condition = {};
+    Action action = Action::kNothing;
+    std::vector<Assignment> assignments = {};  // For kUpdate.
+    // For kInsert: its columns and OVERRIDING, and its values. DEFAULT VALUES has none.
+    Insert insert = {};
+    Expressions values = {};
+  };
+  TableName table;
+  std::vector<FromItemPtr> source = {};  // It has one item.
+  ExpressionPtr on = {};
+  std::vector<When> whens = {};
   std::vector<CommonTable> with = {};
   int position = -1;
 };
@@ -291,13 +325,14 @@ struct CloseCursor {
 };
 
 struct Explain {
+  enum class Format : uint8_t { kText, kJson };
   std::unique_ptr<Statement> statement;
   bool analyze = false;
   bool verbose = false;
   bool costs = true;
   bool timing = true;
   bool summary = true;
-  std::string format = "text";
+  Format format = Format::kText;
 };
 
 struct Discard {
@@ -368,7 +403,7 @@ struct Statement {
   using Node = std::variant<Select, Insert, Update, Delete, Copy, SchemaChange, TransactionControl,
                             Set, Show, Prepare, Execute, Deallocate, DeclareCursor, Fetch,
                             CloseCursor, Explain, Discard, ChannelCommand, LockTable,
-                            SetConstraints, Maintenance, Do, CallProcedure>;
+                            SetConstraints, Maintenance, Do, CallProcedure, Merge>;
 
   Node node;
   // The source text of this statement alone. A nested statement has the whole text of the enclosing

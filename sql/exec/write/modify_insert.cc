@@ -61,6 +61,9 @@ class InsertCursor final : public Cursor {
       CO_RETURN_IF_ERROR(co_await (GoesRowByRow() ? WriteEach(&batch) : Write(&batch)));
       if (plan_.counted) context_.rows_changed += batch.size();
       if (batch.empty() || plan_.returning.empty()) continue;
+      if (plan_.marks_updates && !on_conflict_) {
+        for (Row& row : batch) row.emplace_back(int64_t{0});
+      }
       co_return batch;
     }
   }

@@ -45,7 +45,8 @@ OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionCon
       context_(*context),
       writer_(changer->writer()),
       memory_(context),
-      keeps_order_(!plan->returning.empty()) {}
+      keeps_order_(!plan->returning.empty()),
+      marks_updates_(plan->marks_updates) {}
 
 OnConflict::~OnConflict() = default;
 
@@ -91,7 +92,10 @@ absl::StatusOr<OnConflict*> OnConflict::ForLeaf(size_t leaf) {
   for (ViewCondition& view : conflict.views)
     view.condition = tree.OnLeaf(view.condition, leaf, /*rows=*/2);
   Leaf& added = *(leaves_[leaf] = std::make_unique<Leaf>());
-  added.plan = {.table = table, .rules = &changer->rules(), .conflict = std::move(conflict)};
+  added.plan = {.table = table,
+                .rules = &changer->rules(),
+                .conflict = std::move(conflict),
+                .marks_updates = marks_updates_};
   OnConflict& clause = added.clause.emplace(&added.plan, changer, &context_);
   clause.root_ = &changer_;
   clause.leaf_ = leaf;
@@ -119,8 +123,14 @@ Task<absl::Status> OnConflict::WriteToLeaves(std::vector<Row>* rows) {
       CO_ASSIGN_OR_RETURN(run.emplace_back(), partitions.rows().AsStored(proposed[next]));
     }
     CO_RETURN_IF_ERROR(co_await clause->WriteToTable(&run));
-    for (Row& row : run)
-      partitions.rows().Take(leaf, std::move(row), &rows->emplace_back(table_.columns.size()));
+    for (Row& row : run) {
+      Row& returned = rows->emplace_back(table_.columns.size());
+      if (marks_updates_) {
+        returned.push_back(row.back());
+        row.pop_back();
+      }
+      partitions.rows().Take(leaf, std::move(row), &returned);
+    }
   }
   co_return absl::OkStatus();
 }
@@ -183,7 +193,10 @@ Task<absl::Status> OnConflict::WriteToTable(std::vector<Row>* rows) {
   std::vector<TableWriter::Change> changes;
   for (size_t i = 0; i < rows->size(); ++i) changes.push_back({replaced[i], &(*rows)[i]});
   if (root_ != nullptr && root_->triggers() != nullptr) CO_RETURN_IF_ERROR(Capture(changes));
-  co_return co_await changer_.Write(std::move(changes));
+  CO_RETURN_IF_ERROR(co_await changer_.Write(std::move(changes)));
+  for (size_t i = 0; marks_updates_ && i < rows->size(); ++i)
+    (*rows)[i].emplace_back(int64_t{replaced[i] != nullptr ? 1 : 0});
+  co_return absl::OkStatus();
 }
 
 absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {

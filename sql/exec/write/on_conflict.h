@@ -76,6 +76,7 @@ class OnConflict {
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;
   const bool keeps_order_;  // The rows are returned.
+  const bool marks_updates_;
   std::map<size_t, std::unique_ptr<Leaf>> leaves_;
   // For a leaf: the changer of the partitioned table, and the leaf's number there.
   const RowChanger* root_ = nullptr;

@@ -48,6 +48,10 @@ class RowChanger {
     return CheckPolicies(&policies_->conflicting, row);
   }
 
+  // Fails with 42501 unless all checks hold for the row.
+  runtime::Task<absl::Status> CheckPolicies(const std::vector<PolicyCheck>* checks, const Row* row);
+
+  txn::Key KeyOf(const Row& row) const;
   // Null if the table has none. The caller fires the statement triggers.
   TableTriggers* triggers() const { return triggers_.get(); }
   TableWriter& writer() { return writer_; }
@@ -80,10 +84,8 @@ class RowChanger {
 
  private:
   bool Precede(Trigger::Event event) const;
-  txn::Key KeyOf(const Row& row) const;
   bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
   runtime::Task<absl::Status> CaptureAndRoute(std::vector<Change> changes, Pass pass);
-  runtime::Task<absl::Status> CheckPolicies(const std::vector<PolicyCheck>* checks, const Row* row);
   runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
 
   const TableRules& rules_;

@@ -2,9 +2,12 @@
 // section 9.7.3.5).
 //
 // Automata find the leftmost match, the longest or the shortest as the pattern demands. The match
-// is then divided among the parts of the pattern, from left to right, to find the captures. Nothing
-// backtracks. All searches of a matcher share one budget of work and fail with 54001 beyond it, so
-// no pattern can stall a node. Each thread caches the patterns that it compiled last.
+// is then divided among the parts of the pattern, from left to right, to find the captures. Each
+// lookaround takes one pass over the text beforehand. Only a pattern with back references
+// backtracks: the automata propose matches and divisions, until one has equal texts.
+//
+// All searches of a matcher share one budget of work and fail with 54001 beyond it, so no pattern
+// can stall a node. Each thread caches the patterns that it compiled last.
 #ifndef SQL_EXPRESSION_PATTERNS_REGEX_H_
 #define SQL_EXPRESSION_PATTERNS_REGEX_H_
 
@@ -16,6 +19,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/expression/patterns/regex_pattern.h"
 
 namespace sql {
 namespace regex {
@@ -45,8 +49,14 @@ class RegexMatcher {
  private:
   RegexMatcher(std::shared_ptr<regex::Compiled> compiled, absl::string_view text);
 
+  // Finds the first match that the automata allow at or after `from_`, and sets its offsets.
+  bool Search();
+  // Whether a match at `begin_` satisfies the back references. It sets `end_` and `verified_`.
+  bool Verify();
+
   std::shared_ptr<regex::Compiled> compiled_;
-  absl::string_view text_;
+  regex::Subject subject_;
+  Groups verified_;
   int64_t steps_;
   size_t from_ = 0;
   size_t begin_ = 0;

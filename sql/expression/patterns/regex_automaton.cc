@@ -52,6 +52,7 @@ int Automaton::Compile(Part part, int next) {
   switch (part.node->kind) {
     case Node::Kind::kCharacter:
     case Node::Kind::kConstraint:
+    case Node::Kind::kLookaround:
       return Emit({.test = part.node, .next = next});
     case Node::Kind::kRepeat:
       return CompileRepeat(part, next);
@@ -64,6 +65,7 @@ int Automaton::Compile(Part part, int next) {
     }
     case Node::Kind::kSequence:
     case Node::Kind::kCapture:
+    case Node::Kind::kBackReference:
       break;
   }
   const bool backward = direction_ == Direction::kBackward;
@@ -133,16 +135,17 @@ int16_t Automaton::Intern(Threads threads, Neighbour previous) {
   return entry->second;
 }
 
-Automaton::Transition& Automaton::Cached(int16_t state, char32_t character) {
-  if (character < 0x80) return states_[state].ascii[character];
-  if (character == kNoCharacter) return states_[state].ascii.back();
-  return beyond_ascii_[std::pair(state, uint32_t{character})];
+Automaton::Transition& Automaton::Cached(int16_t state, Input input) {
+  if (input.looks == 0 && input.character < 0x80) return states_[state].ascii[input.character];
+  if (input.looks == 0 && input.character == kNoCharacter) return states_[state].ascii.back();
+  return other_transitions_[std::tuple(state, uint32_t{input.character}, input.looks)];
 }
 
 // Runs the `pending` threads over one character and appends the survivors to `next`. Returns
 // whether a thread completed a match before the character.
-bool Automaton::Advance(Threads* pending, Neighbour previous, char32_t character, Threads* next,
+bool Automaton::Advance(Threads* pending, Neighbour previous, Input input, Threads* next,
                         int64_t* steps) {
+  const char32_t character = input.character;
   Neighbour left = previous, right = NeighbourOf(character);
   if (direction_ == Direction::kBackward) std::swap(left, right);
   bool matched = false;
@@ -160,6 +163,8 @@ bool Automaton::Advance(Threads* pending, Neighbour previous, char32_t character
     } else if (instruction.test->kind == Node::Kind::kConstraint) {
       if (Satisfied(instruction.test->constraint, left, right))
         pending->push_back(instruction.next);
+    } else if (instruction.test->kind == Node::Kind::kLookaround) {
+      if (((input.looks >> instruction.test->look) & 1) != 0) pending->push_back(instruction.next);
     } else if (character != kNoCharacter) {
       const CharacterSet& set = instruction.test->characters;
       *steps -= static_cast<int64_t>(set.ranges.size() + set.classes.size());
@@ -169,12 +174,12 @@ bool Automaton::Advance(Threads* pending, Neighbour previous, char32_t character
   return matched;
 }
 
-Automaton::Transition Automaton::Compute(int16_t state, char32_t character, int64_t* steps) {
+Automaton::Transition Automaton::Compute(int16_t state, Input input, int64_t* steps) {
   if (cached_bytes_ > kStateBytesMax) {
     State kept = std::move(states_[state]);
     states_.clear();
     state_numbers_.clear();
-    beyond_ascii_.clear();
+    other_transitions_.clear();
     initial_ = {};
     cached_bytes_ = 0;
     state = Intern(std::move(kept.threads), kept.previous);
@@ -187,7 +192,7 @@ Automaton::Transition Automaton::Compute(int16_t state, char32_t character, int6
     if (thread != kGroupEnd) group.push_back(thread == kRestart ? entry_ : thread);
     if (thread >= 0) continue;
     const size_t earlier = next.size();
-    transition.matched = Advance(&group, states_[state].previous, character, &next, steps);
+    transition.matched = Advance(&group, states_[state].previous, input, &next, steps);
     if (transition.matched && shortest_) next.resize(earlier);
     std::sort(next.begin() + static_cast<ptrdiff_t>(earlier), next.end());
     if (next.size() > earlier) next.push_back(kGroupEnd);
@@ -196,13 +201,14 @@ Automaton::Transition Automaton::Compute(int16_t state, char32_t character, int6
   }
   if (*steps < 0) return {.dead = true};  // An incomplete transition must not be cached.
   transition.dead = next.empty();
-  transition.state = Intern(std::move(next), NeighbourOf(character));
-  cached_bytes_ += sizeof(decltype(beyond_ascii_)::value_type);
-  return Cached(state, character) = transition;
+  transition.state = Intern(std::move(next), NeighbourOf(input.character));
+  cached_bytes_ += sizeof(decltype(other_transitions_)::value_type);
+  return Cached(state, input) = transition;
 }
 
-void Automaton::Scan(absl::string_view text, size_t from, size_t to, int64_t* steps,
+void Automaton::Scan(const Subject& subject, size_t from, size_t to, int64_t* steps,
                      absl::FunctionRef<bool(size_t)> matched) {
+  const absl::string_view text = subject.text;
   const bool backward = direction_ == Direction::kBackward;
   size_t behind = from;
   const Neighbour previous = NeighbourOf(Pass(text, !backward, &behind));
@@ -216,9 +222,11 @@ void Automaton::Scan(absl::string_view text, size_t from, size_t to, int64_t* st
   for (size_t at = from; --*steps >= 0;) {
     if (*steps % kStepsPerInterruptCheck == 0 && runtime::Interrupted()) *steps = 0;
     const size_t here = at;
-    const char32_t character = Pass(text, backward, &at);
-    Transition transition = Cached(state, character);
-    if (transition.state < 0) transition = Compute(state, character, steps);
+    Input input{.character = Pass(text, backward, &at)};
+    for (size_t i = 0; i < subject.lookarounds.size(); ++i)
+      input.looks |= (subject.lookarounds[i][here] ? uint64_t{1} : 0) << i;
+    Transition transition = Cached(state, input);
+    if (transition.state < 0) transition = Compute(state, input, steps);
     if (transition.matched && !matched(here)) return;
     if (transition.dead || here == to || (backward ? at < to : at > to)) return;
     state = transition.state;

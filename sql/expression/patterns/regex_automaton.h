@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -40,13 +41,13 @@ class Automaton {
   // Scans from `from` to `to` and calls `matched` at each position that completes a match, until it
   // returns false. Constraints see the whole text. The work is subtracted from `*steps`, and the
   // scan stops early once that is negative.
-  void Scan(absl::string_view text, size_t from, size_t to, int64_t* steps,
+  void Scan(const Subject& subject, size_t from, size_t to, int64_t* steps,
             absl::FunctionRef<bool(size_t)> matched);
 
   size_t bytes() const { return program_.size() * sizeof(Instruction) + cached_bytes_; }
 
  private:
-  // Tests a character or a constraint. Without a test it continues at both `next` and `other`.
+  // Tests a character or a position. Without a test it continues at both `next` and `other`.
   struct Instruction {
     const Node* test = nullptr;
     int next = 0;
@@ -56,6 +57,10 @@ class Automaton {
   enum class Neighbour : uint8_t { kNone, kNewline, kWord, kOther };
   // The NFA's active instructions, in groups by where their match began, the earliest first.
   using Threads = std::vector<int>;
+  struct Input {
+    char32_t character = 0;
+    uint64_t looks = 0;  // A bit for each lookaround that holds just before the character is read.
+  };
   struct Transition {
     int16_t state = -1;    // -1 until it is computed.
     bool matched = false;  // A match ends just before the character that this transition reads.
@@ -76,10 +81,9 @@ class Automaton {
   int CompileRepeat(Part part, int next);
 
   int16_t Intern(Threads threads, Neighbour previous);
-  Transition& Cached(int16_t state, char32_t character);
-  Transition Compute(int16_t state, char32_t character, int64_t* steps);
-  bool Advance(Threads* pending, Neighbour previous, char32_t character, Threads* next,
-               int64_t* steps);
+  Transition& Cached(int16_t state, Input input);
+  Transition Compute(int16_t state, Input input, int64_t* steps);
+  bool Advance(Threads* pending, Neighbour previous, Input input, Threads* next, int64_t* steps);
 
   const Direction direction_;
   const bool shortest_;
@@ -88,7 +92,7 @@ class Automaton {
 
   std::vector<State> states_;
   absl::flat_hash_map<std::pair<Threads, Neighbour>, int16_t> state_numbers_;
-  absl::flat_hash_map<std::pair<int16_t, uint32_t>, Transition> beyond_ascii_;
+  absl::flat_hash_map<std::tuple<int16_t, uint32_t, uint64_t>, Transition> other_transitions_;
   std::array<std::optional<int16_t>, 4> initial_;  // The start states, indexed by Neighbour.
   size_t cached_bytes_ = 0;
 

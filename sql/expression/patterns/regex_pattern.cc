@@ -1,6 +1,7 @@
 #include "sql/expression/patterns/regex_pattern.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include "absl/strings/ascii.h"
@@ -59,13 +60,33 @@ void Adopt(Node* parent, Node child) {
   parent->mixed |= child.mixed || Conflict(parent->greed, child.greed);
   if (parent->greed == Greed::kNone) parent->greed = child.greed;
   parent->captures |= child.captures;
+  parent->refers |= child.refers;
   parent->size += child.size;
   parent->children.push_back(std::move(child));
 }
 
+// Returns a pattern for the texts that `node` may have matched, wherever they stand.
+Node WithoutConstraints(const Node& node) {
+  if (node.kind == Node::Kind::kConstraint || node.kind == Node::Kind::kLookaround) return {};
+  Node copy{.kind = node.kind,
+            .characters = node.characters,
+            .min = node.min,
+            .max = node.max,
+            .size = node.size};
+  for (const Node& child : node.children) copy.children.push_back(WithoutConstraints(child));
+  return copy;
+}
+
+// Whether a backslash precedes a digit anywhere.
+bool MayHaveBackReference(absl::string_view pattern) {
+  const auto is_reference = [](char a, char b) { return a == '\\' && absl::ascii_isdigit(b); };
+  return std::ranges::adjacent_find(pattern, is_reference) != pattern.end();
+}
+
 class Parser {
  public:
-  Parser(absl::string_view pattern, Syntax syntax) : rest_(pattern), syntax_(syntax) {}
+  Parser(absl::string_view pattern, Syntax syntax)
+      : rest_(pattern), syntax_(syntax), keeps_groups_(MayHaveBackReference(pattern)) {}
 
   absl::StatusOr<Pattern> Run() {
     Node root;
@@ -75,7 +96,7 @@ class Parser {
       ASSIGN_OR_RETURN(root, ParseChoice());
     }
     if (!rest_.empty()) return Invalid("parentheses () not balanced");
-    return Pattern{.root = std::move(root), .groups = groups_};
+    return Pattern{.root = std::move(root), .groups = groups_, .any_case = syntax_.any_case};
   }
 
  private:
@@ -146,6 +167,11 @@ class Parser {
         star_is_literal &= caret;
         continue;
       }
+      if (advanced() && (Sees("(?=") || Sees("(?!") || Sees("(?<=") || Sees("(?<!"))) {
+        ASSIGN_OR_RETURN(Node lookaround, ParseLookaround());
+        Adopt(&run, std::move(lookaround));
+        continue;
+      }
       ASSIGN_OR_RETURN(Node atom, ParseAtom(std::exchange(star_is_literal, false)));
       ASSIGN_OR_RETURN(atom, ParseQuantifier(std::move(atom)));
       const bool separate = atom.captures || atom.mixed || Conflict(run.greed, atom.greed);
@@ -183,23 +209,74 @@ class Parser {
     }
     if (CharacterSet set; TakeClassEscape(&set)) return OneOf(std::move(set));
     if (!Take("\\")) return Single(TakeCharacter());
+    if (const std::optional<size_t> group = TakeGroupNumber()) return BackReferenceTo(*group);
     ASSIGN_OR_RETURN(const char32_t character, ParseEscape());
     return Single(character);
   }
 
-  absl::StatusOr<Node> ParseGroup() {
-    if (advanced() && (Sees("?=") || Sees("?!") || Sees("?<=") || Sees("?<!"))) {
-      return NotSupported("lookaround in regular expressions");
-    }
-    const size_t group = advanced() && Take("?:") ? 0 : ++groups_;
+  absl::StatusOr<Node> ParseRestOfGroup() {
     if (++depth_ > kNestingMax) return TooComplex();
     ASSIGN_OR_RETURN(Node inner, ParseChoice());
     --depth_;
     if (!Take(basic() ? "\\)" : ")")) return Invalid("parentheses () not balanced");
+    return inner;
+  }
+
+  absl::StatusOr<Node> ParseGroup() {
+    const size_t group = (advanced() && Take("?:")) || looking_ ? 0 : ++groups_;
+    ASSIGN_OR_RETURN(Node inner, ParseRestOfGroup());
     if (group == 0) return inner;
+    if (keeps_groups_) {
+      RETURN_IF_ERROR(CountCopy(inner));
+      closed_groups_[group] = WithoutConstraints(inner);
+    }
     Node capture{.kind = Node::Kind::kCapture, .group = group, .captures = true};
     Adopt(&capture, std::move(inner));
     return capture;
+  }
+
+  absl::StatusOr<Node> ParseLookaround() {
+    Take("(?");
+    Node look{.kind = Node::Kind::kLookaround, .behind = Take("<")};
+    look.negated = TakeCharacter() == '!';
+    const bool outer = std::exchange(looking_, true);
+    ASSIGN_OR_RETURN(Node inner, ParseRestOfGroup());
+    looking_ = outer;
+    look.look = lookarounds_++;
+    if (lookarounds_ > kLookaroundsMax) return TooComplex();
+    Node anything{.kind = Node::Kind::kRepeat, .max = kUnbounded};
+    Adopt(&anything, {.kind = Node::Kind::kCharacter, .characters = {.negated = true}});
+    Node& whole = look.children.emplace_back();
+    Adopt(&whole, std::move(inner));
+    Adopt(&whole, std::move(anything));
+    if (look.behind) std::ranges::reverse(whole.children);
+    look.size += whole.size;
+    return look;
+  }
+
+  // Digits after a backslash are a back reference or an octal character code.
+  std::optional<size_t> TakeGroupNumber() {
+    if (!SeesDigit() || Sees("0") || (!advanced() && !basic())) return std::nullopt;
+    const absl::string_view digits = rest_;
+    const size_t number = basic() ? TakeCharacter() - '0' : static_cast<size_t>(TakeCount());
+    if (number <= groups_ || number < 10) return number;
+    rest_ = digits;
+    return std::nullopt;
+  }
+
+  absl::StatusOr<Node> BackReferenceTo(size_t group) {
+    const auto closed = closed_groups_.find(group);
+    if (closed == closed_groups_.end() || looking_) return Invalid("invalid backreference number");
+    RETURN_IF_ERROR(CountCopy(closed->second));
+    Node reference{
+        .kind = Node::Kind::kBackReference, .group = group, .captures = true, .refers = true};
+    Adopt(&reference, closed->second);
+    return reference;
+  }
+
+  absl::Status CountCopy(const Node& node) {
+    copied_ += node.size;
+    return copied_ > kPatternSizeMax ? TooComplex() : absl::OkStatus();
   }
 
   // --- Quantifiers ---
@@ -290,22 +367,13 @@ class Parser {
     return static_cast<char32_t>(code);
   }
 
-  // Digits after a backslash are a back reference or an octal character code.
-  absl::StatusOr<char32_t> ParseDigitEscape() {
-    if (!Sees("0")) {
-      const absl::string_view digits = rest_;
-      const size_t number = basic() ? TakeCharacter() - '0' : static_cast<size_t>(TakeCount());
-      if (number <= groups_) return NotSupported("a back reference in a regular expression");
-      if (number < 10) return Invalid("invalid backreference number");
-      rest_ = digits;
-    }
-    return ParseCode(8, 1, 3);
-  }
-
   // Parses an escape sequence whose backslash has already been read.
   absl::StatusOr<char32_t> ParseEscape() {
     if (rest_.empty()) return InvalidEscape();
-    if (SeesDigit() && (advanced() || (basic() && !Sees("0")))) return ParseDigitEscape();
+    if (SeesDigit() && advanced()) {
+      if (TakeGroupNumber()) return InvalidEscape();  // It is within brackets.
+      return ParseCode(8, 1, 3);
+    }
     if (!advanced() || !absl::ascii_isalpha(rest_[0])) return TakeCharacter();
     if (Take("u")) return ParseCode(16, 4, 4);
     if (Take("U")) return ParseCode(16, 8, 8);
@@ -360,7 +428,12 @@ class Parser {
 
   absl::string_view rest_;
   const Syntax syntax_;
+  const bool keeps_groups_;
+  std::map<size_t, Node> closed_groups_;  // The children for back references to them.
+  size_t copied_ = 0;                     // The size of all such children.
   size_t groups_ = 0;
+  size_t lookarounds_ = 0;
+  bool looking_ = false;  // Within a lookaround, where parentheses do not capture.
   int depth_ = 0;
 };
 

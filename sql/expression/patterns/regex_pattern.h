@@ -41,7 +41,18 @@ enum class Greed : uint8_t { kNone, kLongest, kShortest };
 inline constexpr int kUnbounded = -1;
 
 struct Node {
-  enum class Kind : uint8_t { kCharacter, kConstraint, kSequence, kChoice, kRepeat, kCapture };
+  enum class Kind : uint8_t {
+    kCharacter,
+    kConstraint,
+    kSequence,
+    kChoice,
+    kRepeat,
+    kCapture,
+    // Its child matches all text before a position, or all text after it, if the test holds there.
+    kLookaround,
+    // Its child is the group's pattern without constraints, so it matches more than the reference.
+    kBackReference,
+  };
 
   Kind kind = Kind::kSequence;
   std::vector<Node> children = {};
@@ -49,23 +60,36 @@ struct Node {
   Constraint constraint = Constraint::kTextBegin;  // The condition that a kConstraint node tests.
   int min = 0;                                     // The minimum count of a kRepeat node.
   int max = 0;                                     // A kRepeat's maximum count, or kUnbounded.
-  size_t group = 0;                                // The group number of a kCapture node, from 1.
+  size_t group = 0;                                // From 1, for kCapture and kBackReference.
+  size_t look = 0;      // The number of a kLookaround, from 0. Inner ones come first.
+  bool behind = false;  // A kLookaround tests the text before the position.
+  bool negated = false;
 
   size_t id = 0;  // Identifies the node in the cache of automata.
   Greed greed = Greed::kNone;
   bool mixed = false;     // The subtree has both greedy and non-greedy parts.
-  bool captures = false;  // The subtree has a kCapture.
+  bool captures = false;  // The subtree has a kCapture or a kBackReference.
+  bool refers = false;    // The subtree has a kBackReference.
   size_t size = 1;        // The number of nodes with all repetitions written out.
 };
 
 struct Pattern {
   Node root;
   size_t groups = 0;
+  bool any_case = false;
 };
 
+// A text, and for each lookaround of the pattern the positions at which it holds.
+struct Subject {
+  absl::string_view text;
+  std::vector<std::vector<bool>> lookarounds = {};
+};
+
+// An automaton gets the results of all lookarounds at a position as the bits of one number.
+inline constexpr size_t kLookaroundsMax = 64;
+
 // `flags` are the option letters of the regexp functions. Errors: 22023 for an unknown flag, 2201B
-// for an invalid or too complex pattern, 0A000 for back references, lookaround and the names of
-// collating elements.
+// for an invalid or too complex pattern, 0A000 for the names of collating elements.
 absl::StatusOr<Pattern> ParsePattern(absl::string_view pattern, absl::string_view flags);
 
 }  // namespace sql::regex

@@ -26,6 +26,7 @@ struct CollationUse {
 constexpr CollationUse kCollationUses[] = {
     {"greatest"},
     {"least"},
+    {"mode"},
     {"array_position"},
     {"array_positions"},
     {"array_remove"},

@@ -40,6 +40,7 @@ class PatienceScope final : public runtime::CancelScope, private runtime::Timer 
 const Table* TargetTableOf(const Plan& plan) {
   if (const auto* const insert = std::get_if<InsertPlan>(&plan.node)) return insert->table;
   if (const auto* const update = std::get_if<UpdatePlan>(&plan.node)) return update->table;
+  if (const auto* const merge = std::get_if<MergePlan>(&plan.node)) return merge->table;
   const auto* const deletion = std::get_if<DeletePlan>(&plan.node);
   return deletion != nullptr ? deletion->table : nullptr;
 }

@@ -161,15 +161,17 @@ absl::StatusOr<std::vector<PolicyCheck>> BindPolicyChecks(Binding* binding, cons
                                                           Attribute first, CheckedRow row,
                                                           bool reads) {
   PolicyBinder binder(binding, &table, first);
+  const bool exists = row >= CheckedRow::kConflicting;
   const auto violation = [&](const Policy* policy) {
-    return absl::StrCat("new row violates row-level security policy",
+    return absl::StrCat(row > CheckedRow::kConflicting ? "target" : "new",
+                        " row violates row-level security policy",
                         policy != nullptr ? absl::StrCat(" \"", policy->name, "\"") : "",
-                        row == CheckedRow::kConflicting ? " (USING expression)" : "",
-                        " for table \"", table.name, "\"");
+                        exists ? " (USING expression)" : "", " for table \"", table.name, "\"");
   };
-  std::vector<PolicyConditions> lists = {ConditionsFor(
-      binding, table, row == CheckedRow::kInserted ? privilege::kInsert : privilege::kUpdate,
-      row != CheckedRow::kConflicting)};
+  const PrivilegeSet command = row == CheckedRow::kInserted       ? privilege::kInsert
+                               : row == CheckedRow::kMergeDeletes ? privilege::kDelete
+                                                                  : privilege::kUpdate;
+  std::vector<PolicyConditions> lists = {ConditionsFor(binding, table, command, !exists)};
   if (reads)
     lists.push_back(ConditionsFor(binding, table, privilege::kSelect, /*of_new_row=*/false));
   std::vector<PolicyCheck> checks;

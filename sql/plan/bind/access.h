@@ -45,9 +45,9 @@ absl::StatusOr<logical::RelationPtr> KeepVisibleRows(Binding* binding, const Tab
 // Keeps the conditions that might reveal their arguments from moving into `rows`.
 logical::RelationPtr Barrier(logical::RelationPtr rows);
 
-// Returns the checks of a row that a statement writes, or of the existing row of an upsert. `reads`
-// says that the statement reads the table too.
-enum class CheckedRow : uint8_t { kInserted, kUpdated, kConflicting };
+// Returns the checks of a row that a statement writes, or of the existing row that an upsert or a
+// MERGE changes. `reads` says that the statement reads the table too.
+enum class CheckedRow : uint8_t { kInserted, kUpdated, kConflicting, kMergeUpdates, kMergeDeletes };
 absl::StatusOr<std::vector<PolicyCheck>> BindPolicyChecks(Binding* binding, const Table& table,
                                                           Attribute first, CheckedRow row,
                                                           bool reads);

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/grouping_sets.h"
 #include "sql/plan/bind/routine_aggregate.h"
 #include "sql/plan/bind/routine_binder.h"
 #include "sql/plan/bind/row_function.h"
@@ -157,8 +158,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
   ASSIGN_OR_RETURN(const Overloads overloads, FindOverloads(node, position));
   if (!node.argument_names.empty() && overloads.are_windows())
     return NotSupported("an argument by name in this function", position);
-  if (node.over != nullptr) return BindWindow(node, overloads, position);
-  if (overloads.are_aggregates()) return BindAggregate(node, overloads, position);
+  if (node.over != nullptr && !node.within_group) return BindWindow(node, overloads, position);
+  if (overloads.are_aggregates() || node.within_group)
+    return BindAggregate(node, overloads, position);
   if (overloads.return_sets()) return BindRowFunction(node, overloads, position);
   if (overloads.are_windows()) {
     return SqlError(sqlstate::kWrongObjectType,
@@ -174,7 +176,7 @@ absl::StatusOr<Overloads> ExpressionBinder::FindOverloads(const syntax::Function
                                                           int position) {
   RETURN_IF_ERROR(UseSchemaOf(&binding_, node.name, position));
   ASSIGN_OR_RETURN(Overloads overloads, FindCalled(&binding_, node, position));
-  if (!overloads.are_mixed()) return overloads;
+  if (!overloads.are_mixed() || node.within_group) return overloads;
   Found unused;
   ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> arguments,
                    ExpressionBinder(&binding_, &scope_, clause_, &unused).BindAll(node.arguments));
@@ -240,14 +242,19 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
   Found inside{.share_subqueries = node.distinct};
   if (node.filter != nullptr) inside.reach = Found::Reach::kSometimes;
   ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &inside);
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
-  RETURN_IF_ERROR(CheckStar(node, position));
-  ASSIGN_OR_RETURN(BoundAggregate bound,
-                   BindAggregateCall(&binding_, node, overloads, arguments, position));
-  AggregateCallPlan plan{.aggregate = bound.call.aggregate,
-                         .arguments = std::move(bound.call.arguments),
-                         .distinct = node.distinct};
-  ASSIGN_OR_RETURN(plan.order, binder.BindOrder(node.order_by));
+  AggregateCallPlan plan{.arguments = {}, .distinct = node.distinct};
+  std::vector<ExpressionPtr> arguments;
+  BoundAggregate bound;
+  if (node.within_group) {
+    ASSIGN_OR_RETURN(bound, binder.BindOrderedSet(node, overloads, position, &plan));
+  } else {
+    ASSIGN_OR_RETURN(arguments, binder.BindAll(node.arguments));
+    RETURN_IF_ERROR(CheckStar(node, position));
+    ASSIGN_OR_RETURN(bound, BindAggregateCall(&binding_, node, overloads, arguments, position));
+    ASSIGN_OR_RETURN(plan.order, binder.BindOrder(node.order_by));
+  }
+  plan.aggregate = bound.call.aggregate;
+  plan.arguments = std::move(bound.call.arguments);
   if (node.filter != nullptr) {
     ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &inside);
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
@@ -265,6 +272,23 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
                    owner->AddAggregate(std::move(plan), bound.call.result,
                                        std::move(inside.subqueries), position));
   return bound.Finished(result);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindGrouping(const syntax::Expressions& arguments,
+                                                             int position) {
+  constexpr size_t kArgumentsMax = 31;
+  if (arguments.size() > kArgumentsMax)
+    return SqlError("54023", "GROUPING must have fewer than 32 arguments", position);
+  // A subquery must get the attribute that it has in GROUP BY.
+  ExpressionBinder binder(&binding_, &scope_, {.name = "an aggregate"}, &found_);
+  AggregateCallPlan plan{.aggregate = &GroupingFunction(), .arguments = {}};
+  ASSIGN_OR_RETURN(plan.arguments, binder.BindAll(arguments));
+  ASSIGN_OR_RETURN(
+      ExpressionBinder* const owner,
+      OwnerOfAggregate(DependenciesOf(found_, AttributesOf(plan.arguments)), position));
+  if (!owner->clause_.aggregates)
+    return NotAllowed("grouping operations", owner->clause_.name, position);
+  return owner->AddAggregate(std::move(plan), kIntegerType, {}, position);
 }
 
 // An aggregate belongs to the innermost query whose columns it uses (PostgreSQL's manual, 4.2.7).

@@ -34,7 +34,7 @@ const char* VerbOfChange(Trigger::Event event) {
 
 const char* ClauseAgainstWrites(const syntax::Select& select) {
   if (select.distinct) return "DISTINCT";
-  if (!select.group_by.empty()) return "GROUP BY";
+  if (select.has_group_by()) return "GROUP BY";
   if (select.having != nullptr) return "HAVING";
   if (select.left != nullptr) return "UNION, INTERSECT, or EXCEPT";
   if (!select.with.empty()) return "WITH";

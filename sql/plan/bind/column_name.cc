@@ -40,6 +40,8 @@ struct Namer {
         return {"greatest"};
       case syntax::Special::Kind::kLeast:
         return {"least"};
+      case syntax::Special::Kind::kGrouping:
+        return {"grouping"};
       case syntax::Special::Kind::kNullIf:
         break;
     }

@@ -380,6 +380,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
                                                          int position) {
   using Kind = syntax::Special::Kind;
   if (node.kind == Kind::kCoalesce) return BindCoalesce(node.arguments, position);
+  if (node.kind == Kind::kGrouping) return BindGrouping(node.arguments, position);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   if (node.kind != Kind::kNullIf) {
     return binding_.resolver().MakeCall(node.kind == Kind::kGreatest ? "greatest" : "least",

@@ -168,6 +168,11 @@ class ExpressionBinder {
                          std::vector<ExpressionPtr>* left, std::vector<ExpressionPtr>* right);
   Bound BindCoalesce(const syntax::Expressions& terms, int position);
   Bound BindAggregate(const syntax::FunctionCall& node, const Overloads& overloads, int position);
+  // Defined in ordered_set_binder.cc. It binds the arguments and the keys of WITHIN GROUP.
+  absl::StatusOr<BoundAggregate> BindOrderedSet(const syntax::FunctionCall& node,
+                                                const Overloads& overloads, int position,
+                                                AggregateCallPlan* plan);
+  Bound BindGrouping(const syntax::Expressions& arguments, int position);
   // Returns the binder of the query level that owns an aggregate over `used`. Fails with 42803 if
   // the aggregate is misplaced.
   absl::StatusOr<ExpressionBinder*> OwnerOfAggregate(const AttributeSet& used, int position);

@@ -30,17 +30,68 @@ std::string NameOf(const AttributeInfo& info) {
 
 }  // namespace
 
-void Grouping::AddGroup(const ExpressionPtr& expression) {
-  const bool known = std::any_of(groups_.begin(), groups_.end(), [&](const auto& group) {
-    return AlikeButForType(*group.value, *expression);
-  });
-  if (known) return;
+size_t Grouping::FindGroup(const Expression& expression) const {
+  const auto is_it = [&](const auto& group) { return AlikeButForType(*group.value, expression); };
+  return std::ranges::find_if(grouped_.keys, is_it) - grouped_.keys.begin();
+}
+
+size_t Grouping::AddGroup(const ExpressionPtr& expression) {
+  const size_t place = FindGroup(*expression);
+  if (place < grouped_.keys.size()) return place;
   const ColumnRef* const column = As<ColumnRef>(expression);
   // A column of an outer query is treated as a computed key.
   const bool own = column != nullptr && input_.attributes.Has(column->slot);
   if (own) columns_.Add(column->slot);
-  groups_.push_back({.attribute = own ? column->slot : binding_.Add("group", expression->type),
-                     .value = expression});
+  grouped_.keys.push_back(
+      {.attribute = own ? column->slot : binding_.Add("group", expression->type),
+       .value = expression});
+  return place;
+}
+
+absl::Status Grouping::AddKeys(const syntax::Select& select,
+                               const std::vector<ExpressionPtr>& keys) {
+  std::vector<Attribute> attributes;
+  attributes.reserve(keys.size());
+  for (const ExpressionPtr& key : keys) {
+    const size_t place = AddGroup(key);
+    attributes.push_back(grouped_.keys[place].attribute);
+  }
+  ASSIGN_OR_RETURN(grouped_.omitted, KeysOmittedBySets(select, attributes));
+  for (const AttributeSet& omitted : grouped_.omitted) optional_.AddAll(omitted);
+  return absl::OkStatus();
+}
+
+absl::Status Grouping::TakeCalls(std::vector<logical::Aggregation::Call> calls) {
+  // Regroup() may add keys, which GROUPING must not find.
+  for (logical::Aggregation::Call& call : calls) {
+    if (call.plan.aggregate != &GroupingFunction()) {
+      grouped_.calls.push_back(std::move(call));
+      continue;
+    }
+    GroupingSets::Mask& mask = grouped_.masks.emplace_back(GroupingSets::Mask{call.result});
+    for (const ExpressionPtr& argument : call.plan.arguments) {
+      const size_t place = FindGroup(*argument);
+      if (place == grouped_.keys.size()) {
+        return SqlError(
+            sqlstate::kGroupingError,
+            "arguments to GROUPING must be grouping expressions of the associated query level",
+            argument->position);
+      }
+      mask.keys.push_back(grouped_.keys[place].attribute);
+    }
+  }
+  for (logical::Aggregation::Call& call : grouped_.calls) {
+    for (size_t i = 0; i < call.plan.direct; ++i) {
+      ExpressionPtr on_keys = call.plan.arguments[i];
+      RETURN_IF_ERROR(Regroup(&on_keys));
+      if (grouped_.omitted.size() > 1) call.plan.arguments[i] = std::move(on_keys);
+    }
+  }
+  return absl::OkStatus();
+}
+
+logical::RelationPtr Grouping::Apply(logical::RelationPtr rows) && {
+  return AggregateSets(&binding_, std::move(grouped_), std::move(rows));
 }
 
 bool Grouping::IsGrouped(Attribute attribute) {
@@ -48,7 +99,7 @@ bool Grouping::IsGrouped(Attribute attribute) {
   if (const auto derived = derived_.find(attribute); derived != derived_.end()) {
     bool determined = true;
     derived->second.ForEach([&](Attribute source) {
-      determined &= !input_.attributes.Has(source) || IsGrouped(source);
+      determined &= !input_.attributes.Has(source) || (IsGrouped(source) && !optional_.Has(source));
     });
     if (determined) AddGroup(binding_.Ref(attribute));
     return determined;
@@ -58,7 +109,7 @@ bool Grouping::IsGrouped(Attribute attribute) {
   const Attribute first = attribute - info.column;
   const auto& key = info.table->primary().columns;
   const bool depends = std::all_of(key.begin(), key.end(), [&](const IndexColumn& column) {
-    return columns_.Has(first + column.column);
+    return columns_.Has(first + column.column) && !optional_.Has(first + column.column);
   });
   // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
   if (!depends) return false;
@@ -70,7 +121,9 @@ bool Grouping::IsGrouped(Attribute attribute) {
 absl::Status Grouping::Regroup(ExpressionPtr* expression) {
   if (*expression == nullptr) return absl::OkStatus();
   *expression = Rewrite(*expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
-    for (const logical::Computed& group : groups_) {
+    for (const logical::Computed& group : grouped_.keys) {
+      // A set may turn a constant key into NULL, but not an equal constant within an expression.
+      if (IsConstant(group.value) && part != *expression) continue;
       if (As<ColumnRef>(group.value) == nullptr && AlikeButForType(*group.value, *part))
         return Relabelled(binding_.Ref(group.attribute), part->type);
     }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "sql/plan/bind/grouping_sets.h"
 #include "sql/plan/binding.h"
 #include "sql/plan/logical.h"
 
@@ -21,7 +22,10 @@ class Grouping {
   Grouping(Binding* binding, const logical::Relation* input, Derived derived)
       : binding_(*binding), input_(*input), derived_(std::move(derived)) {}
 
-  void AddGroup(const ExpressionPtr& expression);
+  // Call these two first, in this order. `keys` are the bound form of Select::group_by. `calls` are
+  // the query's aggregates and its calls of GroupingFunction().
+  absl::Status AddKeys(const syntax::Select& select, const std::vector<ExpressionPtr>& keys);
+  absl::Status TakeCalls(std::vector<logical::Aggregation::Call> calls);
 
   // Rewrites an expression on input rows as one on groups. Fails with 42803 on an ungrouped column.
   absl::Status Regroup(ExpressionPtr* expression);
@@ -30,10 +34,13 @@ class Grouping {
   // Checks that a subquery refers only to grouped columns of the input.
   absl::Status Check(const AttributeSet& outer);
 
-  // Call after the last Regroup() and Check(), which may add keys.
-  std::vector<logical::Computed> TakeGroups() { return std::move(groups_); }
+  // Groups `rows`. Call it after the last Regroup() and Check(), which may add keys.
+  logical::RelationPtr Apply(logical::RelationPtr rows) &&;
 
  private:
+  // These return a position among the keys. FindGroup() returns their number if there is none.
+  size_t FindGroup(const Expression& expression) const;
+  size_t AddGroup(const ExpressionPtr& expression);
   // Whether the column is constant within a group, because it or its table's primary key is
   // grouped.
   bool IsGrouped(Attribute attribute);
@@ -41,8 +48,9 @@ class Grouping {
   Binding& binding_;
   const logical::Relation& input_;
   const Derived derived_;
-  std::vector<logical::Computed> groups_;
-  AttributeSet columns_;  // The grouping keys that are plain columns.
+  GroupingSets grouped_;
+  AttributeSet optional_;  // The keys that some grouping set lacks.
+  AttributeSet columns_;   // The grouping keys that are plain columns.
 };
 
 }  // namespace sql

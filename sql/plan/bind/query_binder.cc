@@ -226,8 +226,13 @@ absl::StatusOr<Query> BindAfterWith(Binding* binding, const syntax::Select& sele
                                     ? BindSetOperation(binding, select, outer, in_force)
                                     : BindValues(binding, select, outer, in_force));
   RETURN_IF_ERROR(SortByColumns(select, &query));
-  ASSIGN_OR_RETURN(query.relation,
-                   BindLimit(binding, select, Scope(outer, in_force), std::move(query.relation)));
+  std::vector<ExpressionPtr> ties;
+  if (select.with_ties) {
+    for (const SortKey& key : logical::As<logical::Sort>(query.relation)->keys)
+      ties.push_back(key.expression);
+  }
+  ASSIGN_OR_RETURN(query.relation, BindLimit(binding, select, Scope(outer, in_force),
+                                             std::move(query.relation), std::move(ties)));
   return query;
 }
 

@@ -150,6 +150,11 @@ absl::StatusOr<BoundAggregate> BindAggregateCall(Binding* binding, const syntax:
   ASSIGN_OR_RETURN(
       Resolver::AggregateCall call,
       binding->resolver().MakeAggregate(overloads, std::move(arguments), position, node.distinct));
+  if (call.aggregate->Has(kOrderedSet)) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    "WITHIN GROUP is required for ordered-set aggregate " + overloads.name,
+                    position);
+  }
   return BoundAggregate{std::move(call)};
 }
 

@@ -68,7 +68,7 @@ const syntax::Expression* OnlyExpressionOf(const std::vector<syntax::Statement>&
   const auto* const query = body.size() == 1 ? std::get_if<syntax::Select>(&body[0].node) : nullptr;
   if (query == nullptr || query->items.size() != 1) return nullptr;
   const bool is_bare = query->with.empty() && query->from.empty() && query->where == nullptr &&
-                       query->group_by.empty() && query->having == nullptr && !query->distinct &&
+                       !query->has_group_by() && query->having == nullptr && !query->distinct &&
                        query->order_by.empty() && query->limit == nullptr &&
                        query->offset == nullptr;
   return is_bare ? query->items[0].expression.get() : nullptr;

@@ -124,7 +124,7 @@ class SubqueryShape {
   void Add(const logical::Distinct& node) { AddAll(node.input, node.keys); }
   void Add(const logical::Sort& node) { AddAll(node.input, node.keys); }
   void Add(const logical::LockRows&) { volatile_ = true; }
-  void Add(const logical::Limit& node) { AddAll(node.input, node.count, node.offset); }
+  void Add(const logical::Limit& node) { AddAll(node.input, node.count, node.offset, node.ties); }
   void Add(const logical::SetOperation& node) {
     AddAll(node.kind, node.all, node.inputs, node.columns);
   }

@@ -70,7 +70,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
                                                                : nullptr;
   ASSIGN_OR_RETURN(From from, BindFrom(&binding_, select_.from, outer_, with_, locked));
   found_.share_subqueries =
-      select_.distinct || !select_.distinct_on.empty() || !select_.group_by.empty();
+      select_.distinct || !select_.distinct_on.empty() || select_.has_group_by();
   scope_ = std::move(from.scope);
   relation_ = std::move(from.relation);
   ASSIGN_OR_RETURN(
@@ -103,7 +103,11 @@ absl::StatusOr<Query> SelectBinder::Bind() {
   }
   RETURN_IF_ERROR(AddRowFunctions());
   if (select_.offset != nullptr) ComputeEffects();
-  ASSIGN_OR_RETURN(relation_, BindLimit(&binding_, select_, scope_, std::move(relation_)));
+  std::vector<ExpressionPtr> ties;
+  for (size_t i = 0; select_.with_ties && i < order_.size(); ++i)
+    ties.push_back(ValueOf(order_[i]));
+  ASSIGN_OR_RETURN(relation_,
+                   BindLimit(&binding_, select_, scope_, std::move(relation_), std::move(ties)));
   // Subqueries of the select list run only for the rows that remain after LIMIT.
   relation_ = ApplySubqueries(std::move(relation_), std::move(found_.subqueries));
   return Query{.relation = std::move(relation_), .columns = std::move(columns_)};
@@ -211,15 +215,7 @@ absl::Status SelectBinder::CheckGroup(const Expression& group, int position) con
   return absl::OkStatus();
 }
 
-absl::Status SelectBinder::Group() {
-  if (select_.group_by.empty() && having_ == nullptr && found_.aggregates.empty())
-    return absl::OkStatus();
-  for (const Scope::TableEntry& table : scope_.tables()) {
-    if (!table.working_table || found_.aggregates.empty()) continue;
-    return SqlError("42P19",
-                    "aggregate functions are not allowed in a recursive query's recursive term",
-                    select_.position);
-  }
+absl::StatusOr<std::vector<ExpressionPtr>> SelectBinder::BindGroups() {
   std::vector<ExpressionPtr> groups;
   for (const syntax::ExpressionPtr& expression : select_.group_by) {
     ASSIGN_OR_RETURN(ExpressionPtr group, BindGroup(*expression));
@@ -227,6 +223,19 @@ absl::Status SelectBinder::Group() {
     RETURN_IF_ERROR(CheckComparable(*group, "equality"));
     groups.push_back(std::move(group));
   }
+  return groups;
+}
+
+absl::Status SelectBinder::Group() {
+  if (!select_.has_group_by() && having_ == nullptr && found_.aggregates.empty())
+    return absl::OkStatus();
+  for (const Scope::TableEntry& table : scope_.tables()) {
+    if (!table.working_table || found_.aggregates.empty()) continue;
+    return SqlError("42P19",
+                    "aggregate functions are not allowed in a recursive query's recursive term",
+                    select_.position);
+  }
+  ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> groups, BindGroups());
   const AttributeSet below = DependenciesOf(found_, AttributesOf(groups));
   Grouping::Derived derived;
   for (const logical::Subquery& subquery : found_.subqueries) {
@@ -235,12 +244,11 @@ absl::Status SelectBinder::Group() {
   ASSIGN_OR_RETURN(relation_, PlaceRowFunctions(&binding_, std::move(relation_), below, &found_));
   relation_ = PlaceSubqueries(std::move(relation_), below, &found_);
   Grouping grouping(&binding_, relation_.get(), std::move(derived));
-  for (const ExpressionPtr& group : groups) grouping.AddGroup(group);
+  RETURN_IF_ERROR(grouping.AddKeys(select_, groups));
+  RETURN_IF_ERROR(grouping.TakeCalls(std::exchange(found_.aggregates, {})));
   RETURN_IF_ERROR(RegroupAll(&grouping));
-  relation_ = JoinSubqueries(std::move(relation_), std::move(found_.below_aggregates));
-  relation_ = logical::Make(logical::Aggregation{.input = std::move(relation_),
-                                                 .groups = grouping.TakeGroups(),
-                                                 .calls = std::move(found_.aggregates)});
+  relation_ = std::move(grouping).Apply(
+      JoinSubqueries(std::move(relation_), std::move(found_.below_aggregates)));
   if (having_ != nullptr) {
     relation_ = PlaceSubqueries(std::move(relation_), AttributesOf(*having_), &found_);
     relation_ = Filter(std::move(relation_), {std::move(having_)});
@@ -333,7 +341,7 @@ absl::Status SelectBinder::CheckDistinct() const {
 absl::Status SelectBinder::CheckLocking() const {
   if (select_.locking == syntax::Select::Locking::kNone) return absl::OkStatus();
   const char* const with = select_.distinct || !distinct_on_.empty() ? "DISTINCT clause"
-                           : !select_.group_by.empty()               ? "GROUP BY clause"
+                           : select_.has_group_by()                  ? "GROUP BY clause"
                            : select_.having != nullptr               ? "HAVING clause"
                            : logical::As<logical::Aggregation>(relation_) != nullptr
                                ? "aggregate functions"
@@ -383,7 +391,7 @@ void SelectBinder::Deduplicate() {
   relation_ = logical::Make(std::move(distinct));
 }
 
-// ORDER BY and DISTINCT ON must see the same value of a key that both have.
+// DISTINCT ON and WITH TIES must see the value of a key that ORDER BY has seen.
 void SelectBinder::ComputeVolatileKeys() {
   std::vector<logical::Computed> computed;
   for (std::vector<Key>* keys : {&order_, &distinct_on_}) {
@@ -411,7 +419,7 @@ void SelectBinder::Sort() {
     }
   }
   Compute(named);
-  if (!distinct_on_.empty()) ComputeVolatileKeys();
+  if (!distinct_on_.empty() || select_.with_ties) ComputeVolatileKeys();
   logical::Sort sort;
   for (const Key& key : order_) {
     if (!IsConstant(ValueOf(key))) sort.keys.push_back({ValueOf(key), key.order});
@@ -427,7 +435,8 @@ void SelectBinder::Sort() {
 }
 
 absl::StatusOr<RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
-                                      const Scope& scope, RelationPtr relation) {
+                                      const Scope& scope, RelationPtr relation,
+                                      std::vector<ExpressionPtr> ties) {
   if (select.limit == nullptr && select.offset == nullptr) return relation;
   Found found;
   const auto to_count = [&](const syntax::ExpressionPtr& expression,
@@ -445,8 +454,10 @@ absl::StatusOr<RelationPtr> BindLimit(Binding* binding, const syntax::Select& se
   };
   ASSIGN_OR_RETURN(ExpressionPtr count, to_count(select.limit, "LIMIT"));
   ASSIGN_OR_RETURN(ExpressionPtr offset, to_count(select.offset, "OFFSET"));
-  relation = logical::Make(logical::Limit{
-      .input = std::move(relation), .count = std::move(count), .offset = std::move(offset)});
+  relation = logical::Make(logical::Limit{.input = std::move(relation),
+                                          .count = std::move(count),
+                                          .offset = std::move(offset),
+                                          .ties = std::move(ties)});
   if (found.subqueries.empty()) return relation;
   return logical::Make(
       logical::PairJoin{.kind = JoinKind::kInner,

@@ -36,6 +36,7 @@ class SelectBinder {
   absl::Status CheckGroup(const Expression& group, int position) const;
 
   absl::Status Group();
+  absl::StatusOr<std::vector<ExpressionPtr>> BindGroups();
   absl::Status RegroupAll(Grouping* grouping);
   void AddWindows();
   absl::Status AddRowFunctions();
@@ -73,9 +74,10 @@ class SelectBinder {
   Found found_;
 };
 
-// Puts the query's LIMIT and OFFSET on top of `relation`.
+// Puts the query's LIMIT and OFFSET on top of `relation`. `ties` are the keys of WITH TIES.
 absl::StatusOr<logical::RelationPtr> BindLimit(Binding* binding, const syntax::Select& select,
-                                               const Scope& scope, logical::RelationPtr relation);
+                                               const Scope& scope, logical::RelationPtr relation,
+                                               std::vector<ExpressionPtr> ties);
 
 }  // namespace sql
 

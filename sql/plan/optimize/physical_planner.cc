@@ -523,11 +523,15 @@ Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted
   } else if (node.count != nullptr) {
     below.rows = kUnknownLimit;
   }
+  if (!node.ties.empty()) below.first = nullptr;
+  below.attributes.AddAll(AttributesOf(node.ties));
   Step input = Build(*node.input, below);
+  std::vector<ExpressionPtr> ties = LowerOn(node.ties, &input);
   const double rows = std::min(input.plan->rows, below.rows);
   LimitPlan limit{.input = std::move(input.plan),
                   .count = Lower(node.count, {}),
-                  .offset = Lower(node.offset, {})};
+                  .offset = Lower(node.offset, {}),
+                  .ties = std::move(ties)};
   return MakeStep(std::move(limit), std::move(input.layout), rows, std::move(input.ordering));
 }
 

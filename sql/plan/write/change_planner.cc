@@ -118,10 +118,12 @@ absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindAssignments(
 }
 
 absl::StatusOr<ChangePlanner::Returning> ChangePlanner::BindReturning(
-    const syntax::TableName& name, const std::vector<syntax::SelectItem>& items, bool new_rows) {
+    const syntax::TableName& name, const std::vector<syntax::SelectItem>& items, bool new_rows,
+    std::optional<Attribute> xmax) {
   Returning returning;
   Scope scope(nullptr, &with_);
   ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &returning.found));
+  if (xmax) scope.AddColumn("xmax", *xmax, /*in_star=*/false);
   RETURN_IF_ERROR(scope.Append(others_, -1));
   if (new_rows) {
     ASSIGN_OR_RETURN(returning.checks, target_->BindCheckOptions(views, first_, &returning.found));
@@ -164,11 +166,11 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
   return planner_.Project(planner_.Filter(std::move(step), returning.checks), returning.columns);
 }
 
-absl::StatusOr<std::vector<PolicyCheck>> ChangePlanner::PolicyChecksOf(CheckedRow row) {
+absl::StatusOr<std::vector<PolicyCheck>> ChangePlanner::PolicyChecksOf(CheckedRow row, bool reads) {
   if (!target_->has_policies()) return std::vector<PolicyCheck>();
   const WithinView within(&binding_, target_->innermost_view());
   ASSIGN_OR_RETURN(std::vector<PolicyCheck> checks,
-                   BindPolicyChecks(&binding_, table(), first_, row, target_->is_read()));
+                   BindPolicyChecks(&binding_, table(), first_, row, reads && target_->is_read()));
   for (PolicyCheck& check : checks) {
     if (Waits(*check.condition)) binding_.NeedReadPoint();
     check.condition = planner_.Lower(check.condition, RowLayout(table(), first_));

@@ -1,4 +1,4 @@
-// ChangePlanner: plans one INSERT, UPDATE, DELETE or COPY FROM as a write step above a query.
+// ChangePlanner: plans one statement that changes rows, or COPY FROM, as a write step over a query.
 #ifndef SQL_PLAN_WRITE_CHANGE_PLANNER_H_
 #define SQL_PLAN_WRITE_CHANGE_PLANNER_H_
 
@@ -33,6 +33,7 @@ class ChangePlanner {
   absl::StatusOr<Step> Plan(const syntax::Insert& insert);
   absl::StatusOr<Step> Plan(const syntax::Update& update);
   absl::StatusOr<Step> Plan(const syntax::Delete& deletion);
+  absl::StatusOr<Step> Plan(const syntax::Merge& merge);
   // The plan's source is a placeholder row with one value for each column that the client sends.
   absl::StatusOr<Step> Plan(const syntax::Copy& copy);
 
@@ -64,14 +65,16 @@ class ChangePlanner {
   // Binds a SET list for the row whose attributes start at `first`.
   absl::StatusOr<Values> BindAssignments(const std::vector<syntax::Assignment>& assignments,
                                          Attribute first, ExpressionBinder* binder);
+  // `xmax` is the attribute for that system column, which only an INSERT has.
   absl::StatusOr<Returning> BindReturning(const syntax::TableName& name,
                                           const std::vector<syntax::SelectItem>& items,
-                                          bool new_rows);
+                                          bool new_rows, std::optional<Attribute> xmax = {});
   // Builds the write step, whose rows have `layout`, and the steps that `returning` needs above it.
   Step Finish(sql::Plan::Node change, double rows, const Layout& layout, Returning returning);
 
-  // Binds the checks of row level security, once all clauses are bound.
-  absl::StatusOr<std::vector<PolicyCheck>> PolicyChecksOf(CheckedRow row);
+  // Binds the checks of row level security, once all clauses are bound. Without `reads`, the
+  // policies for SELECT do not apply even if the statement reads the table.
+  absl::StatusOr<std::vector<PolicyCheck>> PolicyChecksOf(CheckedRow row, bool reads = true);
 
   // --- UPDATE and DELETE ---
 
@@ -92,12 +95,21 @@ class ChangePlanner {
   absl::StatusOr<std::vector<size_t>> InsertColumns(const syntax::Insert& insert,
                                                     const std::vector<int>& values);
   absl::StatusOr<std::vector<size_t>> FindColumns(const std::vector<std::string>& names,
-                                                  int position) const;
+                                                  int position,
+                                                  const syntax::Expressions& parts = {}) const;
+  // Puts the value for the INSERT's `place`-th target into `cell`, the new value of its column.
+  absl::Status Give(const syntax::Insert& insert, size_t place, size_t column, ExpressionPtr value,
+                    int position, ExpressionPtr* cell);
   // Prepares a value that INSERT gives explicitly. Returns null if the default takes its place.
   absl::StatusOr<ExpressionPtr> GivenValue(const syntax::Insert& insert, size_t column,
                                            ExpressionPtr value, int position);
   absl::Status AddDefaults(Values* values) const;
   std::vector<Query::Column> Named(const Values& values) const;
+  // Binds one row of VALUES, and adds the defaults of the other columns. The first row sets
+  // `columns`, the columns that are given a value.
+  absl::StatusOr<Values> BindNewRow(const syntax::Insert& insert,
+                                    const syntax::Expressions& written, ExpressionBinder* binder,
+                                    std::vector<size_t>* columns);
   // These plan the rows to insert, which have all columns of the table.
   absl::StatusOr<Step> PlanSource(const syntax::Insert& insert);
   absl::StatusOr<Step> PlanValues(const syntax::Insert& insert,
@@ -105,6 +117,18 @@ class ChangePlanner {
   absl::StatusOr<InsertPlan::Conflict> PlanConflict(const syntax::Insert& insert);
   // Binds the WHERE of COPY FROM, which sees the new row with its defaults.
   absl::StatusOr<ExpressionPtr> BindCopyCondition(const syntax::Copy& copy);
+
+  // --- MERGE (merge_planner.cc) ---
+
+  // Joins the source, whose names go to `others_`, with the target.
+  absl::StatusOr<From> BindMergeJoin(const syntax::Merge& merge);
+  absl::StatusOr<MergePlan::Action> BindMergeAction(const syntax::Merge::When& when,
+                                                    const Scope& scope);
+  // Fills `plan->actions`, and returns the expression that chooses among them. `both` has the names
+  // of the source and the target.
+  absl::StatusOr<ExpressionPtr> BindMergeClauses(const syntax::Merge& merge, const Scope& both,
+                                                 MergePlan* plan);
+  absl::Status AuthorizeMerge(MergePlan* plan);
 
   Binding& binding_;
   const Role role_;
@@ -114,7 +138,7 @@ class ChangePlanner {
   Attribute first_ = 0;           // The first attribute of the table's row.
   logical::RelationPtr barrier_;  // Above the scan of a table with policies.
   std::vector<size_t> given_;     // The columns that an INSERT names.
-  Scope others_;                  // The tables of UPDATE ... FROM and DELETE ... USING.
+  Scope others_;                  // The tables of UPDATE ... FROM and of USING.
 };
 
 // Returns the error 428C9 for a value given to a generated column or an ALWAYS identity column.

@@ -10,6 +10,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/placement.h"
 #include "sql/plan/write/change_planner.h"
 #include "sql/types/error.h"
 
@@ -108,14 +109,54 @@ absl::StatusOr<const Index*> FindArbiter(const syntax::OnConflict& conflict,
   return nullptr;
 }
 
+// Whether the value is that attribute, after any casts.
+bool IsCastOfAttribute(const ExpressionPtr& value, Attribute attribute) {
+  if (const auto* const column = As<ColumnRef>(value)) return column->slot == attribute;
+  const Call* const call = As<Call>(value);
+  return call != nullptr && call->function->is_cast &&
+         IsCastOfAttribute(call->arguments[0], attribute);
+}
+
+bool IsConstantZero(const ExpressionPtr& value) {
+  const ExpressionPtr folded = Fold(value);
+  const Constant* const constant = As<Constant>(folded);
+  if (constant == nullptr || constant->value.is_null() || folded->type.array) return false;
+  return IsText(folded->type.id) ? constant->value.text() == "0"
+                                 : IsInteger(folded->type.id) && constant->value.integer() == 0;
+}
+
+// In PostgreSQL, xmax is 0 in an inserted row, and a transaction's number in one that an upsert has
+// updated. There are no such numbers here, so only a comparison with 0 has a true answer.
+absl::Status CheckUsesOfXmax(Attribute xmax, const std::vector<Query::Column>& columns,
+                             const Found& found) {
+  const auto without_tests = [xmax](const ExpressionPtr& part) -> ExpressionPtr {
+    const Call* const call = As<Call>(part);
+    if (call == nullptr || call->function->comparison == Comparison::kNone) return nullptr;
+    const size_t side = IsCastOfAttribute(call->arguments[0], xmax) ? 0 : 1;
+    const bool is_test =
+        IsCastOfAttribute(call->arguments[side], xmax) && IsConstantZero(call->arguments[1 - side]);
+    return is_test ? MakeConstant(kBooleanType, Datum()) : nullptr;
+  };
+  AttributeSet used;
+  for (const Query::Column& column : columns)
+    AddAttributes(*Rewrite(column.value, without_tests), &used);
+  if (!DependenciesOf(found, std::move(used)).Has(xmax)) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                   .message = "the value of the system column xmax is not supported",
+                   .hint = "RETURNING xmax = 0 tells whether a row was inserted."});
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<size_t>> ChangePlanner::FindColumns(
-    const std::vector<std::string>& names, int position) const {
+    const std::vector<std::string>& names, int position, const syntax::Expressions& parts) const {
   std::vector<size_t> columns;
   for (const std::string& name : names) {
     ASSIGN_OR_RETURN(const size_t column, target_->FindColumn(name, position));
-    if (std::ranges::count(columns, column) > 0) {
+    const size_t first = std::ranges::find(columns, column) - columns.begin();
+    // Several parts of one column may be named.
+    if (first < columns.size() &&
+        (parts.empty() || parts[first] == nullptr || parts[columns.size()] == nullptr)) {
       return SqlError(sqlstate::kDuplicateColumn,
                       absl::StrCat("column \"", name, "\" specified more than once"), position);
     }
@@ -131,7 +172,7 @@ absl::StatusOr<std::vector<size_t>> ChangePlanner::InsertColumns(const syntax::I
     if (insert.columns.empty() && !column.hidden && names.size() < values.size())
       names.push_back(column.name);
   }
-  ASSIGN_OR_RETURN(std::vector<size_t> columns, FindColumns(names, insert.position));
+  ASSIGN_OR_RETURN(std::vector<size_t> columns, FindColumns(names, insert.position, insert.parts));
   if (values.size() > columns.size()) {
     return SqlError(sqlstate::kSyntaxError, "INSERT has more expressions than target columns",
                     values[columns.size()]);
@@ -158,6 +199,20 @@ absl::StatusOr<ExpressionPtr> ChangePlanner::GivenValue(const syntax::Insert& in
   return value;
 }
 
+absl::Status ChangePlanner::Give(const syntax::Insert& insert, size_t place, size_t column,
+                                 ExpressionPtr value, int position, ExpressionPtr* cell) {
+  if (!insert.parts.empty() && insert.parts[place] != nullptr) {
+    const Scope nothing(nullptr, &with_);
+    Found found{.reach = Found::Reach::kSometimes};
+    const ExpressionPtr whole =
+        *cell != nullptr ? *cell : MakeConstant(table().columns[column].type, Datum());
+    ASSIGN_OR_RETURN(value, ExpressionBinder(&binding_, &nothing, {.name = "INSERT"}, &found)
+                                .AssignPart(whole, *insert.parts[place], value));
+  }
+  ASSIGN_OR_RETURN(*cell, GivenValue(insert, column, std::move(value), position));
+  return absl::OkStatus();
+}
+
 absl::Status ChangePlanner::AddDefaults(Values* values) const {
   for (size_t i = 0; i < values->size(); ++i) {
     if ((*values)[i] != nullptr) continue;
@@ -173,6 +228,38 @@ std::vector<Query::Column> ChangePlanner::Named(const Values& values) const {
   return columns;
 }
 
+absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindNewRow(const syntax::Insert& insert,
+                                                                const syntax::Expressions& written,
+                                                                ExpressionBinder* binder,
+                                                                std::vector<size_t>* columns) {
+  std::vector<ExpressionPtr> given;  // Null for DEFAULT.
+  std::vector<int> positions;
+  for (const syntax::ExpressionPtr& item : written) {
+    if (std::holds_alternative<syntax::DefaultValue>(item->node)) {
+      given.emplace_back();
+    } else {
+      RETURN_IF_ERROR(binder->BindValuesItem(*item, &given));
+    }
+    positions.resize(given.size(), item->position);
+  }
+  if (columns->empty()) {
+    ASSIGN_OR_RETURN(*columns, InsertColumns(insert, positions));
+  }
+  if (given.size() != columns->size())
+    return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
+  Values row(table().columns.size());
+  for (size_t i = 0; i < given.size(); ++i) {
+    const size_t column = (*columns)[i];
+    if (given[i] != nullptr) {
+      RETURN_IF_ERROR(Give(insert, i, column, std::move(given[i]), positions[i], &row[column]));
+    } else if (!insert.parts.empty() && insert.parts[i] != nullptr) {
+      return NotSupported("setting a part of a column to DEFAULT", positions[i]);
+    }
+  }
+  RETURN_IF_ERROR(AddDefaults(&row));
+  return row;
+}
+
 absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
                                                const std::vector<syntax::Expressions>& rows) {
   const Scope scope(nullptr, &with_);
@@ -182,31 +269,8 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
   logical::Values values{.rows = {}, .columns = layout};
   values.rows.reserve(rows.size());
   std::vector<size_t> columns;
-  std::vector<ExpressionPtr> given;  // Null for DEFAULT.
-  std::vector<int> positions;
   for (const syntax::Expressions& written : rows) {
-    given.clear();
-    positions.clear();
-    for (const syntax::ExpressionPtr& item : written) {
-      if (std::holds_alternative<syntax::DefaultValue>(item->node)) {
-        given.emplace_back();
-      } else {
-        RETURN_IF_ERROR(binder.BindValuesItem(*item, &given));
-      }
-      positions.resize(given.size(), item->position);
-    }
-    if (values.rows.empty()) {
-      ASSIGN_OR_RETURN(columns, InsertColumns(insert, positions));
-    }
-    if (given.size() != columns.size())
-      return SqlError(sqlstate::kSyntaxError, "VALUES lists must all be the same length");
-    Values& row = values.rows.emplace_back(layout.size());
-    for (size_t i = 0; i < given.size(); ++i) {
-      if (given[i] == nullptr) continue;
-      ASSIGN_OR_RETURN(row[columns[i]],
-                       GivenValue(insert, columns[i], std::move(given[i]), positions[i]));
-    }
-    RETURN_IF_ERROR(AddDefaults(&row));
+    ASSIGN_OR_RETURN(values.rows.emplace_back(), BindNewRow(insert, written, &binder, &columns));
   }
   logical::RelationPtr relation =
       JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
@@ -230,8 +294,8 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
   ASSIGN_OR_RETURN(const std::vector<size_t> columns, InsertColumns(insert, positions));
   Values row(table().columns.size());
   for (size_t i = 0; i < columns.size(); ++i) {
-    ASSIGN_OR_RETURN(row[columns[i]],
-                     GivenValue(insert, columns[i], query.columns[i].value, positions[i]));
+    RETURN_IF_ERROR(
+        Give(insert, i, columns[i], query.columns[i].value, positions[i], &row[columns[i]]));
   }
   RETURN_IF_ERROR(AddDefaults(&row));
   return planner_.Build(Query{Simplify(std::move(query.relation)), Named(row)});
@@ -297,8 +361,19 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
   }
   plan.row_by_row = CallsSeeRows();
   if (plan.row_by_row) binding_.NeedReadPoint();
+  // A resolved tree has no way to name a system column.
+  std::optional<Attribute> xmax;
+  if (!insert.returning.empty() && target_->named().kind == Table::Kind::kStored &&
+      !binding_.is_resolving() && std::ranges::count(table().columns, "xmax", &Column::name) == 0)
+    xmax = binding_.Add("xmax", kBigintType);
   ASSIGN_OR_RETURN(Returning returning,
-                   BindReturning(insert.table, insert.returning, /*new_rows=*/true));
+                   BindReturning(insert.table, insert.returning, /*new_rows=*/true, xmax));
+  Layout layout = RowLayout(table(), first_);
+  if (xmax && returning.Inputs().Has(*xmax)) {
+    RETURN_IF_ERROR(CheckUsesOfXmax(*xmax, returning.columns, returning.found));
+    plan.marks_updates = true;
+    layout.push_back(*xmax);
+  }
   if (role_ != Role::kPopulation) RETURN_IF_ERROR(Authorize(privilege::kInsert, given_));
   ASSIGN_OR_RETURN(plan.policies.inserted, PolicyChecksOf(CheckedRow::kInserted));
   if (plan.conflict && !plan.conflict->update.empty()) {
@@ -306,8 +381,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
     ASSIGN_OR_RETURN(plan.policies.conflicting, PolicyChecksOf(CheckedRow::kConflicting));
     ASSIGN_OR_RETURN(plan.policies.updated, PolicyChecksOf(CheckedRow::kUpdated));
   }
-  return Finish(std::move(plan), source.plan->rows, RowLayout(table(), first_),
-                std::move(returning));
+  return Finish(std::move(plan), source.plan->rows, layout, std::move(returning));
 }
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {

@@ -17,6 +17,7 @@
 #include "runtime/simulated/memory_scratch.h"
 #include "sql/catalog/builtins.h"
 #include "sql/exec/spill/workspace.h"
+#include "sql/plan/explain.h"
 #include "sql/plan/system_view.h"
 #include "sql/syntax/parse.h"
 #include "tests/sql/exec/statement_runner.h"
@@ -65,6 +66,8 @@ constexpr GrowthCase kGrowthCases[] = {
     {KindOfStep<SortPlan>(), "SortBesideDocument",
      "select d -> 0, e from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) e order by e"},
     {KindOfStep<LimitPlan>(), "Limit", "select * from items order by -n limit @ / 2 offset @ / 4"},
+    {KindOfStep<LimitPlan>(), "Ties",
+     "select * from items order by n / @ fetch first row with ties"},
     {KindOfStep<LockRowsPlan>(), "LockRows", "select * from items for update skip locked"},
     {KindOfStep<DistinctPlan>(), "Distinct", "select distinct n from items", 300},
     {KindOfStep<AggregatePlan>(), "Groups", "select count(distinct id) from items group by n / 2"},
@@ -72,6 +75,11 @@ constexpr GrowthCase kGrowthCases[] = {
      "select count(*) from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) group by d"},
     {KindOfStep<AggregatePlan>(), "Collecting",
      "select string_agg(n::text, ',' order by n), array_agg(n), jsonb_agg(n) from items"},
+    {KindOfStep<AggregatePlan>(), "GroupingSets",
+     "select sum(id) from items group by cube (n / 2, id)"},
+    {KindOfStep<AggregatePlan>(), "OrderedSets",
+     "select percentile_cont(0.5) within group (order by n), mode() within group (order by n), "
+     "dense_rank(@) within group (order by n) from items"},
     {KindOfStep<WindowPlan>(), "Ranks",
      "select rank() over w, lag(id, @ / 2) over w from items "
      "window w as (order by n / (@ / 4))"},
@@ -125,6 +133,10 @@ constexpr GrowthCase kGrowthCases[] = {
      "do update set id = -excluded.id"},
     {KindOfStep<UpdatePlan>(), "CascadingUpdate", "update items set id = id + 1"},
     {KindOfStep<DeletePlan>(), "CascadingDelete", "delete from items"},
+    {KindOfStep<MergePlan>(), "Merge",
+     "merge into items using generate_series(2, 2 * @, 2) g on id = g "
+     "when matched and g % 4 = 0 then delete when matched then update set id = -g "
+     "when not matched then insert values (g, g)"},
 };
 
 std::vector<Table> GrowthTables() {

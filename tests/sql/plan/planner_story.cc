@@ -11,6 +11,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/plan/explain.h"
 #include "sql/syntax/parse.h"
 #include "sql/system/session_builtins.h"
 #include "sql/types/error.h"

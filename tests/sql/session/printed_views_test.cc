@@ -92,7 +92,11 @@ TEST_F(PrintedViewTest, WhatLevel1WouldGetWrongWaitsForLevel2) {
   for (const char* const statement :
        {"CREATE TABLE t (at timestamp REFERENCES days)",
         "CREATE TABLE t (b bytea CHECK (bit_count(b) > 0))", "CREATE TABLE t (owner regrole)",
-        "CREATE VIEW v AS SELECT 10::regrole::text"}) {
+        "CREATE VIEW v AS SELECT 10::regrole::text",
+        "CREATE VIEW v AS SELECT day FROM days GROUP BY ROLLUP (day)",
+        "CREATE VIEW v AS SELECT grouping(day) FROM days GROUP BY day",
+        "CREATE VIEW v AS SELECT rank(NULL) WITHIN GROUP (ORDER BY day) FROM days",
+        "CREATE VIEW v AS TABLE days ORDER BY day FETCH FIRST ROW WITH TIES"}) {
     EXPECT_TRUE(HasState(cluster_->Run("reader", statement).status(), "55000")) << statement;
   }
 }

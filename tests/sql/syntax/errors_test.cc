@@ -51,10 +51,10 @@ INSTANTIATE_TEST_SUITE_P(
                   "CREATE RULE is not supported yet", 0},
         WrongCase{"create server s foreign data wrapper w", "0A000",
                   "CREATE SERVER is not supported yet", 0},
-        WrongCase{"select a from t group by rollup (a)", "0A000",
-                  "GROUPING SETS is not supported yet", 25},
-        WrongCase{"select 1; select a from t group by cube (a)", "0A000",
-                  "GROUPING SETS is not supported yet", 25},
+        WrongCase{"select a from t order by a using <", "0A000",
+                  "ORDER BY ... USING is not supported yet", 25},
+        WrongCase{"select 1; select a from t order by b using >", "0A000",
+                  "ORDER BY ... USING is not supported yet", 25},
         WrongCase{"create table t () inherits (u)", "0A000", "INHERITS is not supported yet", 13},
         WrongCase{"create table t of u", "0A000", "CREATE TABLE ... OF is not supported yet", 13}));
 

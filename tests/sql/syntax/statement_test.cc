@@ -216,7 +216,7 @@ TEST(Sessions, PrepareAndExplain) {
   const auto explain = Read<Explain>("explain (analyze, verbose off, format json) delete from t");
   EXPECT_TRUE(explain.analyze);
   EXPECT_FALSE(explain.verbose);
-  EXPECT_EQ(explain.format, "json");
+  EXPECT_EQ(explain.format, Explain::Format::kJson);
   EXPECT_TRUE(std::holds_alternative<Delete>(explain.statement->node));
 }
 

@@ -1,0 +1,52 @@
+// EXPLAIN: describes the steps of a plan, and formats the description as text or as JSON.
+#ifndef SQL_PLAN_EXPLAIN_H_
+#define SQL_PLAN_EXPLAIN_H_
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sql/expression/evaluate.h"
+#include "sql/plan/planned_statement.h"
+
+namespace sql {
+
+struct ExplainedStep {
+  struct Detail {
+    std::string name;
+    std::vector<std::string> values;
+    // A list's values are separated by commas. Those of other details are alternatives.
+    bool is_list = false;
+  };
+
+  const Plan* plan = nullptr;  // Null for the lookups of a join, which are no step of their own.
+  std::string role = {};       // The text before the title, such as "Once: ".
+  std::string title = {};
+  // What the role and the title say, under PostgreSQL's keys: {"Node Type", "Seq Scan"}.
+  std::vector<std::pair<std::string, std::string>> facts = {};
+  std::vector<Detail> details = {};
+  std::vector<ExplainedStep> inputs = {};
+};
+
+// Returns the top step, followed by the WITH queries that write and that no step reads. It lists
+// the partitions that remain after pruning with the parameters and the session of `in`.
+std::vector<ExplainedStep> DescribeSteps(const PlannedStatement& statement, const Evaluation& in);
+
+// Returns the text that EXPLAIN appends to a step's title.
+using StepNote = std::function<std::string(const Plan& step)>;
+// Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.
+std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr,
+                                 const Evaluation& in = {});
+
+// Keys with values that are JSON text already.
+using JsonMembers = std::vector<std::pair<std::string, std::string>>;
+using StepMembers = std::function<JsonMembers(const Plan& step)>;
+// Returns the document of EXPLAIN (FORMAT JSON). `figures` supplies the numbers of each step, and
+// `summary` follows the plan.
+std::string ExplainAsJson(const PlannedStatement& statement, const StepMembers& figures,
+                          JsonMembers summary, const Evaluation& in);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_EXPLAIN_H_
