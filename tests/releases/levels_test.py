@@ -114,10 +114,13 @@ class Levels(unittest.TestCase):
             self.check_level(node, 1)
         self.assertEqual(before, [identity(node) for node in nodes])
         self.assertIn("format: 1\n", identity(joiner))
+        view = "CREATE VIEW level AS SELECT level FROM isochron.cluster_level"
+        self.assertRaisesRegex(RuntimeError, "needs level 2", nodes[0].sql, view)
 
         self.assertEqual((0, "the cluster is now at level 2 (release 0.2.0)\n"), finalize(nodes[1]))
         self.assertEqual(["the cluster is already at level 2 (release 0.2.0)"],
                          nodes[2].sql("SELECT isochron.finalize()"))
+        nodes[1].sql(view)
         late = self.node(5)
         late.start("--join", nodes[0].address)
         for node in (*nodes, joiner, late):
@@ -135,10 +138,7 @@ class Levels(unittest.TestCase):
                  "FROM pg_class WHERE relname = 'parent'")
         self.assertEqual(["for sale|r_group|owns|t"], node.sql(facts))
         self.check_level(node, 1)
-        view = "CREATE VIEW level AS SELECT level FROM isochron.cluster_level"
-        self.assertRaisesRegex(RuntimeError, "needs level 2", node.sql, view)
         self.assertEqual(0, finalize(node)[0])
-        node.sql(view)
         node.sql("ALTER ROLE r_group RENAME TO r_team")
         node.stop()
         node.start()
