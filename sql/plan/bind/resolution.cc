@@ -234,7 +234,9 @@ void Resolution::Rewriter::Expand(syntax::SelectItem item, std::vector<syntax::S
       absl::StatusOr<syntax::Tree> copy = OpenTree(binding_.catalog(), stored);
       if (!copy.ok()) return status_.Update(copy.status());
       syntax::Field one{std::move(copy->expression), field.name, HasName(type) ? field.id : 0};
-      items->push_back({TypedNode(std::move(one), field.type), field.name});
+      syntax::SelectItem& added = items->emplace_back();
+      added.expression = TypedNode(std::move(one), field.type);
+      added.alias = field.name;
     }
   } else {
     if (item.alias.empty()) item.alias = note.name;

@@ -269,7 +269,7 @@ Step JoinPlanner::Begin(Input* input, const Wanted& wanted) {
   if (const auto* scan = std::get_if<logical::Scan>(&input->right.relation->node))
     return planner_.Scan(*scan, std::move(conditions), wanted);
   if (const auto* kept = std::get_if<logical::WorkingTable>(&input->right.relation->node))
-    return planner_.Scan(*kept, std::move(conditions));
+    return planner_.Scan(*kept, conditions);
   Wanted below = wanted;
   if (!conditions.empty()) below.first = nullptr;
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
