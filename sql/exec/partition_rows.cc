@@ -1,11 +1,9 @@
 #include "sql/exec/partition_rows.h"
 
-#include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
-#include "sql/types/internal_error.h"
 
 namespace sql {
 
@@ -20,10 +18,8 @@ absl::StatusOr<Row> PartitionRows::AsStored(const Row& row) {
   const Table& table = *tree_.leaves()[leaf].table;
   const size_t first_key = table.primary().columns.front().column;
   if (!table.columns[first_key].hidden) return stored;
-  ASSIGN_OR_RETURN(const std::optional<Row> id,
-                   CodecOf(leaf).Decode(row[tree_.row_key_column()].text(), "", {first_key}));
-  if (!id) return InternalError("the key of a row does not belong to its partition");
-  stored[first_key] = id->front();
+  RETURN_IF_ERROR(
+      CodecOf(leaf).ReadKeyColumn(row[tree_.row_key_column()].text(), first_key, &stored));
   return stored;
 }
 

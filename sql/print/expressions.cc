@@ -40,7 +40,13 @@ class NodePrinter {
     const ColumnText& column = found ? first->second : printer_->columns[node];
     if (column.level != nullptr) ++column.level->columns_read;
     const std::string name = column.name.empty() ? "*" : column.name;
-    return {column.range.empty() ? name : absl::StrCat(column.range, ".", name), Shape::kColumn};
+    // In the subquery of a policy, another relation may have a column of the same name.
+    const bool is_outer = column.range.empty() && printer_->level->query != nullptr &&
+                          column.level != nullptr && column.level->query == nullptr;
+    const std::string& range =
+        is_outer ? printer_->columns[{node.range, syntax::ColumnKey::kWholeRow}].range
+                 : column.range;
+    return {range.empty() ? name : absl::StrCat(range, ".", name), Shape::kColumn};
   }
   Piece operator()(const syntax::FunctionCall& node) const {
     return PrintCall(printer_, node, type_);

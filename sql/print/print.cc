@@ -6,6 +6,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
+#include "sql/print/ranges.h"
 
 namespace sql {
 namespace {
@@ -35,6 +36,7 @@ void ExposeOwnColumns(const Table& owner, uint32_t range, const std::string& nam
 }  // namespace
 
 std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
+  print::Ranges own(options.catalog, {}, nullptr);
   print::Level outermost;
   print::Printer printer{.options = options,
                          .indent = options.routine != nullptr && options.routine->atomic ? 1 : 0,
@@ -47,6 +49,8 @@ std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
     ExposeOwnColumns(*options.owner, Trigger::kNewRange, "new", &printer);
   } else if (options.owner != nullptr) {
     ExposeOwnColumns(*options.owner, syntax::kOwnRange, "", &printer);
+    own.Reserve(options.owner->name);
+    outermost.ranges = &own;
   }
   print::Piece piece = print::Print(&printer, *tree.expression);
   const Type* const target = options.assigned_to;

@@ -28,6 +28,8 @@ class Ranges {
  public:
   // `outer` belongs to the enclosing query, whose names are avoided. It may be null.
   Ranges(const Catalog* catalog, const std::vector<syntax::FromItemPtr>& from, const Ranges* outer);
+  // Makes the subqueries of an expression avoid this name.
+  void Reserve(const std::string& name) { names_.insert(name); }
 
   const Range& Of(const syntax::FromItem& item) const { return ranges_.at(item.range); }
 

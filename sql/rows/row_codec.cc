@@ -179,6 +179,12 @@ absl::StatusOr<std::optional<Row>> IndexCodec::Decode(absl::string_view key,
   return std::optional<Row>(std::move(row));
 }
 
+absl::Status IndexCodec::ReadKeyColumn(absl::string_view key, size_t column, Row* row) const {
+  absl::InlinedVector<size_t, 32> slots(table_.columns.size(), kNone);
+  slots[column] = column;
+  return DecodeKey(key, slots, row).status();
+}
+
 absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<const size_t> slots,
                                            Row* row) const {
   if (!absl::StartsWith(key, prefix_)) {

@@ -58,6 +58,8 @@ class IndexCodec {
   // the range through interleaving. Fails with DATA_LOSS for malformed bytes.
   absl::StatusOr<std::optional<Row>> Decode(absl::string_view key, absl::string_view value,
                                             const std::vector<size_t>& wanted) const;
+  // Sets this column of a whole row to its value in `key`, which must belong to the index.
+  absl::Status ReadKeyColumn(absl::string_view key, size_t column, Row* row) const;
   // Whether the index's entries contain all columns in `wanted`.
   bool Covers(const std::vector<size_t>& wanted) const;
   // Returns the key of the table row that a secondary index entry points to.

@@ -46,6 +46,7 @@ absl::Status RowConstraints::Generate(Row* row) const {
 
 absl::Status RowConstraints::Apply(Row* row) const {
   RETURN_IF_ERROR(Generate(row));
+  if (waits_) return absl::OkStatus();
   return Guarded([&] { return Check(*row); });
 }
 

@@ -489,8 +489,7 @@ absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table
   size_t visible = 0;
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const Column& column = table.columns[i];
-    if (column.is_index_expression()) continue;
-    if (table.partitioning && column.id == table.partitioning->row_key) continue;
+    if (!CanBeNamed(table, column)) continue;
     const bool renamed = !column.hidden && visible < name.column_aliases.size();
     scope->AddColumn(renamed ? std::string_view(name.column_aliases[visible]) : column.name,
                      first + i, !column.hidden, {.column = ColumnNumberOf(table, column)});

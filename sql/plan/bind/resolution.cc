@@ -194,9 +194,10 @@ void Resolution::Rewriter::ResolveVariable(syntax::Expression* expression) const
     expression->node = parameter;
     return;
   }
-  syntax::Field field{TypedNode(parameter, source_.parameters[parameter.number - 1]),
-                      name != nullptr ? name->name.back() : ""};
-  expression->node = std::move(field);
+  std::string field_name = name != nullptr ? name->name.back() : "";
+  auto& field = expression->node.emplace<syntax::Field>();
+  field.row = TypedNode(parameter, source_.parameters[parameter.number - 1]);
+  field.name = std::move(field_name);
 }
 
 void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
@@ -329,6 +330,8 @@ void Resolution::Rewriter::Visit(syntax::Select* query) {
 
 Resolution::Resolution(syntax::Tree* tree) : tree_(*tree) {
   NodeNumbering numbering;
+  // The subqueries of a policy must not hide the columns of its table.
+  if (tree->expression != nullptr) numbering.ranges = syntax::kOwnRange;
   syntax::Walk(tree, &numbering);
   values_.resize(numbering.values + 1);
   ranges_.resize(numbering.ranges + 1);

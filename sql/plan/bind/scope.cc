@@ -25,6 +25,11 @@ const Scope::Column* MarkedAsRead(const Scope::Column* column) {
 
 }  // namespace
 
+bool CanBeNamed(const Table& table, const Column& column) {
+  return !column.is_index_expression() &&
+         !(table.partitioning && column.id == table.partitioning->row_key);
+}
+
 void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,
                       syntax::ColumnKey key) {
   if (key.column == 0) key.column = static_cast<uint32_t>(columns_.size() + 1);
@@ -39,7 +44,7 @@ void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,
 void Scope::TrackReads(const Table& relation, uint8_t* columns) {
   auto column = columns_.rbegin();
   for (size_t i = relation.columns.size(); i-- > 0;) {
-    if (!relation.columns[i].is_index_expression()) (column++)->needed = columns + i;
+    if (CanBeNamed(relation, relation.columns[i])) (column++)->needed = columns + i;
   }
 }
 

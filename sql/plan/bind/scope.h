@@ -48,6 +48,9 @@ struct CommonTables {
   const char* no_recursion_within = nullptr;
 };
 
+// Whether a query can name the column. Only such columns enter a scope.
+bool CanBeNamed(const Table& table, const Column& column);
+
 class Scope {
  public:
   struct Column {

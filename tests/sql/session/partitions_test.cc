@@ -103,8 +103,10 @@ TEST(Partitions, AStatementReadsOnlyThePartitionsThatItNeeds) {
               Contains(HasSubstr("Partitions: 2 of 40")));
   EXPECT_THAT(plan("SELECT * FROM p ORDER BY a DESC LIMIT 3"),
               Contains(HasSubstr("actual rows=0")).Times(39));
-  EXPECT_THAT(plan("SELECT * FROM p WHERE a = (SELECT 77)"),
-              Contains(HasSubstr("actual rows=0")).Times(39));
+  // A lookup join chooses the partition for each row, so it does not wait for a lock in another.
+  ASSERT_EQ(cluster.Run("b", "BEGIN; DELETE FROM p WHERE a < 70").status(), absl::OkStatus());
+  EXPECT_THAT(plan("SELECT * FROM p WHERE a = (SELECT 77) FOR UPDATE"),
+              Contains(HasSubstr("Lookup Join (actual rows=1)")));
 }
 
 }  // namespace
