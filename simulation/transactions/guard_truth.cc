@@ -22,7 +22,9 @@ void GuardTruth::Update(const LeaderSight& leader) {
     if (until > latest && !leader.table().HeldBy(id).empty()) latest = until;
   }
   const Timestamp before = std::exchange(latest_[term], latest);
-  if (latest > before && latest >= leader.group->lease_end()) {
+  // Reshaped() forgets expired guards, so that of a paused leader would seem to be new.
+  const bool is_new = latest > before && latest >= universe_.true_time();
+  if (is_new && latest >= leader.group->lease_end()) {
     universe_.Fail(absl::StrCat("TX-READ-GUARD: ", leader.Name(), " guards reads for ",
                                 runtime::FormatDuration(latest - leader.group->lease_end()),
                                 " beyond its lease"));
