@@ -222,9 +222,13 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
     // NET-DISTANCE: a replica is not late before its answer can have arrived.
     const Nearest::Candidate& asked = candidates[next - 1];
     const Duration trip = std::min(asked.all - asked.wait, world_.network().round_trip());
-    const absl::Status waited =
-        more ? co_await runtime::WithTimeout(patience + trip * 3 / 2, AwaitEvent(&race.changed))
-             : co_await race.changed.Wait();
+    // A lagging local replica would be late anyway, so a distant one is asked at the same time.
+    const bool lags = asked.node == world_.node() && !Leads(race.read.group) &&
+                      std::min(asked.wait / 2, world_.network().round_trip()) > patience;
+    const Duration late = lags ? Duration(0) : patience + trip * 3 / 2;
+    const absl::Status waited = more
+                                    ? co_await runtime::WithTimeout(late, AwaitEvent(&race.changed))
+                                    : co_await race.changed.Wait();
     if (more && absl::IsDeadlineExceeded(waited) && !race.won) {
       ++race.running;
       scope.Spawn(Run(&race, candidates[next++], deadline));
