@@ -1,4 +1,5 @@
 // The manual's list of functions and operators.
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -80,6 +81,16 @@ std::map<std::string, SignaturesByName> SignaturesBySubject() {
       subjects[std::string(table.subject)][NameInSignature(entry.signature)].push_back(
           ShownSignature(entry.signature));
     }
+  }
+  // These are in no table, because the library derives them from operators.
+  for (const sql::Function* const function : sql::CoreFunctions().numbered()) {
+    const auto lists = [function](const auto& subject) {
+      return subject.second.contains(function->name);
+    };
+    if (std::ranges::any_of(subjects, lists)) continue;
+    const std::string type(sql::ShortTypeName(function->result.id));
+    subjects["Operators as functions"][function->name].push_back(
+        ShownSignature(absl::StrCat(function->name, "(", type, ", ", type, ") ", type)));
   }
   return subjects;
 }

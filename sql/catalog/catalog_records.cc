@@ -161,21 +161,6 @@ void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
   out->set_value(setting.value);
 }
 
-void Encode(const RowSecurity& security, proto::RowSecurity* out) {
-  out->set_enabled(security.enabled);
-  out->set_forced(security.forced);
-  for (const Policy& policy : security.policies) {
-    proto::RowSecurity::Policy* const record = out->add_policies();
-    record->set_name(policy.name);
-    record->set_command(policy.command);
-    record->set_restrictive(!policy.permissive);
-    for (const ObjectId role : policy.roles) record->add_roles(role.value());
-    Encode(policy.visible, record->mutable_visible());
-    Encode(policy.check, record->mutable_check());
-    record->set_oid(policy.oid);
-  }
-}
-
 void EncodeBody(const Table& table, proto::Table* out) {
   for (const Column& column : table.columns) Encode(column, out->add_columns());
   for (const Index& index : table.indexes) Encode(index, table, out->add_indexes());
@@ -201,7 +186,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
   out->set_build_claim(table.build_claim);
   if (const RowSecurity& security = table.row_security;
       security.enabled || security.forced || !security.policies.empty()) {
-    Encode(security, out->mutable_row_security());
+    EncodeRowSecurity(security, out->mutable_row_security());
   }
   EncodePartitioning(table, out);
 }
@@ -309,21 +294,6 @@ absl::StatusOr<ViewDefinition> Decode(const proto::View& in) {
   ASSIGN_OR_RETURN(view.check_option,
                    DecodeEnum(in.check_option(), ViewDefinition::CheckOption::kCascaded));
   return view;
-}
-
-RowSecurity Decode(const proto::RowSecurity& in) {
-  RowSecurity security{.enabled = in.enabled(), .forced = in.forced()};
-  for (const proto::RowSecurity::Policy& record : in.policies()) {
-    Policy policy{.name = record.name(),
-                  .command = static_cast<PrivilegeSet>(record.command()),
-                  .permissive = !record.restrictive(),
-                  .visible = Decode("", record.visible()),
-                  .check = Decode("", record.check()),
-                  .oid = record.oid()};
-    for (const uint64_t role : record.roles()) policy.roles.emplace_back(role);
-    security.policies.push_back(std::move(policy));
-  }
-  return security;
 }
 
 // Decodes the fields that only some kinds of Table have.
@@ -459,7 +429,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   for (const proto::ForeignKey& key : in.foreign_keys()) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));
   }
-  table.row_security = Decode(in.row_security());
+  table.row_security = DecodeRowSecurity(in.row_security());
   for (const proto::Trigger& each : in.triggers()) table.triggers.push_back(DecodeTrigger(each));
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
   RETURN_IF_ERROR(DecodePartitioning(in, &table));

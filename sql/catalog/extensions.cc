@@ -14,7 +14,7 @@ constexpr Extension kKnownExtensions[] = {
     {"citext", "1.6", "text that compares without regard to case"},
     {"hstore", "1.8", "sets of keys with values"},
     {"pg_trgm", "1.6", "similarity of texts, and indexes for LIKE"},
-    {"pgcrypto", "1.3", "digests and random UUIDs", /*always_present=*/true},
+    {"pgcrypto", "1.3", "digests, password hashes and random values", /*always_present=*/true},
     {"plpgsql", "1.0", "the language PL/pgSQL", /*always_present=*/true},
     {"unaccent", "1.1", "removes accents"},
     {"uuid-ossp", "1.1", "functions that generate UUIDs", /*always_present=*/true},

@@ -1,5 +1,9 @@
 #include "sql/catalog/rights_records.h"
 
+#include <utility>
+
+#include "sql/catalog/definition_records.h"
+
 namespace sql {
 
 void EncodeRole(const Role& role, isochron::sql::Role* out) {
@@ -64,6 +68,36 @@ Acls DecodeAcls(const isochron::sql::Table& in) {
     }
   }
   return acls;
+}
+
+void EncodeRowSecurity(const RowSecurity& security, isochron::sql::RowSecurity* out) {
+  out->set_enabled(security.enabled);
+  out->set_forced(security.forced);
+  for (const Policy& policy : security.policies) {
+    isochron::sql::RowSecurity::Policy* const record = out->add_policies();
+    record->set_name(policy.name);
+    record->set_command(policy.command);
+    record->set_restrictive(!policy.permissive);
+    for (const ObjectId role : policy.roles) record->add_roles(role.value());
+    EncodeResolved(policy.visible, record->mutable_visible());
+    EncodeResolved(policy.check, record->mutable_check());
+    record->set_oid(policy.oid);
+  }
+}
+
+RowSecurity DecodeRowSecurity(const isochron::sql::RowSecurity& in) {
+  RowSecurity security{.enabled = in.enabled(), .forced = in.forced()};
+  for (const isochron::sql::RowSecurity::Policy& record : in.policies()) {
+    Policy policy{.name = record.name(),
+                  .command = static_cast<PrivilegeSet>(record.command()),
+                  .permissive = !record.restrictive(),
+                  .visible = DecodeResolved(record.visible()),
+                  .check = DecodeResolved(record.check()),
+                  .oid = record.oid()};
+    for (const uint64_t role : record.roles()) policy.roles.emplace_back(role);
+    security.policies.push_back(std::move(policy));
+  }
+  return security;
 }
 
 }  // namespace sql

@@ -1,9 +1,10 @@
-// The parts of the catalog's records that hold roles and ACLs (catalog_records.h).
+// The parts of the catalog's records that hold roles, ACLs and policies (catalog_records.h).
 #ifndef SQL_CATALOG_RIGHTS_RECORDS_H_
 #define SQL_CATALOG_RIGHTS_RECORDS_H_
 
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/object.h"
+#include "sql/catalog/table.h"
 
 namespace sql {
 
@@ -12,6 +13,8 @@ void DecodeRole(const isochron::sql::Role& in, Role* role);
 
 void EncodeAcls(const Acls& acls, isochron::sql::Table* out);
 Acls DecodeAcls(const isochron::sql::Table& in);
+void EncodeRowSecurity(const RowSecurity& security, isochron::sql::RowSecurity* out);
+RowSecurity DecodeRowSecurity(const isochron::sql::RowSecurity& in);
 
 }  // namespace sql
 

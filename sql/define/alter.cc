@@ -128,9 +128,21 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
 absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
   if (const auto* const attach = std::get_if<AlterTable::AttachPartition>(&written.actions.front()))
     return AttachIndex(written.table.back(), attach->partition, table, editor);
-  const auto* const rename = std::get_if<AlterTable::RenameTable>(&written.actions.front());
-  if (rename == nullptr) return NotSupported("ALTER INDEX other than RENAME and ATTACH PARTITION");
-  return RenameIndex(written.table.back(), rename->to, table, editor);
+  if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&written.actions.front())) {
+    RETURN_IF_ERROR(editor->rights().RequireOnSchema(table->schema, privilege::kCreate));
+    return RenameIndex(written.table.back(), rename->to, table, editor);
+  }
+  for (const AlterTable::Action& action : written.actions) {
+    const auto* const hint = std::get_if<AlterTable::Hint>(&action);
+    if (const auto* const set = std::get_if<AlterTable::SetStorage>(&action)) {
+      RETURN_IF_ERROR(
+          CheckIndexHints(set->storage, table->FindIndex(written.table.back())->method));
+    } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&
+                                   hint->kind != AlterTable::Hint::Kind::kNothing)) {
+      return NotSupported("this form of ALTER INDEX");
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -151,7 +163,8 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
     RETURN_IF_ERROR(CheckActionAllowed(action, *table, written.kind));
     passes.emplace(PassOf(action), &action);
   }
-  for (const auto& [pass, action] : passes) {
+  for (const auto& pass : passes) {
+    const AlterTable::Action* const action = pass.second;
     const auto apply = [&](Table* target) {
       return std::visit([&](const auto& each) { return Apply(each, target, editor); }, *action);
     };

@@ -36,6 +36,12 @@ absl::Status CheckCompressionMethod(const std::string& method, const Type& type)
   return Error(sqlstate::kInvalidParameter, "invalid compression method ", Quoted(method));
 }
 
+absl::Status CheckHintedIndex(const Table& table, const std::string& name) {
+  if (name.empty() || table.FindIndex(name) != nullptr) return absl::OkStatus();
+  return Error(sqlstate::kUndefinedObject, "index ", Quoted(name), " for table ",
+               Quoted(table.name), " does not exist");
+}
+
 // Hints are not stored, so only Isochron's own parameters would have anything to reset.
 absl::Status CheckResettable(const syntax::StorageParameter& parameter) {
   TablePlacement placement;
@@ -76,11 +82,12 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       editor->Notice("SET COMPRESSION has no effect");
       break;
     case Kind::kClusterOn:
-      if (table->FindIndex(action.value) == nullptr) {
-        return Error(sqlstate::kUndefinedObject, "index ", Quoted(action.value), " for table ",
-                     Quoted(table->name), " does not exist");
-      }
+      RETURN_IF_ERROR(CheckHintedIndex(*table, action.value));
       editor->Notice("CLUSTER ON has no effect: rows are stored in the order of the primary key");
+      break;
+    case Kind::kReplicaIdentity:
+      RETURN_IF_ERROR(CheckHintedIndex(*table, action.value));
+      editor->Notice("REPLICA IDENTITY has no effect: there is no logical replication");
       break;
     case Kind::kUnlogged:
       editor->Notice("UNLOGGED has no effect: every table is replicated");

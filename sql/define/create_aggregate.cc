@@ -48,7 +48,7 @@ absl::StatusOr<ChosenSupport> ChooseSupport(const Editor& editor, const syntax::
   ASSIGN_OR_RETURN(const std::optional<RoutineMatch> match,
                    ChooseRoutine(editor.catalog(), overloads, shape));
   const std::string signature = SignatureInError(editor, overloads.name, declared);
-  const absl::Status missing =
+  absl::Status missing =
       Error(sqlstate::kUndefinedFunction, "function ", signature, " does not exist");
   if (match
           ? match->routine->form != Routine::Form::kFunction

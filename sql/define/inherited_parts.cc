@@ -365,14 +365,15 @@ class TreeAlteration {
       return Error(sqlstate::kInvalidTableDefinition,
                    "cannot recursively add identity column to table that has child tables");
     }
-    RETURN_IF_ERROR(ForEachPartition(table_, &editor_, [&](Table* partition) -> absl::Status {
+    const auto inherit = [&](Table* partition) -> absl::Status {
       RETURN_IF_ERROR(InheritColumns(table_, partition, &editor_));
       for (size_t i = before.checks.size(); i < table_.checks.size(); ++i)
         RETURN_IF_ERROR(InheritCheck(table_, table_.checks[i], partition, &editor_));
       for (size_t i = before.foreign_keys.size(); i < table_.foreign_keys.size(); ++i)
         RETURN_IF_ERROR(InheritForeignKey(table_, table_.foreign_keys[i], partition, &editor_));
       return absl::OkStatus();
-    }));
+    };
+    RETURN_IF_ERROR(ForEachPartition(table_, &editor_, inherit));
     for (const Index& index : table_.indexes) {
       if (before.FindIndex(index.name) == nullptr)
         RETURN_IF_ERROR(PassOnIndex(index.name, only_, &table_, &editor_));

@@ -331,7 +331,7 @@ absl::Status Apply(const syntax::DropTrigger& written, Editor* editor) {
   const absl::StatusOr<CatalogObject> found =
       Resolve(*editor, syntax::ObjectKind::kTable, written.table);
   if (!found.ok()) return editor->SkipIf(written.if_exists, found.status());
-  const absl::Status exists = RequireTrigger(*found->table, written.name);
+  absl::Status exists = RequireTrigger(*found->table, written.name);
   if (!exists.ok() && !written.if_exists) return exists;
   if (!exists.ok()) {
     editor->Notice(absl::StrCat("trigger ", Quoted(written.name), " for relation ",

@@ -34,7 +34,7 @@ constexpr TypeId kElementTypes[] = {
     TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange,      TypeId::kDateRange,
     TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,       TypeId::kTsvector,
     TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary, TypeId::kCitext,
-    TypeId::kHstore,       TypeId::kRefcursor,
+    TypeId::kHstore,       TypeId::kRefcursor,    TypeId::kRegoperator,
 };
 
 // Parses a type in a signature, substituting `element` for T, V and R.

@@ -146,12 +146,13 @@ enum FunctionTrait : unsigned {
   kSinceLevel2 = 1 << 3,
 
   // How calls are resolved.
-  kTakesJson = 1 << 4,    // Arguments of type `any` are passed as JSON instead of text.
-  kCommonType = 1 << 5,   // The arguments are first cast to their common type, as in CASE.
-  kNamesType = 1 << 6,    // The result is the OID of the argument's type.
-  kMakesFields = 1 << 7,  // It makes the fields of a record, so their domains must be checked.
-  kPreferred = 1 << 8,    // This overload wins if the call would be ambiguous.
-  kWritesText = 1 << 30,  // It is as volatile as the cast of each argument to text.
+  kTakesJson = 1 << 4,     // Arguments of type `any` are passed as JSON instead of text.
+  kCommonType = 1 << 5,    // The arguments are first cast to their common type, as in CASE.
+  kNamesType = 1 << 6,     // The result is the OID of the argument's type.
+  kMakesFields = 1 << 7,   // It makes the fields of a record, so their domains must be checked.
+  kPreferred = 1 << 8,     // This overload wins if the call would be ambiguous.
+  kSpreadsNull = 1 << 20,  // A null array after VARIADIC counts as an empty one.
+  kWritesText = 1 << 30,   // It is as volatile as the cast of each argument to text.
 
   // What the planner may assume of an aggregate.
   kIgnoresOrder = 1 << 9,  // Any order of the rows gives the same result.

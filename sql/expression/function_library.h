@@ -55,6 +55,9 @@ class FunctionLibrary {
       by_name_;
 };
 
+// Operators and casts have no fixed OIDs. They are numbered from here, in the order of their lists.
+inline constexpr uint32_t kFirstOperator = 10'000;
+
 // The functions of sql/expression, which are all that a shard can evaluate.
 const FunctionLibrary& CoreFunctions();
 // These return CoreFunctions() if there is no catalog or no session.

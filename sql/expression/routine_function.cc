@@ -53,8 +53,8 @@ Function MakeFunctionOfRoutine(const Routine& routine, std::vector<Type> argumen
 
 }  // namespace
 
-const Function* FunctionOfRoutine(const Routine& routine, std::vector<Type> arguments,
-                                  Type result) {
+const Function* FunctionOfRoutine(const Routine& routine, const std::vector<Type>& arguments,
+                                  const Type& result) {
   while (true) {
     const DerivedList::Item* const first = routine.functions.first();
     for (const DerivedList::Item* item = first; item != nullptr; item = item->next) {
@@ -78,7 +78,7 @@ absl::StatusOr<const Function*> DeclaredFunction(const Catalog& catalog, const R
     if (parameter.is_input()) arguments.push_back(parameters.back());
   }
   ASSIGN_OR_RETURN(Type result, DeclaredType(catalog, routine.result));
-  return FunctionOfRoutine(routine, std::move(arguments),
+  return FunctionOfRoutine(routine, arguments,
                            ResultOfRoutine(routine, parameters, std::move(result)));
 }
 

@@ -25,7 +25,8 @@
 namespace sql {
 
 // Returns the same record for the same types, so calls can be compared by address.
-const Function* FunctionOfRoutine(const Routine& routine, std::vector<Type> arguments, Type result);
+const Function* FunctionOfRoutine(const Routine& routine, const std::vector<Type>& arguments,
+                                  const Type& result);
 // Returns the record with the declared types, as for a trigger. Polymorphic types are kUnknown.
 absl::StatusOr<const Function*> DeclaredFunction(const Catalog& catalog, const Routine& routine);
 

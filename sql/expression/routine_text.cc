@@ -129,7 +129,7 @@ absl::StatusOr<std::string> SqlBodyText(const SessionFacts& session, const Routi
   std::string text;
   for (const Definition& statement : *routine.statements) {
     ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(session.catalog(), statement));
-    const std::string printed = (tree.expression ? "RETURN " : "") + PrintTree(tree, options);
+    std::string printed = (tree.expression ? "RETURN " : "") + PrintTree(tree, options);
     if (!routine.atomic) return printed;
     absl::StrAppend(&text, tree.expression ? " " : "", printed, ";\n");
   }

@@ -23,6 +23,7 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
       return TypeCategory::kNumber;

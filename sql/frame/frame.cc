@@ -90,8 +90,9 @@ void Frame::ActAsOwnerOf(const Object& object) {
   const Catalog& known = *stored_catalog();
   const Role* const owner = known.FindRole(RoleReference{.id = OwnerOf(known, object)});
   // Until rights are enforced, an owner need not have a role, and the built-in one has no name.
-  std::string name = owner != nullptr && !owner->name.empty() ? owner->name : object.owner.name;
-  acting_user_ = std::make_shared<const std::string>(name.empty() ? user() : std::move(name));
+  const std::string& name =
+      owner != nullptr && !owner->name.empty() ? owner->name : object.owner.name;
+  acting_user_ = std::make_shared<const std::string>(name.empty() ? user() : name);
 }
 
 bool Frame::IsUsedByCaller(TableId table) const {
@@ -181,6 +182,14 @@ absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::
 
 int64_t Frame::clock() const {
   return session_.inputs.Clock(ToTimestamptz(session_.database.Now()));
+}
+
+const BoundStatement& Frame::ClientStatement() const {
+  const BoundStatement* outermost = statement_;
+  for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
+    if (frame->statement_ != nullptr) outermost = frame->statement_;
+  }
+  return *outermost;
 }
 
 int64_t Frame::NewRowId() const {

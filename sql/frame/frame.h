@@ -55,6 +55,8 @@ class Frame final : public SessionFacts {
   int depth() const { return depth_; }
 
   const BoundStatement& statement() const { return *statement_; }
+  // The statement that the client has sent. It may be this frame's.
+  const BoundStatement& ClientStatement() const;
   // The statement's syntax, which must be of this kind.
   template <typename Node>
   const Node& node() const {

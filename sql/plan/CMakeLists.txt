@@ -18,7 +18,7 @@ add_floor(
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
-          optimize/join_planner.cc
+          optimize/join_keys.cc optimize/join_planner.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
           optimize/partition_scan.cc
           optimize/rewrite.cc optimize/scan_planner.cc

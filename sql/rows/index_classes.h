@@ -16,9 +16,9 @@
 namespace sql {
 
 struct AccessMethod {
-  IndexMethod method;
   absl::string_view name;
   uint32_t oid;
+  IndexMethod method;
   bool takes_several_columns = true;
   bool takes_include = false;
   bool can_exclude = false;

@@ -64,6 +64,7 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
       return KeyForm::kInteger;

@@ -120,7 +120,7 @@ absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::str
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& insert, Conversion* conversion);
 absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& update, Conversion* conversion);
 absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& remove, Conversion* conversion);
-absl::StatusOr<Merge> ToMerge(const PgQuery__MergeStmt& merge, Conversion* conversion);
+absl::StatusOr<Merge> ToMerge(const PgQuery__MergeStmt& written, Conversion* conversion);
 absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& copy, absl::string_view text,
                             Conversion* conversion);
 // Converts a schema change. Passes any other statement on to ToUtility().
@@ -140,7 +140,9 @@ absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
 bool ConcernsTextSearch(const PgQuery__Node& node);
 absl::StatusOr<Statement::Node> ToSearchStatement(const PgQuery__Node& node,
                                                   Conversion* conversion);
-// Converts VACUUM, ANALYZE, REINDEX and CLUSTER.
+// Whether the statement is CREATE, ALTER, DROP or COMMENT ON for extended statistics.
+bool ConcernsStatistics(const PgQuery__Node& node);
+// Converts such a statement, VACUUM, ANALYZE, REINDEX or CLUSTER.
 absl::StatusOr<Maintenance> ToMaintenance(const PgQuery__Node& node, Conversion* conversion);
 // Converts COMMENT, LOCK, VACUUM and the like. Refuses any other statement with 0A000.
 absl::StatusOr<Statement::Node> ToUtility(const PgQuery__Node& node, absl::string_view text,
@@ -153,6 +155,9 @@ Name ToName(const PgQuery__RangeVar& table, Conversion* conversion);
 absl::StatusOr<Name> ToRelationName(Name parts, Conversion* conversion);
 // Fails with 42601 if the value is not a Boolean.
 absl::StatusOr<bool> BooleanOption(const PgQuery__DefElem& option, Conversion* conversion);
+// Each accepts an empty name, and the name of the only one that exists.
+absl::Status CheckTablespace(absl::string_view name, int position = -1);
+absl::Status CheckTableMethod(absl::string_view name, int position = -1);
 // Fails with 42601 if an option is given twice.
 absl::Status RefuseRepeatedOptions(PgNodes options, Conversion* conversion);
 // Returns the value of an option (WITH (fillfactor = 100), FORMAT csv) as text, or "true" if it has

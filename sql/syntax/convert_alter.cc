@@ -117,6 +117,14 @@ absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command,
       return Hint{Hint::Kind::kClusterOn, "", command.name};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged:
       return Hint{Hint::Kind::kUnlogged};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity:
+      return Hint{Hint::Kind::kReplicaIdentity, "", command.def->replica_identity_stmt->name};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
+      RETURN_IF_ERROR(CheckTablespace(command.name, position));
+      return Hint{};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod:
+      RETURN_IF_ERROR(CheckTableMethod(command.name, position));
+      return Hint{};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:

@@ -1,7 +1,8 @@
-// VACUUM, ANALYZE, REINDEX and CLUSTER. Their options are checked here, and the objects that they
-// name in sql/define/named_objects.h.
+// VACUUM, ANALYZE, REINDEX, CLUSTER and the statements on extended statistics. Their options are
+// checked here, and the objects that they name in sql/define/named_objects.h.
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -121,9 +122,63 @@ absl::StatusOr<Maintenance> ToCluster(const PgQuery__ClusterStmt& written, Conve
   return command;
 }
 
+// Returns the command's tag, or null if it does not concern extended statistics.
+const char* TagOfStatistics(const PgQuery__Node& node) {
+  const auto tag_if = [](PgQuery__ObjectType type, const char* tag) {
+    return type == PG_QUERY__OBJECT_TYPE__OBJECT_STATISTIC_EXT ? tag : nullptr;
+  };
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_STATS_STMT:
+      return "CREATE STATISTICS";
+    case PG_QUERY__NODE__NODE_ALTER_STATS_STMT:
+      return "ALTER STATISTICS";
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+      return tag_if(node.rename_stmt->rename_type, "ALTER STATISTICS");
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+      return tag_if(node.alter_object_schema_stmt->object_type, "ALTER STATISTICS");
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+      return tag_if(node.alter_owner_stmt->object_type, "ALTER STATISTICS");
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+      return tag_if(node.drop_stmt->remove_type, "DROP STATISTICS");
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+      return tag_if(node.comment_stmt->objtype, "COMMENT");
+    default:
+      return nullptr;
+  }
+}
+
+// The statistics are not stored, so only CREATE has anything to check.
+absl::StatusOr<Maintenance> ToStatistics(const PgQuery__Node& node, Conversion* conversion) {
+  Maintenance command{
+      .tag = TagOfStatistics(node),
+      .notice = "extended statistics have no effect: the planner keeps no statistics of columns"};
+  if (node.node_case != PG_QUERY__NODE__NODE_CREATE_STATS_STMT) return command;
+  const PgQuery__CreateStatsStmt& written = *node.create_stats_stmt;
+  if (written.n_relations != 1 ||
+      written.relations[0]->node_case != PG_QUERY__NODE__NODE_RANGE_VAR) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    "only a single relation is allowed in CREATE STATISTICS");
+  }
+  for (const std::string& kind : ToStrings(List(written.n_stat_types, written.stat_types))) {
+    if (kind == "ndistinct" || kind == "dependencies" || kind == "mcv") continue;
+    return SqlError(sqlstate::kSyntaxError,
+                    absl::StrCat("unrecognized statistics kind \"", kind, "\""));
+  }
+  const Name table = ToName(*written.relations[0]->range_var, conversion);
+  Maintenance::Target columns{.kind = TargetKind::kRelation, .name = table};
+  for (const PgQuery__Node* element : List(written.n_exprs, written.exprs)) {
+    if (*element->stats_elem->name != '\0') columns.columns.emplace_back(element->stats_elem->name);
+  }
+  command.targets = {{.kind = TargetKind::kTable, .name = table}, std::move(columns)};
+  return command;
+}
+
 }  // namespace
 
+bool ConcernsStatistics(const PgQuery__Node& node) { return TagOfStatistics(node) != nullptr; }
+
 absl::StatusOr<Maintenance> ToMaintenance(const PgQuery__Node& node, Conversion* conversion) {
+  if (ConcernsStatistics(node)) return ToStatistics(node, conversion);
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_VACUUM_STMT:
       return ToVacuum(*node.vacuum_stmt, conversion);

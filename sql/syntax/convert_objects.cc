@@ -180,6 +180,7 @@ absl::StatusOr<RefreshCollation> ToRefreshCollation(const PgQuery__AlterCollatio
 
 absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
                                                Conversion* conversion) {
+  if (ConcernsStatistics(node)) return ToMaintenance(node, conversion);
   if (ConcernsTextSearch(node)) return ToSearchStatement(node, conversion);
   if (IsTriggerStatement(node)) return ToTriggerStatement(node, conversion);
   if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&

@@ -38,9 +38,6 @@ absl::StatusOr<FromItemPtr> FromFunction(const PgQuery__RangeFunction& written,
   if (first.n_items > 1 && first.items[1]->node_case == PG_QUERY__NODE__NODE_LIST) {
     return NotSupported("ROWS FROM", position);
   }
-  if (!std::holds_alternative<FunctionCall>(call->node)) {
-    return NotSupported("this function in FROM", position);
-  }
   Alias alias = ToAlias(written.alias);
   std::vector<TypeName> types;
   for (const PgQuery__Node* node : List(written.n_coldeflist, written.coldeflist)) {

@@ -15,9 +15,8 @@ absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
   if (written.n_inh_relations > 0 && written.partbound == nullptr)
     return NotSupported("INHERITS", position);
   if (written.of_typename != nullptr) return NotSupported("CREATE TABLE ... OF", position);
-  if (*written.tablespacename != '\0') return NotSupported("TABLESPACE", position);
-  if (*written.access_method != '\0') return NotSupported("a table's access method", position);
-  return absl::OkStatus();
+  RETURN_IF_ERROR(CheckTablespace(written.tablespacename, position));
+  return CheckTableMethod(written.access_method, position);
 }
 
 absl::StatusOr<PartitionKey> ToPartitionKey(const PgQuery__PartitionSpec& written,
@@ -146,7 +145,7 @@ absl::StatusOr<CreateIndex> ToCreateIndex(const PgQuery__IndexStmt& written,
                     .position = conversion->At(written.relation->location)};
   index.only = written.relation->inh == 0;
   ASSIGN_OR_RETURN(index.predicate_text, ToExpressionText(written.where_clause, conversion));
-  if (*written.table_space != '\0') return NotSupported("TABLESPACE", index.position);
+  RETURN_IF_ERROR(CheckTablespace(written.table_space, index.position));
   for (const PgQuery__Node* node : List(written.n_index_params, written.index_params)) {
     ASSIGN_OR_RETURN(index.columns.emplace_back(), ToIndexColumn(*node->index_elem, conversion));
   }

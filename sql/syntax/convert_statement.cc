@@ -193,6 +193,16 @@ absl::StatusOr<bool> BooleanOption(const PgQuery__DefElem& option, Conversion* c
                   absl::StrCat(option.defname, " requires a Boolean value"));
 }
 
+absl::Status CheckTablespace(absl::string_view name, int position) {
+  if (name.empty() || name == "pg_default") return absl::OkStatus();
+  return NotSupported("a tablespace other than pg_default", position);
+}
+
+absl::Status CheckTableMethod(absl::string_view name, int position) {
+  if (name.empty() || name == "heap") return absl::OkStatus();
+  return NotSupported("an access method for tables other than heap", position);
+}
+
 absl::Status RefuseRepeatedOptions(PgNodes options, Conversion* conversion) {
   std::set<absl::string_view> seen;
   for (const PgQuery__Node* node : options) {

@@ -181,8 +181,7 @@ absl::StatusOr<Constraint> ToConstraint(const PgQuery__Constraint& written,
                         .nulls_not_distinct = written.nulls_not_distinct != 0,
                         .position = conversion->At(written.location)};
   if (!column.empty()) constraint.columns = {column};
-  if (*written.indexspace != '\0')
-    return NotSupported("USING INDEX TABLESPACE", constraint.position);
+  RETURN_IF_ERROR(CheckTablespace(written.indexspace, constraint.position));
   ASSIGN_OR_RETURN(constraint.storage,
                    ToStorage(List(written.n_options, written.options), conversion));
   switch (written.contype) {

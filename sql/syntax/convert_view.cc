@@ -65,8 +65,8 @@ size_t LastTokenOf(const Name& name, int position, SourceTokens tokens) {
 
 absl::StatusOr<CreateTableAs> ToQueryTarget(const PgQuery__IntoClause& into,
                                             Conversion* conversion) {
-  if (*into.table_space_name != '\0') return NotSupported("TABLESPACE");
-  if (*into.access_method != '\0') return NotSupported("a table's access method");
+  RETURN_IF_ERROR(CheckTablespace(into.table_space_name));
+  RETURN_IF_ERROR(CheckTableMethod(into.access_method));
   CreateTableAs create{.table = ToNewTable(*into.rel, into.on_commit, conversion),
                        .column_names = ToStrings(List(into.n_col_names, into.col_names)),
                        .query = {},

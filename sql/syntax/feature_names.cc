@@ -27,8 +27,6 @@ constexpr absl::string_view kCompoundKinds[] = {"OPERATOR CLASS", "OPERATOR FAMI
 
 constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] = {
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnGenericOptions, "COLUMN ... OPTIONS"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod, "TABLE ... SET ACCESS METHOD"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "TABLE ... SET TABLESPACE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRule, "TABLE ... ENABLE RULE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysRule, "TABLE ... ENABLE RULE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaRule, "TABLE ... ENABLE RULE"},
@@ -37,7 +35,6 @@ constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] 
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit, "TABLE ... NO INHERIT"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf, "TABLE ... OF"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf, "TABLE ... NOT OF"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity, "TABLE ... REPLICA IDENTITY"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_GenericOptions, "TABLE ... OPTIONS"},
 };
 

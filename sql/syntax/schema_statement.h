@@ -368,6 +368,7 @@ struct AlterTable {
       kStorage,
       kCompression,
       kClusterOn,
+      kReplicaIdentity,  // `value` is the index of USING INDEX.
       kUnlogged,
       kResetParameters,
       kNothing,  // It asks for what holds anyway, such as SET LOGGED.

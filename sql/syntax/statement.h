@@ -36,7 +36,7 @@ struct SubqueryTable {
 
 // A function used as a table, as in `FROM generate_series(1, 10) AS g(i)`.
 struct FunctionTable {
-  ExpressionPtr call;  // Always holds a FunctionCall.
+  ExpressionPtr call;  // A FunctionCall, or a form that looks like one, such as CAST(...).
   bool lateral = false;
   bool with_ordinality = false;
   std::string alias = {};
@@ -380,7 +380,7 @@ struct SetConstraints {
 
 // --- Maintenance ---
 
-// VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT.
+// VACUUM, ANALYZE, REINDEX, CLUSTER, CHECKPOINT and the statements on extended statistics.
 struct Maintenance {
   struct Target {
     enum class Kind : uint8_t { kRelation, kTable, kIndex, kSchema, kDatabase };
@@ -395,6 +395,7 @@ struct Maintenance {
   // If the command cannot run in a transaction block, its name for the error message, such as
   // "REINDEX CONCURRENTLY".
   std::string refused_in_block = {};
+  std::string notice = {};  // If not empty, the client is told this.
 };
 
 // --- One statement ---

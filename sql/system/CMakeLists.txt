@@ -5,12 +5,14 @@ add_floor(
     advisory_locks.cc
     backends.cc
     large_objects.cc
+    password_functions.cc
     sequences.cc
     session_builtins.cc
+    session_facts.cc
     session_views.cc
     sizes.cc
     trigger_functions.cc
     search_functions.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/roles sql/views sql/coordination sql/frame sql/commands
-  PACKAGES absl::span absl::status absl::statusor absl::strings)
+  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

@@ -15,7 +15,9 @@ const Builtins& SessionBuiltins() {
        {kSubject, SizeFunctions()},
        {"Text search", SearchFunctions()},
        {"Triggers", TriggerFunctions()},
-       {"Session and server", BackendFunctions()}},
+       {"Session and server", BackendFunctions()},
+       {.subject = "Session and server", .entries = SessionFactFunctions(), .traits = kSinceLevel2},
+       {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews()}));
   return *builtins;
 }

@@ -14,6 +14,8 @@ FunctionEntries SizeFunctions();
 FunctionEntries SearchFunctions();
 FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();
+FunctionEntries SessionFactFunctions();
+FunctionEntries PasswordFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();

@@ -444,6 +444,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
       return ReadInteger<uint32_t>(in);
@@ -508,6 +509,7 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
       return Append(static_cast<uint32_t>(value.integer()), out);

@@ -16,6 +16,7 @@ char32_t TakeInLowerCase(absl::string_view* text) {
   const auto* const bytes = reinterpret_cast<const uint8_t*>(text->data());
   size_t taken = 0;
   UChar32 character = 0;
+  // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): the macro is ICU's.
   U8_NEXT_OR_FFFD(bytes, taken, text->size(), character);
   text->remove_prefix(taken);
   return taken == 1 ? absl::ascii_tolower(bytes[0]) : u_tolower(character);

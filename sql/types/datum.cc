@@ -164,6 +164,7 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
       return Datum::Kind::kInteger;

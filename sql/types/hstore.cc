@@ -1,5 +1,7 @@
 #include "sql/types/hstore.h"
 
+#include <ranges>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -80,8 +82,7 @@ void AppendHstoreWord(absl::string_view word, std::string* out) {
 
 absl::StatusOr<Datum> MakeHstore(const HstorePairs& pairs) {
   JsonbBuilder object(JsonKind::kObject);
-  for (auto pair = pairs.rbegin(); pair != pairs.rend(); ++pair) {
-    const auto& [key, value] = *pair;
+  for (const auto& [key, value] : std::views::reverse(pairs)) {
     object.Add(key, Jsonb(value.is_null() ? JsonbNull() : JsonbString(value.text())));
   }
   ASSIGN_OR_RETURN(std::string bytes, std::move(object).Finish());

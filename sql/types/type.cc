@@ -74,6 +74,7 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kCitext, "citext", "citext", 14'900, 14'901, -1, "citext"},
     {TypeId::kHstore, "hstore", "hstore", 14'902, 14'903, -1, "hstore"},
     {TypeId::kRefcursor, "refcursor", "refcursor", 1790, 2201, -1},
+    {TypeId::kRegoperator, "regoperator", "regoperator", 2204, 2209, 4},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -187,7 +188,8 @@ Type WithCollation(Type type, CollationPtr collation) {
 bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
          id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace ||
-         id == TypeId::kRegrole || id == TypeId::kRegconfig || id == TypeId::kRegdictionary;
+         id == TypeId::kRegrole || id == TypeId::kRegconfig || id == TypeId::kRegdictionary ||
+         id == TypeId::kRegoperator;
 }
 
 bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }

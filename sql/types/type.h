@@ -72,9 +72,10 @@ enum class TypeId : uint8_t {
   kCitext,  // The types of extensions (ExtensionOf()).
   kHstore,
   kRefcursor,
+  kRegoperator,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kRefcursor;
+inline constexpr TypeId kLastTypeId = TypeId::kRegoperator;
 constexpr bool IsOfLevel2(TypeId id) { return id >= TypeId::kRegrole; }
 
 struct TypeDefinition;  // Defined in type_definition.h.

@@ -37,8 +37,6 @@ FunctionEntries UpdatableFunctions();
 inline constexpr int64_t kHeap = 2;
 // The schema isochron is listed as a built-in extension, so that pg_dump leaves it out.
 inline constexpr uint32_t kIsochronExtension = 14'999;
-// Operators and casts have no fixed OIDs. They are numbered from here, in the order of their lists.
-inline constexpr uint32_t kFirstOperator = 10'000;
 
 // Visits the databases, with the names under which the session sees them.
 void ForEachDatabase(const SessionFacts& session,

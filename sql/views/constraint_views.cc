@@ -202,6 +202,15 @@ void FillConstraintColumns(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+void FillConstraintTables(const SessionFacts& session, ViewRows* rows) {
+  for (const ListedConstraint& listed : ListConstraints(*rows)) {
+    if (listed.type != 'p' && listed.type != 'u' && listed.type != 'f') continue;
+    const ForeignKey* const key = listed.object.foreign_key;
+    AddWithTable(session, listed,
+                 *(key != nullptr ? ReferencedKey(session, *key) : listed.object).table, rows);
+  }
+}
+
 // clang-format off
 constexpr SystemView kConstraintViews[] = {
     {2606, "pg_catalog", "pg_constraint",
@@ -236,6 +245,10 @@ constexpr SystemView kConstraintViews[] = {
      "table_catalog name, table_schema name, table_name name, column_name name, "
      "constraint_catalog name, constraint_schema name, constraint_name name",
      FillConstraintColumns},
+    {12432, "information_schema", "constraint_table_usage",
+     "table_catalog name, table_schema name, table_name name, constraint_catalog name, "
+     "constraint_schema name, constraint_name name",
+     FillConstraintTables, kSinceLevel2},
 };
 // clang-format on
 

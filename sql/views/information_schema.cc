@@ -148,8 +148,9 @@ Datum IdentityGeneration(const Column& column) {
   return Datum(column.identity == Column::Identity::kAlways ? "ALWAYS" : "BY DEFAULT");
 }
 
-// Sets the columns that the views columns, domains and element_types have in common.
-void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows) {
+// Sets the columns that the views columns, domains, attributes and element_types have in common.
+void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows,
+                   const std::string& prefix = "udt_") {
   const Measures measures = MeasuresOf(type);
   const bool is_named = type.definition && type.definition->oid != 0;
   const absl::string_view schema =
@@ -163,9 +164,9 @@ void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows
                {"numeric_precision_radix", measures.radix},
                {"numeric_scale", measures.scale},
                {"datetime_precision", measures.second_digits},
-               {"udt_catalog", Text(session.database())},
-               {"udt_schema", Text(schema)},
-               {"udt_name", Text(InternalNameOf(type))}});
+               {prefix + "catalog", Text(session.database())},
+               {prefix + "schema", Text(schema)},
+               {prefix + "name", Text(InternalNameOf(type))}});
   if (!type.collation) return;
   const Object* const created = session.catalog().Find(CollationObjectOf(type));
   rows->Amend(
@@ -255,6 +256,48 @@ void FillDomains(const SessionFacts& session, ViewRows* rows) {
                {"dtd_identifier", Digits(1)}});
     AmendWithDomain(session, *object->type.definition, rows);
   }
+}
+
+void FillDomainConstraints(const SessionFacts& session, ViewRows* rows) {
+  for (const auto* object : session.catalog().database_objects()) {
+    if (object->kind != Table::Kind::kDomain) continue;
+    for (const Check& check : object->checks) {
+      rows->Add({{"constraint_catalog", Text(session.database())},
+                 {"constraint_schema", Text(object->schema)},
+                 {"constraint_name", Text(check.name)},
+                 {"domain_catalog", Text(session.database())},
+                 {"domain_schema", Text(object->schema)},
+                 {"domain_name", Text(object->name)},
+                 {"is_deferrable", YesOrNo(false)},
+                 {"initially_deferred", YesOrNo(false)}});
+    }
+  }
+}
+
+void FillTypeAttributes(const SessionFacts& session, ViewRows* rows) {
+  for (const auto* object : session.catalog().database_objects()) {
+    if (object->kind != Table::Kind::kComposite) continue;
+    for (const Column& column : object->columns) {
+      rows->Add({{"attribute_name", Text(column.name)},
+                 {"ordinal_position", Number(column.id.value())},
+                 {"is_nullable", YesOrNo(true)},
+                 {"dtd_identifier", Digits(column.id.value())},
+                 {"is_derived_reference_attribute", YesOrNo(false)}});
+      AmendWithType(session, column.type, rows, "attribute_udt_");
+      rows->Amend({{"udt_catalog", Text(session.database())},
+                   {"udt_schema", Text(object->schema)},
+                   {"udt_name", Text(object->name)}});
+    }
+  }
+}
+
+void FillCharacterSets(const SessionFacts& session, ViewRows* rows) {
+  rows->Add({{"character_set_name", Datum("UTF8")},
+             {"character_repertoire", Datum("UCS")},
+             {"form_of_use", Datum("UTF8")},
+             {"default_collate_catalog", Text(session.database())},
+             {"default_collate_schema", Datum("pg_catalog")},
+             {"default_collate_name", Datum("C")}});
 }
 
 void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
@@ -482,6 +525,28 @@ constexpr SystemView kInformationSchema[] = {
      "udt_schema name, udt_name name, scope_catalog name, scope_schema name, scope_name name, "
      "maximum_cardinality int4, dtd_identifier name, parameter_default text",
      FillParameters},
+    {12429, "information_schema", "attributes",
+     "udt_catalog name, udt_schema name, udt_name name, attribute_name name, "
+     "ordinal_position int4, attribute_default text, is_nullable text, data_type text, "
+     "character_maximum_length int4, character_octet_length int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, "
+     "interval_type text, interval_precision int4, attribute_udt_catalog name, "
+     "attribute_udt_schema name, attribute_udt_name name, scope_catalog name, "
+     "scope_schema name, scope_name name, maximum_cardinality int4, dtd_identifier name, "
+     "is_derived_reference_attribute text",
+     FillTypeAttributes, kSinceLevel2},
+    {12430, "information_schema", "domain_constraints",
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "domain_catalog name, domain_schema name, domain_name name, is_deferrable text, "
+     "initially_deferred text",
+     FillDomainConstraints, kSinceLevel2},
+    {12431, "information_schema", "character_sets",
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "character_repertoire name, form_of_use name, default_collate_catalog name, "
+     "default_collate_schema name, default_collate_name name",
+     FillCharacterSets, kSinceLevel2},
 };
 // clang-format on
 

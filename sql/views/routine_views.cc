@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
@@ -86,7 +87,7 @@ void AddRoutineRow(const SessionFacts& session, const Routine& routine, ViewRows
   const bool aggregate = routine.form == Routine::Form::kAggregate;
   Array settings;
   for (const auto& [name, value] : routine.settings)
-    settings.elements.emplace_back(name + "=" + value);
+    settings.elements.emplace_back(absl::StrCat(name, "=", value));
   rows->Add(
       {{"oid", Number(OidOf(routine))},
        {"proname", Text(routine.name)},
@@ -115,7 +116,14 @@ void AddRoutineRow(const SessionFacts& session, const Routine& routine, ViewRows
 
 void FillProc(const SessionFacts& session, ViewRows* rows) {
   const Catalog& catalog = session.catalog();
+  const Row* const oids = rows->KeysOf("oid");
+  const Row* const names = rows->KeysOf("proname");
+  const auto wanted = [&](int64_t oid, const std::string& name) {
+    if (oids != nullptr) return std::ranges::count(*oids, oid, &Datum::integer) > 0;
+    return names == nullptr || std::ranges::count(*names, name, &Datum::text) > 0;
+  };
   for (const Function* const function : LibraryOf(&catalog).numbered()) {
+    if (!wanted(function->oid, function->name)) continue;
     if (const Object* const schema =
             catalog.FindSchema(std::string(SchemaOf(catalog, *function)))) {
       AddBuiltInFunction(*function, *schema, rows);
@@ -123,7 +131,9 @@ void FillProc(const SessionFacts& session, ViewRows* rows) {
         rows->Amend({{"proacl", PrivilegesOf(session, SecurableOf(catalog, *function))}});
     }
   }
-  for (const Routine* const routine : catalog.routines()) AddRoutineRow(session, *routine, rows);
+  for (const Routine* const routine : catalog.routines()) {
+    if (wanted(OidOf(*routine), routine->name)) AddRoutineRow(session, *routine, rows);
+  }
 }
 
 // A built-in function is stored by name, so any of its overloads stands for it.
@@ -182,7 +192,7 @@ constexpr SystemView kRoutineViews[] = {
      "proallargtypes oid[], proargmodes char[], proargnames text[], proargdefaults text, "
      "protrftypes oid[], prosrc text, probin text, prosqlbody text, proconfig text[], "
      "proacl text[]",
-     FillProc, kReadsOwners},
+     FillProc, kReadsOwners, {{"oid", NoTables}, {"proname", NoTables}}},
     {2600, "pg_catalog", "pg_aggregate",
      "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, "
      "aggfinalfn regproc, aggcombinefn regproc, aggserialfn regproc, aggdeserialfn regproc, "

@@ -64,6 +64,18 @@ void FillAvailableExtensions(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
+void FillExtensionVersions(const SessionFacts& session, ViewRows* rows) {
+  for (const Extension& known : KnownExtensions()) {
+    rows->Add({{"name", Text(known.name)},
+               {"version", Datum(known.version)},
+               {"installed", Datum(CreatedExtension(session.catalog(), known.name) != nullptr)},
+               {"trusted", Datum(true)},
+               {"relocatable", Datum(known.name != "plpgsql")},
+               {"schema", Datum()},
+               {"comment", Datum(known.comment)}});
+  }
+}
+
 void FillTablespace(const SessionFacts&, ViewRows* rows) {
   rows->Add({{"oid", Number(kDefaultTablespace)},
              {"spcname", Datum("pg_default")},
@@ -104,6 +116,10 @@ constexpr SystemView kServerViews[] = {
     {12059, "pg_catalog", "pg_timezone_names",
      "name text, abbrev text, utc_offset interval, is_dst bool",
      FillTimeZoneNames},
+    {12433, "pg_catalog", "pg_available_extension_versions",
+     "name name, version text, installed bool, superuser bool, trusted bool, relocatable bool, "
+     "schema name, requires name[], comment text",
+     FillExtensionVersions, kSinceLevel2},
 };
 // clang-format on
 

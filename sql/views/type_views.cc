@@ -65,6 +65,7 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kRegprocedure, {"N", false, 2212}},
     {TypeId::kRegnamespace, {"N", false, 4084}},
     {TypeId::kRegrole, {"N", false, 4098}},
+    {TypeId::kRegoperator, {"N", false, 2216}},
     {TypeId::kRegconfig, {"N", false, 3736}},
     {TypeId::kRegdictionary, {"N", false, 3771}},
     {TypeId::kTsvector, {"U", false, 3610}},
@@ -375,9 +376,6 @@ void FillCollation(const SessionFacts& session, ViewRows* rows) {
                  {"collowner", OwnerOidOf(session, *created)}});
   }
 }
-
-// FillCollation() tests the keys itself.
-ViewLookup::Objects NoTables(const Catalog&, const Datum&) { return std::vector<const Table*>(); }
 
 void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
   rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});

@@ -71,6 +71,10 @@ class ViewRows {
 ViewLookup::Objects ObjectWithOid(const Catalog& catalog, const Datum& oid);
 // Finds the relations and types of this name in all schemas, and the tables with such an index.
 ViewLookup::Objects ObjectsNamed(const Catalog& catalog, const Datum& name);
+// For a view that lists no tables, and tests the keys itself (ViewRows::KeysOf()).
+inline ViewLookup::Objects NoTables(const Catalog&, const Datum&) {
+  return std::vector<const Table*>();
+}
 
 // --- Values ---
 

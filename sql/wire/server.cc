@@ -15,6 +15,7 @@
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/wire/client_channel.h"
@@ -60,6 +61,7 @@ ClientServer::ClientServer(runtime::World* world, Database* database, ClientServ
           "isochron_sql_request_seconds", "From a client's request to the end of its answer", {})),
       listening_(runtime::Executor::Current()),
       connections_(runtime::Executor::Current()) {
+  database_.core().shared().connections_max() = options_.connections_max;
   CHECK_GE(options_.secret.size(), 16u) << "keys made from a short secret can be guessed";
   UseSessionLoops({database});
 }

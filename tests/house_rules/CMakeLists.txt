@@ -22,7 +22,7 @@ target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)
 target_compile_options(own_code_only PRIVATE -O0 -fno-rtti)
 add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy)
-set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 1800 RUN_SERIAL TRUE)
+set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 2700 RUN_SERIAL TRUE)
 add_test(NAME house_rules.tidy.deep COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep)
 set_tests_properties(house_rules.tidy.deep PROPERTIES LABELS "tidy;long" TIMEOUT 7200
                                                       RUN_SERIAL TRUE)

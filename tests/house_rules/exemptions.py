@@ -29,6 +29,11 @@ EXEMPTIONS: List[Exemption] = [
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",
     ),
+    Exemption(
+        "sql/system/password_functions.cc",
+        {"randomness"},
+        "users ask for secrets, which no seed may predict; no scenario calls these functions",
+    ),
     Exemption("runtime/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
     Exemption(
         "tests/cluster/failing_disk.cc",

@@ -138,7 +138,8 @@ TEST_F(RoundTrips, DoNotGrowWithTheRowsOfATriggerThatRunsNoStatement) {
   zones_.universe().RunFor(600ms);
   EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"INSERT INTO stamped DEFAULT VALUES"})), 2);
   EXPECT_LE(zones_.TripsOf(zones_.Run(1, {insert})), 4);
-  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"UPDATE stamped SET at = NULL"})), 2);
+  // The rows are locked before their triggers fire, which takes one trip for all of them.
+  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"UPDATE stamped SET at = NULL"})), 3);
 }
 
 TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {

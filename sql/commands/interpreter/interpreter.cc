@@ -25,7 +25,8 @@ namespace {
 constexpr size_t kProgramsMax = 1000;
 constexpr char kNameOfDoBlock[] = "inline_code_block";
 
-absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(const Frame& frame, RoutineBody routine,
+absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(const Frame& frame,
+                                                           const RoutineBody& routine,
                                                            const std::string& name,
                                                            std::string signature,
                                                            bool may_end_transaction) {
@@ -33,8 +34,8 @@ absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(const Frame& frame, R
       .variable_conflict = frame.Setting("plpgsql.variable_conflict").value_or(""),
       .print_strict_params = IsSettingOn(frame, "plpgsql.print_strict_params", false)};
   ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, Compile(routine, name, options));
-  return std::make_shared<const Compiled>(Compiled{std::move(routine), name, std::move(signature),
-                                                   std::move(program), may_end_transaction});
+  return std::make_shared<const Compiled>(
+      Compiled{routine, name, std::move(signature), std::move(program), may_end_transaction});
 }
 
 bool IsCompiledFrom(const Compiled& compiled, const Routine& routine) {

@@ -1,6 +1,7 @@
 #include "sql/commands/interpreter/machine.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -111,11 +112,11 @@ absl::Status Machine::Leave(size_t count) {
 
 absl::Status Machine::Execute(const Open& open) {
   if (!open.loops) return Await(sql_.Open(&open, /*loop=*/nullptr));
-  RowLoop loop{std::make_unique<LoopCursor>(),
-               /*reads_ahead=*/variables_.name(open.cursor).empty()};
-  LoopCursor* const cursor = loop.cursor.get();
-  scopes_.push_back({std::move(loop), false});
-  return Await(sql_.Open(&open, cursor));
+  scopes_.push_back(
+      {RowLoop{nullptr, /*reads_ahead=*/variables_.name(open.cursor).empty()}, false});
+  std::unique_ptr<LoopCursor>& cursor = std::get<RowLoop>(scopes_.back().state).cursor;
+  cursor = std::make_unique<LoopCursor>();
+  return Await(sql_.Open(&open, cursor.get()));
 }
 
 absl::Status Machine::Execute(const Count& count) {
@@ -215,8 +216,8 @@ Task<absl::Status> Machine::Catch(absl::Status error) {
 }
 
 const absl::Status* Machine::CaughtError() const {
-  for (auto scope = scopes_.rbegin(); scope != scopes_.rend(); ++scope) {
-    if (const auto* const caught = std::get_if<Caught>(&scope->state)) return &caught->error;
+  for (const auto& scope : std::views::reverse(scopes_)) {
+    if (const auto* const caught = std::get_if<Caught>(&scope.state)) return &caught->error;
   }
   return nullptr;
 }

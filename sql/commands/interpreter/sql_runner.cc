@@ -184,7 +184,8 @@ absl::StatusOr<bool> SqlRunner::ComputeInPlace(const Compute& compute) {
       Guarded([&] { return Evaluate(computed, variables_.evaluation()); });
   const unsigned traits = shortcut.plan->traits;
   absl::Status status = value.status();
-  if (status.ok()) {
+  const bool has_value = status.ok();
+  if (has_value) {
     status = appends ? variables_.SetElement(slot, variables_.value(slot).array().elements.size(),
                                              *std::move(value))
                      : variables_.Assign(compute.target, *std::move(value), computed.type);
@@ -192,7 +193,7 @@ absl::StatusOr<bool> SqlRunner::ComputeInPlace(const Compute& compute) {
   if (!status.ok()) {
     // PostgreSQL names the text only if it fails while it is planned, as a constant does.
     const bool is_constant = sql.parameters.empty() && (traits & (kStable | kVolatile)) == 0;
-    const bool is_named = is_constant && (!value.ok() || sql.kind == Sql::Kind::kAssignment);
+    const bool is_named = is_constant && (!has_value || sql.kind == Sql::Kind::kAssignment);
     return InQuery(std::move(status), sql.text, is_named ? ContextOf(sql) : "", sql.shift);
   }
   // It may have changed the search path.

@@ -1,6 +1,7 @@
 #include "sql/commands/plpgsql/compilation.h"
 
 #include <algorithm>
+#include <ranges>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -41,9 +42,9 @@ std::optional<Compilation::Found> Compilation::Find(const syntax::Name& name) co
     const auto found = level->names.find(name[1]);
     if (level->label == name[0] && found != level->names.end()) return Found{found->second, 2};
   }
-  for (auto level = levels.rbegin(); level != levels.rend(); ++level) {
-    const auto found = level->names.find(name[0]);
-    if (found != level->names.end()) return Found{found->second, 1};
+  for (const auto& level : std::views::reverse(levels)) {
+    const auto found = level.names.find(name[0]);
+    if (found != level.names.end()) return Found{found->second, 1};
   }
   return std::nullopt;
 }
@@ -89,11 +90,11 @@ Sql Compilation::MakeSql(Sql::Kind kind, const std::string& text, Tokens tokens,
   const int start = static_cast<int>(tokens.front().begin) - static_cast<int>(prefix.size());
   sql.shift = start - static_cast<int>((whole.empty() ? tokens : whole).front().begin);
   std::string parsed_text = absl::StrCat(prefix, text);
-  for (auto token = tokens.rbegin(); token != tokens.rend(); ++token) {
-    if (token->kind != Token::Kind::kParameter) continue;
+  for (const auto& token : std::views::reverse(tokens)) {
+    if (token.kind != Token::Kind::kParameter) continue;
     // The SQL parser knows no $0, so it gets a quoted name. Each other $n keeps its number.
-    const size_t offset = parsed_text.rfind("$0", token->begin - static_cast<size_t>(start));
-    if (token->Is("$0") && offset != std::string::npos) parsed_text.replace(offset, 2, "\"$0\"");
+    const size_t offset = parsed_text.rfind("$0", token.begin - static_cast<size_t>(start));
+    if (token.Is("$0") && offset != std::string::npos) parsed_text.replace(offset, 2, "\"$0\"");
     for (Slot slot = 0; slot < routine.parameters.size(); ++slot)
       ParameterFor(slot, &sql.parameters);
   }

@@ -20,8 +20,8 @@ namespace {
 
 absl::StatusOr<BoundProcedureCall> BindCallOfFrame(const Frame& frame) {
   const BoundStatement& bound = frame.statement();
-  const std::vector<Type>& types =
-      bound.described != nullptr ? bound.described->parameters : bound.types;
+  const auto* const described = bound.described.get();
+  const std::vector<Type>& types = described != nullptr ? described->parameters : bound.types;
   return BindProcedureCall(frame.node<syntax::CallProcedure>(), frame.catalog(),
                            PresentTypes(frame.catalog(), types));
 }

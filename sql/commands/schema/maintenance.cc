@@ -17,6 +17,8 @@ Task<absl::Status> RunMaintenance(Frame* frame, ResultSink* sink) {
     CO_RETURN_IF_ERROR(CheckMaintenanceTarget(target, *frame));
   }
   CO_RETURN_IF_ERROR(CheckRightToMaintain(command, *frame, &frame->notices()));
+  if (!command.notice.empty())
+    frame->notices().push_back({.sqlstate = "00000", .message = command.notice});
   if (command.analyze)
     CO_RETURN_IF_ERROR(co_await frame->session().database.shared().CountAllTables());
   co_return co_await sink->Complete(command.tag);

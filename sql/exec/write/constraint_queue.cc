@@ -60,13 +60,13 @@ absl::Status ConstraintQueue::AddToSet(const Subject& subject, Row key) {
   const bool is_action = subject.kind <= Kind::kUpdateAction;
   std::vector<Work>& list = is_action ? actions_ : checks_;
   const size_t source = is_action ? source_ : 0;
-  for (size_t i = list.size(); i-- > 0 && list[i].source == source;) {
+  for (auto work = list.rbegin(); work != list.rend() && work->source == source; ++work) {
     // The partitions of a referenced table share one action, so that keys may shift between them.
-    const Subject& other = list[i].subject;
+    const Subject& other = work->subject;
     const bool same = is_action ? other.kind == subject.kind &&
                                       other.reference->definition == subject.reference->definition
                                 : other == subject;
-    if (same) return list[i].keys->Add(std::move(key));
+    if (same) return work->keys->Add(std::move(key));
   }
   if (is_action && !acted_) {
     const auto children = std::ranges::find_if(checks_, [&](const Work& check) {

@@ -173,6 +173,7 @@ absl::Status ExclusionViolation(const Catalog& catalog, const Table& table, cons
     ASSIGN_OR_RETURN(const Row values,
                      ValuesOfEntry(codec, columns, conflict[at].text(), conflict[at + 1].text()));
     std::vector<std::string> texts;
+    texts.reserve(columns.size());
     for (const size_t column : columns)
       texts.push_back(ToText(table.columns[column].type, values[texts.size()], format));
     keys.push_back(

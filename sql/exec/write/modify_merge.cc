@@ -92,7 +92,7 @@ class MergeCursor final : public Cursor {
     }
     if (!inserts) {
       CO_RETURN_IF_ERROR(changer_.CheckUnchanged(row, action.event));
-      CO_RETURN_IF_ERROR(memory_.Take(sizeof(key) + key.size()));
+      CO_RETURN_IF_ERROR(memory_.Take(sizeof(txn::Key) + key.size()));
       changed_.insert(std::move(key));
     }
     before_.push_back(inserts ? Row() : std::move(row));

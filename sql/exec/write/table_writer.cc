@@ -141,7 +141,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   if (index_waits_) CO_RETURN_IF_ERROR(co_await LearnChanges(&changes));
   std::vector<Entry> entries;
   entries.reserve(changes.size() * parts_.size());
-  CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+  const auto add_entries = [&]() -> absl::Status {
     for (const Change& change : changes) {
       for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
       if (notes)
@@ -149,7 +149,8 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
             context_.constraints->Note(rules_, change.before, change.after, change.moved_to));
     }
     return absl::OkStatus();
-  }));
+  };
+  CO_RETURN_IF_ERROR(Guarded(add_entries));
   std::vector<txn::Key> unchanged;
   if (context_.rows->isolation() != Isolation::kSerializable) {
     CO_RETURN_IF_ERROR(co_await LockChanges(&entries, pass, &unchanged));

@@ -64,6 +64,9 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kRegrole, TypeId::kOid, kImplicit},
     {TypeId::kRegnamespace, TypeId::kBigint, kAssignment},
     {TypeId::kRegrole, TypeId::kBigint, kAssignment},
+    {TypeId::kOid, TypeId::kRegoperator, kImplicit},
+    {TypeId::kRegoperator, TypeId::kOid, kImplicit},
+    {TypeId::kRegoperator, TypeId::kBigint, kAssignment},
     {TypeId::kOid, TypeId::kRegconfig, kImplicit},
     {TypeId::kRegconfig, TypeId::kOid, kImplicit},
     {TypeId::kRegconfig, TypeId::kBigint, kAssignment},
@@ -250,6 +253,7 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kRegprocedure:
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
+    case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
     case TypeId::kReal:

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -210,6 +211,29 @@ std::optional<std::string> IndexDefinition(const Evaluation& in, int64_t oid) {
   return IndexColumnDefinition(in, oid, 0, /*pretty=*/false);
 }
 
+// Implements pg_index_column_has_property(). Null means that the question does not apply.
+std::optional<bool> IndexColumnProperty(const Evaluation& in, int64_t oid, int64_t number,
+                                        const std::string& written) {
+  const Index* const index = ObjectOf(in, oid).index;
+  if (index == nullptr) return std::nullopt;
+  const std::vector<IndexColumn> keys = index->WrittenColumns();
+  if (number < 1 || number > std::ssize(keys) + std::ssize(index->WrittenInclude()))
+    return std::nullopt;
+  const std::string name = absl::AsciiStrToLower(written);
+  const bool is_key = number <= std::ssize(keys);
+  const bool ordered = is_key && index->method == IndexMethod::kBtree;
+  if (name == "returnable") return !is_key || ordered;
+  if (name == "orderable") return ordered;
+  if (name == "distance_orderable") return false;
+  if (!is_key) return std::nullopt;
+  const SortOrder order = keys[static_cast<size_t>(number) - 1].order;
+  if (name == "asc" || name == "desc") return ordered && order.descending == (name == "desc");
+  if (name == "nulls_first" || name == "nulls_last")
+    return ordered && order.nulls_first == (name == "nulls_first");
+  if (name == "search_array" || name == "search_nulls") return ordered;
+  return std::nullopt;
+}
+
 std::optional<std::string> ConstraintDefinitionPretty(const Evaluation& in, int64_t oid,
                                                       bool pretty) {
   const CatalogObject object = ObjectOf(in, oid);
@@ -371,6 +395,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionTextPretty>, kStable},
     {"pg_get_indexdef(oid) text", Wrap<IndexDefinition>, kStable},
     {"pg_get_indexdef(oid, int4, bool) text", Wrap<IndexColumnDefinition>, kStable},
+    {"pg_index_column_has_property(regclass, int4, text) bool", Wrap<IndexColumnProperty>,
+     kStable | kSinceLevel2},
     {"pg_get_constraintdef(oid) text", Wrap<ConstraintDefinition>, kStable},
     {"pg_get_constraintdef(oid, bool) text", Wrap<ConstraintDefinitionPretty>, kStable},
     {"pg_get_serial_sequence(text, text) text", Wrap<SerialSequence>, kStable},

@@ -48,6 +48,10 @@ absl::StatusOr<double> Logarithm(double value) {
 absl::StatusOr<double> Exp(double value) {
   return CheckReal<double>(std::exp(value), std::isinf(value), std::isinf(value));
 }
+absl::StatusOr<double> Acosh(double value) {
+  if (value < 1) return SqlError(sqlstate::kNumberOutOfRange, "input is out of range");
+  return std::acosh(value);
+}
 double Sign(double value) { return (value > 0) - (value < 0); }
 double Atan2(double y, double x) { return std::atan2(y, x); }
 double Cot(double value) { return 1 / std::tan(value); }
@@ -256,6 +260,9 @@ constexpr FunctionEntry kNumberFunctions[] = {
     {"sinh(float8) float8", Wrap<Real<std::sinh>>},
     {"cosh(float8) float8", Wrap<Real<std::cosh>>},
     {"tanh(float8) float8", Wrap<Real<std::tanh>>},
+    {"asinh(float8) float8", Wrap<Real<std::asinh>>, kSinceLevel2},
+    {"acosh(float8) float8", Wrap<Acosh>, kSinceLevel2},
+    {"atanh(float8) float8", Wrap<OfRatio<std::atanh>>, kSinceLevel2},
     {"random() float8", Wrap<Random>, kVolatile},
 };
 

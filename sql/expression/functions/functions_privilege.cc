@@ -24,6 +24,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {

@@ -15,6 +15,7 @@
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -158,6 +159,15 @@ Array KeywordRows(const Function& self) {
   return rows;
 }
 
+Array ExtensionRows(const Function& self) {
+  Array rows;
+  for (const Extension& known : KnownExtensions()) {
+    rows.elements.emplace_back(Record{
+        self.result, {Datum(std::string(known.name)), Datum(known.version), Datum(known.comment)}});
+  }
+  return rows;
+}
+
 bool No() { return false; }
 
 constexpr FunctionEntry kSystemFunctions[] = {
@@ -176,6 +186,8 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_is_in_recovery() bool", Wrap<No>, kStable},
     {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
      Wrap<KeywordRows>, kStable},
+    {"pg_available_extensions() setof name name, default_version text, comment text",
+     Wrap<ExtensionRows>, kStable | kSinceLevel2},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},

@@ -288,7 +288,7 @@ constexpr FunctionEntry kTextFormatFunctions[] = {
     {"concat(any...) text", Wrap<Concat>, kStable | kTakesNulls},
     {"concat_ws(text, any...) text", Wrap<ConcatWithSeparator>, kStable | kTakesNulls},
     {"format(text) text", Wrap<Format>, kStable | kTakesNulls},
-    {"format(text, any...) text", Wrap<Format>, kStable | kTakesNulls},
+    {"format(text, any...) text", Wrap<Format>, kStable | kTakesNulls | kSpreadsNull},
     {"quote_ident(text) text", Wrap<QuoteIdent>},
     {"quote_literal(text) text", Wrap<QuoteText>},
     {"quote_literal(V) text", Wrap<QuoteValue>, kStable},

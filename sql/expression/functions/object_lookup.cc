@@ -45,7 +45,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "polygon",
     "regcollation",
     "regoper",
-    "regoperator",
     "tid",
     "tsmultirange",
     "tstzmultirange",

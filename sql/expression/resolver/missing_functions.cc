@@ -14,19 +14,19 @@ constexpr char kMissingFunctions[] =
     "int8multirange multirange nummultirange range_agg range_intersect_agg tsmultirange "
     "tstzmultirange "
     // Numbers and strings.
-    "acosd acosh asind asinh atan2d atand atanh cosd cotd setseed sind tand abbrev "
+    "acosd asind atan2d atand cosd cotd setseed sind tand abbrev "
     "parse_ident timeofday to_ascii unistr "
     // The extension pgcrypto.
-    "crypt decrypt encrypt gen_random_bytes gen_salt pgp_sym_decrypt pgp_sym_encrypt "
+    "decrypt encrypt pgp_sym_decrypt pgp_sym_encrypt "
     // Transaction ids, the write-ahead log and replication.
-    "pg_current_snapshot pg_current_xact_id pg_export_snapshot pg_xact_status txid_current "
-    "txid_current_if_assigned txid_current_snapshot txid_status pg_current_wal_lsn "
+    "pg_current_snapshot pg_export_snapshot pg_xact_status "
+    "txid_current_snapshot txid_status pg_current_wal_lsn "
     "pg_last_wal_receive_lsn pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_switch_wal "
     "pg_create_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
     // The server and its sessions.
-    "current_query inet_client_addr inet_client_port inet_server_addr inet_server_port "
-    "pg_column_size pg_conf_load_time pg_describe_object pg_listening_channels "
-    "pg_ls_dir pg_notification_queue_usage pg_postmaster_start_time pg_read_file "
+    "inet_server_addr inet_server_port "
+    "pg_column_size pg_conf_load_time pg_describe_object pg_ls_dir pg_notification_queue_usage "
+    "pg_read_file pg_stat_clear_snapshot pg_stat_reset pg_control_system "
     "pg_relation_filepath pg_reload_conf to_regcollation to_regoper to_regoperator";
 
 }  // namespace

@@ -88,8 +88,8 @@ absl::StatusOr<TermQuery> QueryLike(const TermRequest& request) {
 std::string PrefixOfLike(const std::string& pattern) {
   std::string prefix;
   for (size_t i = 0; i < pattern.size() && pattern[i] != '%' && pattern[i] != '_'; ++i) {
-    if (pattern[i] == '\\' && ++i == pattern.size()) break;
-    prefix += pattern[i];
+    if (pattern[i] == '\\') ++i;
+    if (i < pattern.size()) prefix += pattern[i];
   }
   return prefix;
 }

@@ -277,14 +277,33 @@ constexpr SettingDefinition PlannerNumber(absl::string_view name, absl::string_v
   return {name, initial, kForPlanner, Real, false, {}, low, high};
 }
 
+constexpr SettingDefinition Similarity(absl::string_view name, absl::string_view initial,
+                                       absl::string_view description) {
+  return {name, initial, description, Real, false, {}, 0, 1};
+}
+
+// A time that -1 turns off.
+Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {
+  return values == Values{"-1"} ? Checked("-1") : Time(setting, values);
+}
+
+constexpr absl::string_view kForLog = "No effect; the node's flags decide what it logs";
+constexpr absl::string_view kForStorage = "No effect; tunes PostgreSQL's storage";
+constexpr absl::string_view kForSocket = "No effect; the node sets the options of its sockets";
+constexpr absl::string_view kLogLevels =
+    "debug5, debug4, debug3, debug2, debug1, info, notice, warning, error, log, fatal, panic";
+
 // Ordered by name, ignoring case.
 constexpr SettingDefinition kSettings[] = {
     {"application_name", "", "The name of the client application", Text, true},
+    {"array_nulls", "on", "NULL in the text of an array is a null", FixedBoolean},
+    {"backslash_quote", "safe_encoding", "E'...' may contain \\'", Fixed},
     {"bytea_output", "hex", "How bytea is written: hex or escape", Choice, false, "escape, hex"},
     {"check_function_bodies", "on", "Checks the body of a routine when it is created", Boolean},
     {"client_encoding", "UTF8", "Always UTF8", Encoding, true},
     {"client_min_messages", "notice", "The lowest severity of notices sent to the client",
      MessageLevel, false, "debug5, debug4, debug3, debug2, debug1, log, notice, warning, error"},
+    {"commit_delay", "0", kForStorage, Integer<0, 100000>},
     {"constraint_exclusion", "partition", kForPlanner, Choice, false, "partition, on, off"},
     PlannerNumber("cpu_index_tuple_cost", "0.005"),
     PlannerNumber("cpu_operator_cost", "0.0025"),
@@ -298,6 +317,7 @@ constexpr SettingDefinition kSettings[] = {
     {"default_table_access_method", "heap", "The only access method is heap", Fixed},
     {"default_text_search_config", "pg_catalog.english",
      "The configuration of text search functions that name none", SearchConfigurationName},
+    {"default_toast_compression", "pglz", kForStorage, Choice, false, "pglz, lz4"},
     {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"default_transaction_isolation", "serializable", "The isolation level of new transactions",
      IsolationLevel},
@@ -338,6 +358,8 @@ constexpr SettingDefinition kSettings[] = {
     PlannerNumber("geqo_seed", "0", 0, 1),
     PlannerNumber("geqo_selection_bias", "2", 1.5, 2),
     {"geqo_threshold", "12", kForPlanner, Integer<2, INT32_MAX>},
+    {"gin_fuzzy_search_limit", "0", "A GIN index returns all matches", Fixed},
+    {"gin_pending_list_limit", "4MB", kForStorage, Memory},
     PlannerNumber("hash_mem_multiplier", "2", 1, 1000),
     {"idle_in_transaction_session_timeout", "0",
      "How long a client may be idle within a transaction; 0 turns the limit off", Time},
@@ -381,8 +403,15 @@ constexpr SettingDefinition kSettings[] = {
     {"lc_numeric", "C", "The locale for numbers", Fixed},
     {"lc_time", "C", "The locale for dates and times", Fixed},
     {"lock_timeout", "0", "How long a statement may wait for a lock; 0 turns the limit off", Time},
+    {"log_duration", "off", kForLog, Boolean},
+    {"log_lock_waits", "off", kForLog, Boolean},
+    {"log_min_duration_statement", "-1", kForLog, TimeOrOff},
+    {"log_min_error_statement", "error", kForLog, Choice, false, kLogLevels},
+    {"log_min_messages", "warning", kForLog, Choice, false, kLogLevels},
+    {"log_statement", "none", kForLog, Choice, false, "none, ddl, mod, all"},
     {"maintenance_io_concurrency", "10", kForPlanner, Integer<0, 1000>},
     {"maintenance_work_mem", "64MB", "No effect; accepted for migrations", Memory},
+    {"max_connections", "1000", "The most sessions of this node, from --max-connections", nullptr},
     {"max_identifier_length", "63", "The maximum length of a name in bytes", nullptr},
     {"max_index_keys", "32", "The maximum number of columns in an index", nullptr},
     {"max_parallel_maintenance_workers", "2", kForPlanner, Integer<0, 1024>},
@@ -395,32 +424,14 @@ constexpr SettingDefinition kSettings[] = {
     PlannerNumber("parallel_setup_cost", "1000"),
     PlannerNumber("parallel_tuple_cost", "0.1"),
     {"password_encryption", "scram-sha-256", "How passwords are kept", Fixed},
-    {"pg_trgm.similarity_threshold",
-     "0.3",
-     "The least similarity for the operator %",
-     Real,
-     false,
-     {},
-     0,
-     1},
-    {"pg_trgm.strict_word_similarity_threshold",
-     "0.5",
-     "The least similarity for the operator <<%",
-     Real,
-     false,
-     {},
-     0,
-     1},
-    {"pg_trgm.word_similarity_threshold",
-     "0.6",
-     "The least similarity for the operator <%",
-     Real,
-     false,
-     {},
-     0,
-     1},
+    Similarity("pg_trgm.similarity_threshold", "0.3", "The least similarity for the operator %"),
+    Similarity("pg_trgm.strict_word_similarity_threshold", "0.5",
+               "The least similarity for the operator <<%"),
+    Similarity("pg_trgm.word_similarity_threshold", "0.6",
+               "The least similarity for the operator <%"),
     {"plan_cache_mode", "auto", kForPlanner, Choice, false,
      "auto, force_generic_plan, force_custom_plan"},
+    {"quote_all_identifiers", "off", "Names are quoted only where they must be", FixedBoolean},
     PlannerNumber("random_page_cost", "4"),
     PlannerNumber("recursive_worktable_factor", "10", 0.001, 1e6),
     {"role", "none", "The current user, or none for the session user", Text},
@@ -440,12 +451,23 @@ constexpr SettingDefinition kSettings[] = {
     {"synchronous_commit", "on", "Commits are always durable", Choice, false,
      "local, remote_write, remote_apply, on, off"},
     {"synchronize_seqscans", "off", "No effect; accepted for pg_dump", Boolean},
+    {"tcp_keepalives_count", "0", kForSocket, Integer<0, INT32_MAX>},
+    {"tcp_keepalives_idle", "0", kForSocket, Time},
+    {"tcp_keepalives_interval", "0", kForSocket, Time},
+    {"tcp_user_timeout", "0", kForSocket, Time},
     {"temp_buffers", "8MB", "No effect: temporary tables are stored like others", Pages},
+    {"temp_tablespaces", "", "The only tablespace is pg_default", Tablespace},
     {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
+    {"track_activities", "on", "pg_stat_activity shows each statement", FixedBoolean},
+    {"track_functions", "none", "Calls of functions are not counted", Fixed},
+    {"track_io_timing", "off", kForStorage, Boolean},
     {"transaction_deferrable", "off", "Snapshots never wait", Boolean},
     {"transaction_isolation", "serializable", "The isolation level of the current transaction",
      IsolationLevel},
     {"transaction_read_only", "off", "Whether the current transaction is read-only", Boolean},
+    {"transform_null_equals", "off", "x = NULL is null", FixedBoolean},
+    {"vacuum_cost_delay", "0", kForStorage, Time},
+    {"vacuum_cost_limit", "200", kForStorage, Integer<1, 10000>},
     {"work_mem", "4MB", "Memory of a sort or hash table before it uses a temporary file", Memory},
     {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
 };

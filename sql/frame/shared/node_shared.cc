@@ -56,6 +56,7 @@ ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
 
 NodeShared::NodeShared(runtime::World* world)
     : world_(*world),
+      started_(world->clocks().Realtime()),
       row_ids_(world->node()),
       replay_counters_(MakeReplayCounters(&world->metrics())) {
   for (int i = 0; i < world->loop_count(); ++i) parts_.push_back(std::make_shared<LoopPart>());

@@ -88,6 +88,9 @@ class NodeShared {
   explicit NodeShared(runtime::World* world);
 
   LoopPart& PartOfThisLoop();
+  runtime::Timestamp started() const { return started_; }
+  // The most sessions that the node's server admits, for SHOW.
+  std::atomic<size_t>& connections_max() { return connections_max_; }
   RowIds& row_ids() { return row_ids_; }
   LearnedLocks& learned_locks() { return learned_locks_; }
   const ReplayCounters& replay_counters() const { return replay_counters_; }
@@ -107,6 +110,8 @@ class NodeShared {
                                            Arguments... arguments);
 
   runtime::World& world_;
+  const runtime::Timestamp started_;
+  std::atomic<size_t> connections_max_ = 0;
   RowIds row_ids_;
   LearnedLocks learned_locks_;
   const ReplayCounters replay_counters_;

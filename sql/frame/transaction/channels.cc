@@ -71,6 +71,14 @@ absl::StatusOr<std::vector<ChannelMessage>> SessionChannels::Take() {
   return std::exchange(inbox_, {});
 }
 
+std::vector<std::string> SessionChannels::Names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, channel] : channels_) {
+    if (channel.active) names.push_back(name);
+  }
+  return names;
+}
+
 void SessionChannels::UnlistenAll() {
   for (auto& [name, channel] : channels_) channel.active = false;
 }

@@ -30,6 +30,8 @@ class SessionChannels {
   SessionChannels& operator=(const SessionChannels&) = delete;
 
   bool listening() const { return !channels_.empty(); }
+  // The channels whose LISTEN has committed.
+  std::vector<std::string> Names() const;
   void OnMessage(std::function<void()> wake) { wake_ = std::move(wake); }
   // Call it only between transactions. Fails with 54000 if messages were lost.
   absl::StatusOr<std::vector<ChannelMessage>> Take();

@@ -474,7 +474,7 @@ SqlTransaction::Savepoint SqlTransaction::Save() {
 void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
   if (cursors_ != nullptr) cursors_->RollBackTo(savepoint.cursors);
   catalog_.RollBackTo(savepoint.definitions);
-  if (!pending_checks_.empty()) pending_checks_.RollBackTo(savepoint.checks);
+  pending_checks_.RollBackTo(savepoint.checks);
   channel_commands_.RollBackTo(savepoint.channel_commands);
   large_objects_.RollBackTo(savepoint.large_objects);
   if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes.value_or(beginning_));

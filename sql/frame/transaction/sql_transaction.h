@@ -97,6 +97,9 @@ class SqlTransaction final : public RowAccess {
   void Begin() { Rows(); }
   // Returns nullopt for a snapshot, and before the transaction has begun.
   std::optional<txn::TransactionId> id() const;
+  // The result of txid_current(), or 0 before its first call.
+  int64_t number() const { return number_; }
+  void set_number(int64_t number) { number_ = number; }
 
   // --- Queries ---
 
@@ -265,6 +268,7 @@ class SqlTransaction final : public RowAccess {
   bool writes_refused_ = false;
   bool reads_unfinished_build_ = false;
   std::optional<runtime::Duration> lock_timeout_;
+  int64_t number_ = 0;
 
   // The state of a read-only transaction.
   // The timestamp of a read of the past, or the reason why this node could not choose it.

@@ -136,6 +136,7 @@ absl::StatusOr<logical::RelationPtr> KeepVisibleRows(Binding* binding, const Tab
     const PolicyConditions conditions =
         ConditionsFor(binding, table, command.bit, /*of_new_row=*/false);
     std::vector<const Definition*> all;
+    all.reserve(conditions.restrictive.size() + 1);
     for (const auto& [policy, condition] : conditions.restrictive) all.push_back(condition);
     if (conditions.permissive.size() == 1) {
       all.push_back(conditions.permissive[0]);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/routine_function.h"
+#include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
@@ -19,6 +20,12 @@ namespace {
 // A function that returns no set is described by a null function and its call as the only argument.
 absl::StatusOr<RowFunction> BindTableCall(Binding* binding, ExpressionBinder* binder,
                                           const syntax::Expression& written) {
+  if (!std::holds_alternative<syntax::FunctionCall>(written.node)) {
+    if (binding->resolution() != nullptr)
+      return NotSupported("this function in the FROM of a definition", written.position);
+    ASSIGN_OR_RETURN(const ExpressionPtr value, binder->Bind(written));
+    return RowFunction{.arguments = {value}, .columns = {{ColumnNameOf(written), value->type}}};
+  }
   const auto& call = std::get<syntax::FunctionCall>(written.node);
   ASSIGN_OR_RETURN(const Overloads overloads, binder->FindOverloads(call, written.position));
   if (call.over != nullptr || overloads.are_aggregates() ||
@@ -114,8 +121,7 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
   ExpressionBinder binder(binding, &scope, {.name = "functions in FROM"}, &found);
   ASSIGN_OR_RETURN(RowFunction function, BindTableCall(binding, &binder, *node.call));
   RETURN_IF_ERROR(DefineRecord(binding, node, &function));
-  if (range->name.empty())
-    range->name = std::get<syntax::FunctionCall>(node.call->node).name.back();
+  if (range->name.empty()) range->name = ColumnNameOf(*node.call);
   if (function.columns.size() == 1 && !function.named_columns)
     function.columns[0].name = range->name;
   if (node.with_ordinality) {

@@ -104,6 +104,7 @@ bool PassesNullOf(const Expression& expression, size_t parameter) {
 absl::Status SpreadArray(const Function& /*self*/, Arguments arguments, const Evaluation& in,
                          Datum* result) {
   const Function& function = *LibraryOf(in).Find(arguments[0].integer());
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `result` may alias the array.
   const Datum rest = arguments[arguments.size() - 1];
   std::vector<const Datum*> values;
   for (size_t i = 1; i + 1 < arguments.size(); ++i) values.push_back(&arguments[i]);
@@ -111,7 +112,8 @@ absl::Status SpreadArray(const Function& /*self*/, Arguments arguments, const Ev
     for (const Datum& element : rest.array().elements) values.push_back(&element);
   }
   const auto is_null = [](const Datum* value) { return value->is_null(); };
-  if (rest.is_null() || (function.strict && std::ranges::any_of(values, is_null))) {
+  const bool is_lost = rest.is_null() && !function.Has(kSpreadsNull);
+  if (is_lost || (function.strict && std::ranges::any_of(values, is_null))) {
     *result = Datum();
     return absl::OkStatus();
   }
@@ -200,8 +202,8 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
   }
   ASSIGN_OR_RETURN(Type declared, polymorphic.Actual(catalog, routine.result));
   RETURN_IF_ERROR(ShareCollation(&inputs, &input_types, &declared));
-  const Function* const function = FunctionOfRoutine(
-      routine, std::move(input_types), ResultOfRoutine(routine, types, std::move(declared)));
+  const Function* const function =
+      FunctionOfRoutine(routine, input_types, ResultOfRoutine(routine, types, std::move(declared)));
   return MakeExpression(routine.returns_set ? ArrayTypeOf(function->result) : function->result,
                         Call{function, std::move(inputs)});
 }

@@ -8,6 +8,7 @@
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/guarded_keys.h"
+#include "sql/plan/optimize/join_keys.h"
 
 namespace sql {
 namespace {
@@ -68,64 +69,6 @@ bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
   return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
     return !is_subquery(input) && input->attributes.HasAnyOf(used);
   });
-}
-
-bool IsEquality(const ExpressionPtr& condition) {
-  const Call* const call = As<Call>(condition);
-  return call != nullptr && call->function->comparison == Comparison::kEqual;
-}
-
-// If the condition can be the key of a hash join, returns the position of its left operand. As in
-// PostgreSQL, a call with effects runs for each pair of rows instead.
-std::optional<size_t> LeftSideOfKey(const ExpressionPtr& condition, const AttributeSet& left,
-                                    const AttributeSet& right) {
-  if (!IsEquality(condition) || HasEffects(condition)) return std::nullopt;
-  for (const size_t side : {0, 1}) {
-    const AttributeSet a = AttributesOf(*As<Call>(condition)->arguments[side]);
-    const AttributeSet b = AttributesOf(*As<Call>(condition)->arguments[1 - side]);
-    if (a.HasAnyOf(left) && !a.HasAnyOf(right) && b.HasAnyOf(right) && !b.HasAnyOf(left))
-      return side;
-  }
-  return std::nullopt;
-}
-
-// If the equalities cover a unique key of a table on either side, each row of the other side
-// matches one row of that table. Returns the size of the largest such table, or 0 if there is none.
-double KeyedTableRows(const Binding& binding, const Conditions& conditions) {
-  AttributeSet equated;
-  for (const ExpressionPtr& condition : conditions) {
-    if (!IsEquality(condition)) continue;
-    for (const ExpressionPtr& side : As<Call>(condition)->arguments) {
-      if (const auto* column = As<ColumnRef>(side)) equated.Add(column->slot);
-    }
-  }
-  double rows = 0;
-  equated.ForEach([&](Attribute attribute) {
-    const AttributeInfo& info = binding.Info(attribute);
-    if (info.table == nullptr) return;
-    const Attribute first = attribute - info.column;
-    const auto is_equated = [&](const IndexColumn& key) { return equated.Has(first + key.column); };
-    for (const Index& index : info.table->indexes) {
-      if (index.unique && !index.partial() && std::ranges::all_of(index.columns, is_equated))
-        rows = std::max(rows, binding.ColumnsOf(*info.table, first).rows);
-    }
-  });
-  return rows;
-}
-
-// If the condition equates `column` with a column of `relation`, returns the latter, or else null.
-const ExpressionPtr* OtherColumn(const ExpressionPtr& condition, Attribute column,
-                                 const logical::Relation& relation) {
-  if (!IsEquality(condition)) return nullptr;
-  const std::vector<ExpressionPtr>& sides = As<Call>(condition)->arguments;
-  for (const size_t side : {0, 1}) {
-    const ColumnRef* const one = As<ColumnRef>(sides[side]);
-    const ColumnRef* const other = As<ColumnRef>(sides[1 - side]);
-    if (one != nullptr && other != nullptr && one->slot == column &&
-        relation.attributes.Has(other->slot))
-      return &sides[1 - side];
-  }
-  return nullptr;
 }
 
 }  // namespace

@@ -193,8 +193,8 @@ class PushDown {
   static RelationPtr Into(RelationPtr relation, Conditions conditions,
                           const JoinsAbove* above = nullptr) {
     PushDown push(std::move(conditions), above);
-    RelationPtr result = std::visit(push, std::move(relation->node));
-    return Filter(std::move(result), std::move(push.conditions_));
+    relation = std::visit(push, std::move(relation->node));
+    return Filter(std::move(relation), std::move(push.conditions_));
   }
 
   RelationPtr operator()(logical::Join node);

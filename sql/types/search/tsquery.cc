@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -277,13 +278,13 @@ absl::StatusOr<Datum> QueryBuilder::Finish() const {
   RETURN_IF_ERROR(status_);
   std::string bytes;
   AppendNumber(items_.size(), 4, &bytes);
-  for (auto item = items_.rbegin(); item != items_.rend(); ++item) {
-    if (item->kind == ItemKind::kLexeme) {
-      bytes.append({kLexemeTag, static_cast<char>(item->weights), static_cast<char>(item->prefix)});
-      bytes.append(item->lexeme).push_back('\0');
+  for (const auto& item : std::views::reverse(items_)) {
+    if (item.kind == ItemKind::kLexeme) {
+      bytes.append({kLexemeTag, static_cast<char>(item.weights), static_cast<char>(item.prefix)});
+      bytes.append(item.lexeme).push_back('\0');
     } else {
-      bytes.append({kOperatorTag, static_cast<char>(item->kind)});
-      if (item->kind == ItemKind::kPhrase) AppendNumber(item->distance, 2, &bytes);
+      bytes.append({kOperatorTag, static_cast<char>(item.kind)});
+      if (item.kind == ItemKind::kPhrase) AppendNumber(item.distance, 2, &bytes);
     }
   }
   return Datum(std::move(bytes));

@@ -255,13 +255,8 @@ TEST_F(Interleaved, AShardBoundaryKeepsARowWithItsChildren) {
 }
 
 TEST(RowFamily, ASequenceHasNone) {
-  const Table sequence{{.id = TableId(20'000), .name = "s", .kind = Table::Kind::kSequence},
-                       {},
-                       {},
-                       ColumnId(1),
-                       {},
-                       {},
-                       SequenceDefinition()};
+  Table sequence{{.id = TableId(20'000), .name = "s", .kind = Table::Kind::kSequence}};
+  sequence.sequence.emplace();
   const Catalog catalog(1, {std::make_shared<const Table>(sequence)});
   const storage::Key counter = TableRange(sequence.id).start + "0";
   EXPECT_EQ(FamilyStart(catalog, counter), counter);

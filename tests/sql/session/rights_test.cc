@@ -198,15 +198,23 @@ TEST_F(RightsCluster, OthersStatementsAndValuesStayHidden) {
   EXPECT_EQ(violation.detail, "");
 }
 
-TEST_F(RightsCluster, ALockTimeoutNamesItsBlockerOnlyToMonitors) {
+TEST_F(RightsCluster, ADeadlockQuotesOtherStatementsOnlyToMonitors) {
   LetAnnRead();
-  cluster_.client("isochron", 4);
-  Do("admin", "GRANT UPDATE ON t TO ann");
-  Do("isochron", "BEGIN; UPDATE t SET id = 424242");
-  Do("ann", "SET lock_timeout = '2s'");
+  Do("admin", R"(CREATE TABLE jobs (id int PRIMARY KEY, n int); GRANT ALL ON jobs TO ann;
+      INSERT INTO jobs VALUES (1, 0), (2, 0))");
+  Do("ann", "SET isochron.replay = off");
   const auto detail = [this] {
-    const ErrorReport report = ReportOf(cluster_.Run("ann", "UPDATE t SET id = 2").status());
-    EXPECT_EQ(report.sqlstate, "55P03");
+    Do("admin", "BEGIN; SELECT n FROM jobs WHERE id = 1 FOR UPDATE");
+    cluster_.cluster().RunFor(std::chrono::milliseconds(10));  // Ann's transaction is the younger.
+    Do("ann", "BEGIN; SELECT n FROM jobs WHERE id = 2 FOR UPDATE");
+    cluster_.Begin("ann", "UPDATE jobs SET n = 1 WHERE id = 1");
+    cluster_.Begin("admin", "UPDATE jobs SET n = n + 424242 WHERE id = 2; COMMIT");
+    EXPECT_TRUE(cluster_.Await("admin"));
+    EXPECT_TRUE(cluster_.Await("ann"));
+    const ErrorReport report = ReportOf(cluster_.client("ann")->status());
+    EXPECT_EQ(report.sqlstate, "40001");
+    Do("ann", "ROLLBACK");
+    Do("ann", "UPDATE jobs SET n = 0");  // This one inherits the victim's age.
     return report.detail;
   };
   EXPECT_EQ(detail().find("424242"), std::string::npos);
@@ -223,11 +231,13 @@ TEST_F(RightsCluster, NoWayOfCallingAFunctionAvoidsExecute) {
   Do("ann", R"(CREATE FUNCTION inlined(text) RETURNS text LANGUAGE sql AS 'SELECT md5($1)';
       CREATE PROCEDURE p(text) LANGUAGE sql AS 'SELECT 1'; CREATE TABLE own AS SELECT 1 AS id)");
   for (const char* const text : {"SELECT inlined('x')", "SELECT one()", "CALL p(pg_sleep(0)::text)",
-                                 "DO $$ DECLARE x text := md5('x'); BEGIN END $$",
-                                 "ALTER TABLE own ADD x text DEFAULT pg_sleep(0)::text"}) {
+                                 "DO $$ DECLARE x text := md5('x'); BEGIN END $$"}) {
     Do("admin", absl::StrCat("BEGIN; ", text, "; ROLLBACK"));
     EXPECT_EQ(Ask("admin", absl::StrCat("SET LOCAL ROLE ann; ", text)), "42501") << text;
   }
+  // The rows of a table are filled with the rights of its owner.
+  for (const char* const user : {"ann", "admin"})
+    EXPECT_EQ(Ask(user, "ALTER TABLE own ADD x text DEFAULT pg_sleep(0)::text"), "42501");
 }
 
 TEST_F(RightsCluster, APolicyLeavesTheIndexesToJoins) {

@@ -1,0 +1,81 @@
+// The functions that describe the session, its transaction and its node.
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/frame.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/system/system_tables.h"
+#include "sql/types/format.h"
+#include "txn/gateway/write_buffer.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The number is a row id, so a replay draws the same one again (TX-REPLAY).
+Task<absl::StatusOr<Datum>> NumberOfTransaction(const Function*, Row, Frame* frame) {
+  SqlTransaction& transaction = *frame->transaction();
+  if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.FixSnapshot());
+  transaction.Begin();
+  if (transaction.number() == 0) transaction.set_number(frame->NewRowId());
+  co_return Datum(transaction.number());
+}
+
+Task<absl::StatusOr<Datum>> NumberIfAssigned(const Function* self, Row arguments, Frame* frame) {
+  const SqlTransaction& transaction = *frame->transaction();
+  const txn::WriteBuffer* const writes = transaction.writes();
+  if (transaction.number() == 0 && (writes == nullptr || writes->empty())) co_return Datum();
+  co_return co_await NumberOfTransaction(self, std::move(arguments), frame);
+}
+
+Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
+  co_return Datum(frame->ClientStatement().statement->text);
+}
+
+// The address is "host:port" or "[host]:port". Over a Unix socket, both functions return null.
+Task<absl::StatusOr<Datum>> HostOfClient(const Function* self, Row, Frame* frame) {
+  absl::string_view host = frame->session().record.client_address;
+  host = absl::StripSuffix(absl::StripPrefix(host.substr(0, host.rfind(':')), "["), "]");
+  co_return FromText(self->result, host, {}).value_or(Datum());
+}
+
+Task<absl::StatusOr<Datum>> PortOfClient(const Function*, Row, Frame* frame) {
+  const std::string& address = frame->session().record.client_address;
+  int64_t port = 0;
+  co_return absl::SimpleAtoi(address.substr(address.rfind(':') + 1), &port) ? Datum(port) : Datum();
+}
+
+Task<absl::StatusOr<Datum>> StartOfNode(const Function*, Row, Frame* frame) {
+  co_return Datum(ToTimestamptz(frame->session().database.shared().started()));
+}
+
+Task<absl::StatusOr<Datum>> ChannelsOfSession(const Function*, Row, Frame* frame) {
+  Array names;
+  for (std::string& name : frame->session().channels.Names())
+    names.elements.emplace_back(std::move(name));
+  co_return Datum(std::move(names));
+}
+
+constexpr FunctionEntry kSessionFactFunctions[] = {
+    {"txid_current() int8", NumberOfTransaction, kInTransaction},
+    {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction},
+    {"pg_current_xact_id() int8", NumberOfTransaction, kInTransaction},
+    {"pg_current_xact_id_if_assigned() int8", NumberIfAssigned, kInTransaction},
+    {"current_query() text", TextOfClient},
+    {"inet_client_addr() inet", HostOfClient},
+    {"inet_client_port() int4", PortOfClient},
+    {"pg_listening_channels() setof text", ChannelsOfSession},
+    {"pg_postmaster_start_time() timestamptz", StartOfNode},
+};
+
+}  // namespace
+
+FunctionEntries SessionFactFunctions() { return kSessionFactFunctions; }
+
+}  // namespace sql
