@@ -12,6 +12,11 @@ if(NOT ISOCHRON_SANITIZE)
   add_node_test(applications.powerdns four_users_test.py PowerDns)
   set_property(TEST applications.pgbench applications.gitea applications.powerdns
                APPEND PROPERTY LABELS long)
+  foreach(program Sqitch MediaWiki Exporter)
+    string(TOLOWER applications.${program} name)
+    add_node_test(${name} programs_test.py ${program})
+    set_property(TEST ${name} APPEND PROPERTY LABELS long)
+  endforeach()
   # These tests install their libraries from the npm registry.
   add_node_test(applications.examples examples_test.py)
   add_node_test(applications.node_js applications_test.py NodeJs)

@@ -103,7 +103,8 @@ class Dump(unittest.TestCase):
         roles = "CREATE ROLE keeper; CREATE ROLE reader NOINHERIT IN ROLE keeper"
         script = """
             CREATE SCHEMA s AUTHORIZATION keeper; GRANT USAGE ON SCHEMA s TO reader;
-            REVOKE USAGE ON SCHEMA public FROM PUBLIC; SET ROLE keeper;
+            REVOKE USAGE ON SCHEMA public FROM PUBLIC; COMMENT ON SCHEMA public IS 'closed';
+            SET ROLE keeper;
             CREATE TABLE s.t (id serial, who text); CREATE TABLE s.u (id int);
             CREATE VIEW s.v WITH (security_barrier, security_invoker = true) AS TABLE s.t;
             CREATE FUNCTION s.f() RETURNS int RETURN 1; CREATE DOMAIN s.d AS int;
@@ -145,8 +146,12 @@ class Dump(unittest.TestCase):
             SELECT tableoid::regclass, * FROM notes ORDER BY event;
             SELECT * FROM pg_partition_tree('events_pkey') ORDER BY relid::text;
         """
+
+        def shown(database):
+            return re.sub(r"'\d+'::oid", "oid", database.psql(script))
+
         for database in (source, there, back):
-            self.assertEqual(original.psql(script), database.psql(script))
+            self.assertEqual(shown(original), shown(database))
 
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
