@@ -10,6 +10,7 @@
 #include "sql/define/routine_names.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/types/type_definition.h"
 
 namespace sql::define {
 namespace {

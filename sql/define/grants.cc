@@ -14,6 +14,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/owners.h"
+#include "sql/types/type_definition.h"
 
 namespace sql::define {
 namespace {

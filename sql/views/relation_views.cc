@@ -67,7 +67,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
     rows->Add({{"oid", Number(OidOf(table))},
                {"relname", Text(table.name)},
                {"relnamespace", SchemaOidOf(session, table)},
-               {"reltype", Number(DefinesType(table) ? OidOf(table) : 0)},
+               {"reltype", Number(table.sequence ? 0 : OidOf(table))},
                {"relowner", OwnerOidOf(session, table)},
                {"relacl", PrivilegesOf(session, table)},
                {"relam", Number(has_rows && !table.partitioning ? kHeap : 0)},

@@ -153,9 +153,21 @@ const char* CategoryCode(const Type& type) {
   return row != std::end(kTypes) ? row->use.category : "E";
 }
 
+constexpr int64_t kRecordInput = 2290;
+
+// No value has this type, but tools expect every relation to have one.
+void AddRowOfSystemView(const SessionFacts& session, const Table& view, ViewRows* rows) {
+  AddType({TypeId::kRecord}, view.name, {"C", false, kRecordInput}, rows);
+  rows->Amend({{"oid", Number(OidOf(view))},
+               {"typnamespace", SchemaOidOf(session, view)},
+               {"typtype", Datum("c")},
+               {"typrelid", Number(OidOf(view))},
+               {"typarray", Number(0)}});
+}
+
 // Adds the type that `object` defines, and its array type.
 void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* rows) {
-  constexpr int64_t kRecordInput = 2290, kDomainInput = 2597, kEnumInput = 3506;
+  constexpr int64_t kDomainInput = 2597, kEnumInput = 3506;
   const Type type = object.is_type() ? object.type : Type{TypeId::kRecord};
   const std::initializer_list<ViewRows::Field> place = {
       {"typnamespace", SchemaOidOf(session, object)}, {"typowner", OwnerOidOf(session, object)}};
@@ -242,6 +254,7 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
                  {"typalign", Datum(type.length == 4 ? "i" : "d")},
                  {"typstorage", Datum(type.length > 0 ? "p" : "x")}});
   }
+  for (const Table* view : rows->ListedSystemViews()) AddRowOfSystemView(session, *view, rows);
   for (const auto* object : rows->ListedObjects()) {
     if (DefinesType(*object)) AddDefinedType(session, *object, rows);
   }
