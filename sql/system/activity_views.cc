@@ -151,6 +151,12 @@ constexpr absl::string_view kTableStatisticsColumns =
     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8";
 
+// There is no pool of buffers to write, so all counters have been 0 since the node started.
+Task<absl::Status> FillBackgroundWriter(Frame* frame, ViewRows* rows) {
+  rows->Add({{"stats_reset", Datum(ToTimestamptz(frame->session().database.shared().started()))}});
+  co_return absl::OkStatus();
+}
+
 // clang-format off
 constexpr SystemView kActivityViews[] = {
     {15008, "isochron", "sessions",
@@ -189,6 +195,12 @@ constexpr SystemView kActivityViews[] = {
     {12055, "pg_catalog", "pg_stat_user_tables",
      kTableStatisticsColumns,
      FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+    {12203, "pg_catalog", "pg_stat_bgwriter",
+     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
+     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
+     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
+     "buffers_alloc int8, stats_reset timestamptz",
+     FillBackgroundWriter, kSinceLevel2},
 };
 // clang-format on
 

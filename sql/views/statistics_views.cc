@@ -34,7 +34,7 @@ void FillDatabaseConflicts(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-// There is neither a pool of buffers to write nor an archive of the log.
+// There is no archive of the log.
 void FillIdleProcess(const SessionFacts&, ViewRows* rows) { rows->Add({}); }
 
 constexpr absl::string_view kIndexReadColumns =
@@ -73,12 +73,6 @@ constexpr SystemView kStatisticsViews[] = {
      "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, "
      "confl_bufferpin int8, confl_deadlock int8",
      FillDatabaseConflicts, kSinceLevel2},
-    {12203, "pg_catalog", "pg_stat_bgwriter",
-     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
-     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
-     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
-     "buffers_alloc int8, stats_reset timestamptz",
-     FillIdleProcess, kSinceLevel2},
     {12204, "pg_catalog", "pg_stat_archiver",
      "archived_count int8, last_archived_wal text, last_archived_time timestamptz, "
      "failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
