@@ -217,7 +217,7 @@ class Definitions(unittest.TestCase):
             UNION SELECT format('SELECT %I FROM %s', attname, attrelid::regclass) FROM pg_attribute
             """)
         stored = self.accepted(self.new, "BEGIN; CREATE VIEW v AS {}; ROLLBACK;", queries)
-        self.assertGreater(len(stored), len(queries) * 0.8)
+        self.assertGreater(len(stored), 2900)  # The previous release knows about so many.
         known = self.accepted(self.old, "PREPARE p AS {}; DEALLOCATE ALL;", stored)
         self.assertEqual([], sorted(set(stored) - set(known)))
 
