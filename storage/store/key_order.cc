@@ -1,8 +1,9 @@
 #include "storage/store/key_order.h"
 
+#include <leveldb/comparator.h>
+
 #include <string>
 
-#include "leveldb/comparator.h"
 #include "leveldb/slice.h"
 
 namespace storage {

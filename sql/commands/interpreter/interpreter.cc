@@ -199,8 +199,8 @@ Task<absl::StatusOr<Datum>> Interpreter::RunBody(Frame* frame, RoutineCall* call
 
 Task<absl::Status> Interpreter::RunDo(Frame* frame, ResultSink* sink) {
   RoutineBody body{.source = frame->node<syntax::Do>().body};
-  const absl::StatusOr<CompiledPtr> block = CompileFor(
-      *frame, std::move(body), kNameOfDoBlock, kNameOfDoBlock, /*may_end_transaction=*/true);
+  const absl::StatusOr<CompiledPtr> block =
+      CompileFor(*frame, body, kNameOfDoBlock, kNameOfDoBlock, /*may_end_transaction=*/true);
   CO_RETURN_IF_ERROR(InStatementOf(*frame, block.status()));
   if ((*block)->program->controls_session) {
     CO_RETURN_IF_ERROR(co_await RunDoBlock(*block, frame, sink));
