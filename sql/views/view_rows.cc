@@ -30,6 +30,8 @@ ViewLookup::Objects LookUp(const Catalog& catalog, const ViewRequest& request) {
   if (request.lookup == nullptr) return std::nullopt;
   std::map<TableId, const Table*> by_id;
   for (const Datum& key : request.keys) {
+    // A row may refer to the OID 0, but none has it as its own.
+    if (request.lookup->column == "oid" && key.integer() == 0) continue;
     const ViewLookup::Objects some = request.lookup->find(catalog, key);
     if (!some) return std::nullopt;
     for (const Table* const object : *some) {

@@ -124,6 +124,7 @@ TEST_F(BuiltinsTest, ALookupDoesNotGrowWithTheCatalog) {
   CreateSchema("one");
   const std::string queries[] = {
       "SELECT * FROM pg_class WHERE oid = 'one.parent'::regclass",
+      "SELECT * FROM pg_class WHERE oid IN (0, 'one.parent'::regclass)",
       "SELECT * FROM pg_class WHERE relname = 'parent'",
       "SELECT * FROM pg_attribute WHERE attrelid = 'one.parent'::regclass",
       "SELECT * FROM pg_type WHERE oid IN (23, 'one.mood[]'::regtype)",
