@@ -122,11 +122,24 @@ absl::StatusOr<TypeConversion> ConversionOf(const Editor& editor, const AlterTab
   return TypeConversion{std::move(value.definition), same};
 }
 
+// If the default is a quoted literal that the column's new type can read, it becomes a value of
+// that type. PostgreSQL refuses this, but programs written for release 0.1.0 rely on it.
+bool ReadDefaultAsNewType(const Editor& editor, const Table& table, Column* column) {
+  const std::string text = ExpressionText(editor, table, column->default_value).value_or("");
+  const size_t end = text.rfind("'::");
+  if (!text.starts_with('\'') || end == std::string::npos) return false;
+  absl::StatusOr<StoredExpression> read =
+      StoreExpression(editor, text.substr(0, end + 1), nullptr, column->type);
+  if (read.ok()) column->default_value = std::move(read->definition);
+  return read.ok();
+}
+
 // Checks the column's default and sequence against its new type.
 absl::Status AdaptToType(size_t position, Table* table, Editor* editor) {
   const Column& column = table->columns[position];
   if (!column.default_value.empty() &&
-      !BindTableExpression(editor->catalog(), column.default_value, nullptr, column.type).ok()) {
+      !BindTableExpression(editor->catalog(), column.default_value, nullptr, column.type).ok() &&
+      !ReadDefaultAsNewType(*editor, *table, &table->columns[position])) {
     return Error(sqlstate::kDatatypeMismatch, "default for column ", Quoted(column.name),
                  " cannot be cast automatically to type ", TypeName(column.type));
   }
