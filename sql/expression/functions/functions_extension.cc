@@ -1,8 +1,10 @@
 // The functions of the extension uuid-ossp (RFC 4122), and the digests of pgcrypto.
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <openssl/sha.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string>
 
@@ -11,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/random_uuid.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/calendar.h"
@@ -68,11 +71,6 @@ Uuid TimeBasedUuid(const Evaluation& in) {
   return WithVersion(1, UuidOfHalves(time, in.session->random().Next() | kMulticast));
 }
 
-Uuid Version4Uuid(const Evaluation& in) {
-  const uint64_t high = in.session->random().Next();
-  return WithVersion(4, UuidOfHalves(high, in.session->random().Next()));
-}
-
 template <int kVersion>
 absl::StatusOr<Uuid> NameBasedUuid(const Uuid& space, const std::string& name) {
   ASSIGN_OR_RETURN(
@@ -93,7 +91,7 @@ constexpr FunctionEntry kUuidFunctions[] = {
     {"uuid_generate_v1() uuid", Wrap<TimeBasedUuid>, kVolatile},
     {"uuid_generate_v1mc() uuid", Wrap<TimeBasedUuid>, kVolatile},
     {"uuid_generate_v3(uuid, text) uuid", Wrap<NameBasedUuid<3>>},
-    {"uuid_generate_v4() uuid", Wrap<Version4Uuid>, kVolatile},
+    {"uuid_generate_v4() uuid", Wrap<RandomUuid>, kVolatile},
     {"uuid_generate_v5(uuid, text) uuid", Wrap<NameBasedUuid<5>>},
     {"uuid_nil() uuid", Wrap<NilUuid>},
     {"uuid_ns_dns() uuid", Wrap<NamespaceUuid<0>>},
@@ -110,6 +108,17 @@ constexpr FunctionEntry kDigestFunctions[] = {
 };
 
 }  // namespace
+
+Uuid RandomUuid(const Evaluation& in) {
+  runtime::Random& random = in.session->random();
+  const uint64_t first = random.Next();
+  const std::string input = absl::StrCat(first, " ", random.Next());
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
+  SHA256(reinterpret_cast<const unsigned char*>(input.data()), input.size(), hash.data());
+  Uuid uuid;
+  std::copy_n(hash.begin(), uuid.size(), uuid.begin());
+  return WithVersion(4, uuid);
+}
 
 FunctionEntries UuidFunctions() { return kUuidFunctions; }
 FunctionEntries DigestFunctions() { return kDigestFunctions; }

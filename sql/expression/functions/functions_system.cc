@@ -11,12 +11,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/random.h"
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/random_uuid.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/syntax/keywords.h"
@@ -82,18 +82,6 @@ absl::StatusOr<std::string> SetConfig(const Evaluation& in, const Datum& name, c
 }
 
 // --- Others ---
-
-// Returns a version 4 UUID, which has 122 random bits.
-Uuid RandomUuid(const Evaluation& in) {
-  Uuid uuid;
-  for (size_t i = 0; i < uuid.size(); i += sizeof(uint64_t)) {
-    uint64_t bits = in.session->random().Next();
-    for (size_t j = 0; j < sizeof(bits); ++j, bits >>= 8) uuid[i + j] = static_cast<uint8_t>(bits);
-  }
-  uuid[6] = static_cast<uint8_t>(0x40 | (uuid[6] & 0x0F));
-  uuid[8] = static_cast<uint8_t>(0x80 | (uuid[8] & 0x3F));
-  return uuid;
-}
 
 // Implements pg_typeof().
 int64_t PgTypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
