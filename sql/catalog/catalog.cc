@@ -316,6 +316,11 @@ const CollationDefinition* Catalog::FindCollation(std::string_view schema,
   return nullptr;
 }
 
+CollationPtr Catalog::default_collation() const {
+  const auto* const database = ObjectAs<DatabaseDefinition>(objects_.Find(scope_.database).get());
+  return database != nullptr ? database->collation() : CollationPtr();
+}
+
 std::vector<const CollationDefinition*> Catalog::collations() const {
   std::vector found =
       objects().Listed<CollationDefinition>(ObjectSet::List::OfKind(Object::Kind::kCollation));

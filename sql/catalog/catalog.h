@@ -158,6 +158,8 @@ class Catalog {
   // An empty `schema` means the lookup path. Built-in collations are not objects.
   const CollationDefinition* FindCollation(std::string_view schema, std::string_view name) const;
   std::vector<const CollationDefinition*> collations() const;
+  // Null if the database compares bytes. It never changes, so this records no use.
+  CollationPtr default_collation() const;
 
   // A cache for data that the planner derives from the tables (sql/plan/bind/table_expression.h).
   // All its users must share one loop.

@@ -213,6 +213,12 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
+    if (const auto& locale = database->locale(); locale != DatabaseDefinition::Locale()) {
+      out->mutable_locale()->set_collate(locale.collate);
+      out->mutable_locale()->set_ctype(locale.ctype);
+      out->mutable_locale()->set_icu(locale.icu);
+      out->mutable_locale()->set_provided_by_icu(locale.provided_by_icu);
+    }
   } else if (const auto* const routine = object.As<Routine>()) {
     EncodeRoutine(*routine, out->mutable_routine());
   } else if (IsSearchObject(object)) {
@@ -437,8 +443,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind,
-                   DecodeEnum(in.kind(), Object::Kind::kSearchConfiguration));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kLargeObject));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -499,6 +504,9 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     collation->version = in.collation().version();
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
+    if (const proto::DatabaseLocale& locale = in.locale(); in.has_locale())
+      database->set_locale(
+          {locale.collate(), locale.ctype(), locale.icu(), locale.provided_by_icu()});
     for (const proto::StoredSetting& setting : in.settings()) {
       database->settings.push_back(
           {setting.role(), setting.every_database(), setting.name(), setting.value()});

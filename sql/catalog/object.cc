@@ -5,6 +5,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/table.h"
 #include "sql/catalog/text_search.h"
+#include "sql/types/collation.h"
 
 namespace sql {
 namespace {
@@ -33,6 +34,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<SearchConfiguration>(whole);
     case Object::Kind::kRoutine:
       return CopyOrMake<Routine>(whole);
+    case Object::Kind::kLargeObject:
+      return CopyOrMake<Object>(whole);
     default:
       return CopyOrMake<Table>(whole);
   }
@@ -42,6 +45,13 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
 
 bool Object::temporary() const {
   return (kind == Kind::kSchema ? name : schema).starts_with(kTemporarySchemaPrefix);
+}
+
+void DatabaseDefinition::set_locale(Locale locale) {
+  locale_ = std::move(locale);
+  collation_ = locale_.icu.empty()
+                   ? CollationPtr()
+                   : Collation::Of({.name = "default", .locale = locale_.icu, .icu = true});
 }
 
 std::shared_ptr<Object> NewObject(Object head) {

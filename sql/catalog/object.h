@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "runtime/strong_id.h"
+#include "sql/types/type.h"
 
 namespace sql {
 
@@ -75,6 +76,7 @@ struct Object {
     kCollation,
     kSearchDictionary,  // These two are in text_search.h.
     kSearchConfiguration,
+    kLargeObject,  // Only a head. It is stored with the object's bytes, and not in the catalog.
   };
 
   ObjectId id;
@@ -153,6 +155,24 @@ struct DatabaseDefinition : Object {
   // Whether it still has the schema public that it started with.
   bool initial_schema = true;
   std::vector<StoredSetting> settings = {};  // In the order of their creation.
+
+  // As CREATE DATABASE gave it. Any other than the initial values needs level 2.
+  struct Locale {
+    std::string collate = "C";
+    std::string ctype = "C.UTF-8";
+    std::string icu = {};  // The locale whose order is the default one. Empty for that of bytes.
+    bool provided_by_icu = false;
+
+    friend bool operator==(const Locale&, const Locale&) = default;
+  };
+  const Locale& locale() const { return locale_; }
+  void set_locale(Locale locale);
+  // The collation named "default", or null if that compares bytes.
+  CollationPtr collation() const { return collation_; }
+
+ private:
+  Locale locale_ = {};
+  CollationPtr collation_ = {};
 };
 
 // An account. Roles belong to the whole cluster.
@@ -189,6 +209,10 @@ struct Role : Object {
 
 // A role may have the OID of another object, so its id has one more bit.
 constexpr ObjectId IdOfRole(uint32_t oid) { return ObjectId(uint64_t{1} << 32 | oid); }
+// A large object has an OID of its database, so its id has both.
+constexpr ObjectId IdOfLargeObject(ObjectId database, uint32_t oid) {
+  return ObjectId(database.value() << 32 | oid);
+}
 // The built-in owner. It has no name, and its record marks a catalog that holds its roles.
 inline constexpr ObjectId kBuiltInOwner = IdOfRole(10);
 

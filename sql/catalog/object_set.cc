@@ -52,6 +52,8 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
       return in_schema(NameSpace::kSearchConfiguration, object.name);
     case Object::Kind::kRoutine:
       return in_schema(NameSpace::kRoutine, object.name);
+    case Object::Kind::kLargeObject:
+      return false;
     default:
       return (object.is_relation() && in_schema(NameSpace::kRelation, object.name)) ||
              (object.kind != Object::Kind::kSequence && in_schema(NameSpace::kType, object.name)) ||

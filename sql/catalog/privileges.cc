@@ -59,6 +59,8 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kSchema, "schema"};
     case Object::Kind::kDatabase:
       return {AclKind::kDatabase, "database"};
+    case Object::Kind::kLargeObject:
+      return {AclKind::kLargeObject, "large object"};
     case Object::Kind::kExtension:  // These kinds have an owner, but no privileges.
       return {AclKind::kColumn, "extension"};
     case Object::Kind::kCollation:
@@ -112,6 +114,8 @@ PrivilegeSet AllPrivileges(AclKind kind) {
       return privilege::kCreate | privilege::kTemporary | privilege::kConnect;
     case AclKind::kFunction:
       return privilege::kExecute;
+    case AclKind::kLargeObject:
+      return privilege::kSelect | privilege::kUpdate;
     case AclKind::kSchema:
       return privilege::kUsage | privilege::kCreate;
     case AclKind::kParameter:
@@ -151,6 +155,7 @@ Securable SecurableOf(const Catalog& catalog, const Object& object) {
                       .holder = place.holder,
                       .key = std::move(place.key),
                       .granted = PublicPrivileges(kind)};
+  if (object.kind == Object::Kind::kLargeObject) securable.outside = &object;
   if (IsBuiltInSchema(object)) securable.granted = privilege::kUsage;
   if (object.kind == Object::Kind::kSystemView) {
     // A view that is not for everybody names the role that may read it (catalog_builtins.cc).
@@ -185,7 +190,8 @@ Securable BuiltInSecurable(const Catalog& catalog, AclKind kind, std::string_vie
 }
 
 const Acl* StoredAcl(const Catalog& catalog, const Securable& securable) {
-  const Object* const holder = catalog.Find(securable.holder);
+  const Object* const holder =
+      securable.outside != nullptr ? securable.outside : catalog.Find(securable.holder);
   if (holder == nullptr) return nullptr;
   const auto found = holder->acls.find(securable.key);
   return found != holder->acls.end() ? &found->second : nullptr;

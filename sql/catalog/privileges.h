@@ -51,6 +51,7 @@ enum class AclKind : char {
   kDatabase = 'd',
   kFunction = 'f',
   kLanguage = 'l',
+  kLargeObject = 'L',
   kSchema = 'n',
   kParameter = 'p',
   kType = 'T',
@@ -71,6 +72,7 @@ struct Securable {
   // Until an ACL is stored, the owner has all privileges, and `grantee` has `granted`.
   PrivilegeSet granted = 0;
   ObjectId grantee = {};
+  const Object* outside = nullptr;  // The holder, if the catalog does not have it.
 };
 Securable SecurableOf(const Catalog& catalog, const Object& object);
 Securable SecurableOf(const Catalog& catalog, const Table& table, const Column& column);

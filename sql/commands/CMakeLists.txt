@@ -32,6 +32,7 @@ add_floor(
     plpgsql/token_reader.cc
     routines/call.cc
     routines/sql_routine.cc
+    schema/large_object_heads.cc
     schema/maintenance.cc
     schema/on_commit.cc
     schema/schema_change.cc

@@ -27,6 +27,11 @@ class SessionCommands final : public CommandRunner {
   runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) override;
   runtime::Task<absl::StatusOr<Datum>> RunBody(Frame* frame, RoutineCall* call) override;
 
+  CursorRow RowUnderCursor(const Frame& frame, const std::string& name) override {
+    const absl::StatusOr<Portal*> cursor = portals_.Find(frame, name);
+    return cursor.ok() ? (*cursor)->CurrentRow(name) : CursorRow{name, cursor.status()};
+  }
+
   void BeforeWrite(Frame* frame) override { portals_.HideWrites(frame); }
   runtime::Task<absl::Status> BeforeBlockCommit(Frame* frame) override {
     return portals_.KeepHeldCursors(frame);

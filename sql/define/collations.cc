@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/define/commands.h"
@@ -19,6 +20,25 @@
 namespace sql::define {
 namespace {
 
+bool ComparesBytes(const std::string& locale) {
+  const std::string lower = absl::AsciiStrToLower(locale);
+  return lower == "c" || lower == "posix" || lower == "c.utf8" || lower == "c.utf-8";
+}
+
+// Returns ICU's name for a locale of the C library, such as "en-US" for "en_US.UTF-8".
+absl::StatusOr<std::string> IcuNameOfLocale(const std::string& locale) {
+  if (ComparesBytes(locale)) return "";
+  const size_t dot = std::min(locale.find('.'), locale.size());
+  const std::string encoding = absl::AsciiStrToLower(locale.substr(dot));
+  std::string name = absl::StrReplaceAll(locale.substr(0, dot), {{"_", "-"}});
+  const std::string language = name.substr(0, name.find('-'));
+  if ((encoding.empty() || encoding == ".utf8" || encoding == ".utf-8") &&
+      FindBuiltInCollation(language + "-x-icu") != nullptr) {
+    return name;
+  }
+  return Error(sqlstate::kWrongObjectType, "invalid locale name: ", Quoted(locale));
+}
+
 absl::Status ReadLocale(std::map<std::string, std::string> given, CollationSpec* spec) {
   if (given.contains("locale") && (given.contains("lc_collate") || given.contains("lc_ctype")))
     return Error(sqlstate::kSyntaxError, "conflicting or redundant options");
@@ -28,9 +48,7 @@ absl::Status ReadLocale(std::map<std::string, std::string> given, CollationSpec*
       return Error(sqlstate::kInvalidObjectDefinition, "parameter ", Quoted(needed),
                    " must be specified");
     spec->locale = given.contains("locale") ? given["locale"] : given[needed];
-    const std::string lower = absl::AsciiStrToLower(spec->locale);
-    if (spec->icu || lower == "c" || lower == "posix" || lower == "c.utf8" || lower == "c.utf-8")
-      continue;
+    if (spec->icu || ComparesBytes(spec->locale)) continue;
     return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                      .message = absl::StrCat("the locale ", Quoted(spec->locale),
                                              " of provider libc is not supported"),
@@ -94,9 +112,44 @@ absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const synta
   ASSIGN_OR_RETURN(const CollationPtr collation, RequireCollation(name, editor.catalog()));
   RETURN_IF_ERROR(CheckCollatable(type));
   // A record of level 1 has no collations. It needs none for those that compare bytes.
-  const bool implied = collation->spec().name == "default" ||
-                       (collation.compares_bytes() && !editor.context().stores_trees);
+  const bool implied = collation.compares_bytes() &&
+                       (collation->spec().name == "default" || !editor.context().stores_trees);
   return implied ? CollationPtr() : collation;
+}
+
+Type WithDatabaseCollation(const Editor& editor, Type type) {
+  if (type.collation || type.id == TypeId::kName) return type;
+  return WithCollation(std::move(type), editor.catalog().default_collation());
+}
+
+absl::StatusOr<DatabaseDefinition::Locale> LocaleOfDatabase(const syntax::CreateDatabase& written) {
+  std::map<std::string, std::string> given;
+  for (const syntax::StorageParameter& option : written.options) given[option.name] = option.value;
+  const auto value = [&given](const char* name, const std::string& otherwise) {
+    return given.contains(name)       ? given[name]
+           : given.contains("locale") ? given["locale"]
+                                      : otherwise;
+  };
+  const DatabaseDefinition::Locale initial;
+  DatabaseDefinition::Locale locale{value("lc_collate", initial.collate),
+                                    value("lc_ctype", initial.ctype)};
+  if (ComparesBytes(locale.collate)) locale.collate = initial.collate;
+  if (ComparesBytes(locale.ctype)) locale.ctype = initial.ctype;
+  RETURN_IF_ERROR(IcuNameOfLocale(locale.ctype).status());
+  ASSIGN_OR_RETURN(locale.icu, IcuNameOfLocale(locale.collate));
+  const std::string provider = absl::AsciiStrToLower(given["locale_provider"]);
+  locale.provided_by_icu = provider == "icu";
+  if (!locale.provided_by_icu) {
+    if (!provider.empty() && provider != "libc")
+      return Error(sqlstate::kInvalidObjectDefinition, "unrecognized locale provider: ", provider);
+    if (!given.contains("icu_locale")) return locale;
+    return Error(sqlstate::kInvalidObjectDefinition,
+                 "ICU locale cannot be specified unless locale provider is ICU");
+  }
+  locale.icu = given["icu_locale"];
+  if (locale.icu.empty()) return Error(sqlstate::kInvalidParameter, "ICU locale must be specified");
+  RETURN_IF_ERROR(VersionOfLocale(locale.icu).status());
+  return locale;
 }
 
 absl::StatusOr<const Object*> ResolveCollation(const Editor& editor, const syntax::Name& name) {

@@ -76,6 +76,7 @@ absl::StatusOr<Type> BindColumnType(const Editor& editor, const syntax::ColumnDe
   if (!written.collation.empty()) {
     ASSIGN_OR_RETURN(type.collation, CollationOfColumn(editor, written.collation, type));
   }
+  type = WithDatabaseCollation(editor, std::move(type));
   if (written.compressed && LengthOf(type) > 0) {
     return Error(sqlstate::kFeatureNotSupported, "column data type ", TypeName(type),
                  " does not support compression");

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/define/collations.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
@@ -306,7 +307,10 @@ absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
   ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names));
   ASSIGN_OR_RETURN(Table* const table, BeginTable(written.table, editor));
   if (table == nullptr) return absl::OkStatus();
-  for (const Column& column : query.columns) RETURN_IF_ERROR(AppendColumn(column, table));
+  for (Column column : query.columns) {
+    column.type = WithDatabaseCollation(*editor, std::move(column.type));
+    RETURN_IF_ERROR(AppendColumn(std::move(column), table));
+  }
   RETURN_IF_ERROR(UseRowIds(table, editor));
   if (written.with_data)
     RETURN_IF_ERROR(Populate(*table, query.view.query, /*reports_rows=*/true, editor));

@@ -317,6 +317,7 @@ std::string Describe(const Editor& editor, const Part& part) {
   const Object& object = *editor.FindObject(part.object);
   if (const Routine* const routine = object.As<Routine>())
     return "function " + SignatureText(editor.catalog(), *routine);
+  if (object.kind == Object::Kind::kLargeObject) return "large object " + object.name;
   const bool visible = object.schema.empty() || object.kind == Object::Kind::kExtension ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
   const char* const noun =

@@ -98,10 +98,24 @@ void KeepRevisions(const Catalog& before, SchemaEdit* edit) {
                 [edit](const auto& change) { return edit->annotations.contains(change.first); });
 }
 
+absl::StatusOr<SchemaEdit> EditWithLargeObjects(const syntax::Statement& statement,
+                                                EditContext context) {
+  const CatalogChanges heads = std::exchange(context.large_objects, {});
+  const auto with_heads = context.catalog->With(context.catalog->version(), heads);
+  context.catalog = with_heads.get();
+  ASSIGN_OR_RETURN(SchemaEdit edit, EditSchema(statement, context));
+  for (const auto& [id, head] : heads) {
+    edit.large_objects.insert(edit.changes.extract(id));
+    edit.large_objects.insert(edit.annotations.extract(id));
+  }
+  return edit;
+}
+
 }  // namespace
 
 absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
                                       const EditContext& context) {
+  if (!context.large_objects.empty()) return EditWithLargeObjects(statement, context);
   RETURN_IF_ERROR(CheckStorable(statement));
   if (context.catalog->FindDatabase(context.catalog->scope().database) == nullptr) {
     return define::Error(sqlstate::kInvalidDatabase, "database ",

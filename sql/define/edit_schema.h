@@ -62,6 +62,7 @@ struct SchemaEdit {
   CatalogChanges changes;
   // Objects of which only the comments or the ACLs change. They keep their revisions.
   CatalogChanges annotations = {};
+  CatalogChanges large_objects = {};  // The changes of EditContext::large_objects.
   std::vector<RowWork> row_work = {};
   std::vector<TableId> truncated = {};  // The tables of TRUNCATE, in the order of their triggers.
 
@@ -103,6 +104,9 @@ struct EditContext {
   // Checks the setting that the statement names, and returns the name and the value to store.
   std::function<absl::StatusOr<StoredSetting>(const syntax::AlterDefaults&)> check_setting = {};
   std::string verifier = {};  // The verifier of the password that the statement sets.
+  // The heads of the large objects that the statement concerns. It edits them as if the catalog
+  // had them.
+  CatalogChanges large_objects = {};
 };
 
 // `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.

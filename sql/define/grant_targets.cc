@@ -145,6 +145,11 @@ absl::StatusOr<std::vector<GrantTarget>> FindGrantTargets(const Editor& editor,
   std::vector<GrantTarget> targets;
   for (const syntax::RoutineName& name : written.routines)
     RETURN_IF_ERROR(AddGrantedRoutine(editor, name, &targets));
+  for (const uint32_t oid : written.large_objects) {
+    const Catalog& catalog = editor.catalog();
+    const Object& head = *catalog.Find(IdOfLargeObject(catalog.scope().database, oid));
+    targets.push_back({SecurableOf(catalog, head)});
+  }
   for (const syntax::Name& name : written.names) {
     if (written.target == syntax::GrantPrivileges::Target::kAllInSchemas) {
       RETURN_IF_ERROR(AddAllInSchema(editor, written.on, name.back(), &targets));

@@ -28,7 +28,7 @@ constexpr std::pair<AclKind, const char*> kGrantedKinds[] = {
     {AclKind::kType, "type"},           {AclKind::kType, "domain"},
     {AclKind::kFunction, "function"},   {AclKind::kFunction, "procedure"},
     {AclKind::kFunction, "routine"},    {AclKind::kLanguage, "language"},
-    {AclKind::kParameter, "parameter"},
+    {AclKind::kParameter, "parameter"}, {AclKind::kLargeObject, "large object"},
 };
 
 absl::Status CheckPrivileges(PrivilegeSet wanted, PrivilegeSet possible, const char* noun) {

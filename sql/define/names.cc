@@ -61,6 +61,7 @@ ObjectKind KindOf(const Object& object) {
     case Table::Kind::kSearchDictionary:
     case Table::Kind::kSearchConfiguration:
     case Table::Kind::kRoutine:
+    case Table::Kind::kLargeObject:
     case Table::Kind::kRole:  // No statement names it by an ObjectKind.
       break;
     case Table::Kind::kComposite:

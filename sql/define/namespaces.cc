@@ -24,22 +24,19 @@ bool IsInitialSchema(const Object& object) {
   return object.kind == Object::Kind::kSchema && object.id.value() < kFirstTableId;
 }
 
-// All databases have the same properties, so an option can only confirm them.
+// Apart from the locale, all databases have the same properties. An option can only confirm them.
 absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
-  const std::set<std::string> locales = {"c", "posix", "c.utf8", "c.utf-8"};
+  const std::set<std::string> of_locale = {"locale", "lc_collate", "lc_ctype", "locale_provider",
+                                           "icu_locale"};
+  if (of_locale.contains(option.name)) return absl::OkStatus();
   const std::map<std::string, std::set<std::string>> supported = {
       {"template", {"template0", "template1"}},
       {"encoding", {"utf8", "utf-8", "unicode", "6"}},
-      {"locale", locales},
-      {"lc_collate", locales},
-      {"lc_ctype", locales},
-      {"locale_provider", {"libc"}},
       {"strategy", {"wal_log", "file_copy"}},
       {"tablespace", {"pg_default"}},
       {"allow_connections", {"true", "on"}},
       {"connection_limit", {"-1"}},
       {"is_template", {"false", "off"}},
-      {"icu_locale", {}},
       {"collation_version", {}},
       {"oid", {}}};
   const auto values = supported.find(option.name);
@@ -195,6 +192,10 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
       RETURN_IF_ERROR(CheckDatabaseOption(option));
     }
   }
+  ASSIGN_OR_RETURN(DatabaseDefinition::Locale locale, LocaleOfDatabase(written));
+  if (locale != DatabaseDefinition::Locale())
+    editor->result().feature_of_level_2 = "the locale of a database";
+  database->As<DatabaseDefinition>()->set_locale(std::move(locale));
   return absl::OkStatus();
 }
 

@@ -169,6 +169,14 @@ absl::Status CheckNothingDependsOn(const Editor& editor, const Role& role) {
                    .detail = absl::StrJoin(lines, "\n")});
 }
 
+absl::Status Apply(const syntax::AlterLargeObject& written, Editor* editor) {
+  editor->result().feature_of_level_2 = "the owner of a large object";
+  const ObjectId database = editor->catalog().scope().database;
+  auto* const head = editor->Edit<Object>(IdOfLargeObject(database, written.oid));
+  RETURN_IF_ERROR(editor->rights().RequireOwner(*head));
+  return editor->SetOwner(written.owner, head);
+}
+
 absl::Status Apply(const syntax::ChangeOwned& written, Editor* editor) {
   const Catalog& catalog = editor->catalog();
   ASSIGN_OR_RETURN(const std::vector<ObjectId> roles, editor->FindRoles(written.roles));

@@ -73,6 +73,8 @@ class SessionFacts {
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }
 
+  // For WHERE CURRENT OF, returns one identifying column of the table's row under the cursor.
+  virtual absl::StatusOr<Datum> KeyOfCurrentRow(const Table& table, size_t position) const;
   // Changes a setting for set_config(). Without a value the setting is reset.
   // Fails with 0A000 outside a client's session.
   virtual absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,

@@ -469,6 +469,10 @@ absl::StatusOr<Row> RowEvaluator::TakeRow() {
   return evaluator.TakeIsTrue();
 }
 
+absl::StatusOr<Datum> SessionFacts::KeyOfCurrentRow(const Table&, size_t) const {
+  return NotSupported("WHERE CURRENT OF in this place");
+}
+
 absl::Status SessionFacts::SetConfig(const std::string&, const std::optional<std::string>&,
                                      bool) const {
   return NotSupported("set_config() outside of a client's session");

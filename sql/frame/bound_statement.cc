@@ -21,7 +21,8 @@ BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
           .types = types,
           .parameters = parameters,
           .described = described,
-          .nested = true};
+          .nested = true,
+          .cursor_row = cursor_row};
 }
 
 bool BoundStatement::IsQuery() const {
@@ -40,9 +41,10 @@ bool BoundStatement::IsPlainSelect() const {
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                 TableSizes* sizes, Isolation isolation) const {
   const auto plan_exactly = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
-    if (statement == &parsed->statement()) return parsed->Plan(catalog, given, sizes, isolation);
-    ASSIGN_OR_RETURN(PlannedStatement planned,
-                     PlanStatement(*statement, catalog, given, sizes, isolation));
+    if (statement == &parsed->statement() && !of_cursor)
+      return parsed->Plan(catalog, given, sizes, isolation);
+    const auto plan = of_cursor ? PlanCursor : PlanStatement;
+    ASSIGN_OR_RETURN(PlannedStatement planned, plan(*statement, catalog, given, sizes, isolation));
     return std::make_shared<const PlannedStatement>(std::move(planned));
   };
   const auto plan_with = [&](const std::vector<Type>& given) {
@@ -55,7 +57,9 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
   if (!plan.ok() || !std::ranges::equal((*plan)->parameters, described->parameters, SameType)) {
     plan = plan_with(described->parameters);
   }
-  if (plan.ok()) RETURN_IF_ERROR(CheckColumns((*plan)->plan->output));
+  if (!plan.ok()) return plan;
+  RETURN_IF_ERROR(of_cursor ? CheckColumns((*plan)->ColumnsWithoutKeys())
+                            : CheckColumns((*plan)->plan->output));
   return plan;
 }
 

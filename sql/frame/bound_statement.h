@@ -2,7 +2,9 @@
 #ifndef SQL_FRAME_BOUND_STATEMENT_H_
 #define SQL_FRAME_BOUND_STATEMENT_H_
 
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -11,6 +13,13 @@
 #include "sql/frame/shared/statement_cache.h"
 
 namespace sql {
+
+// The row under a cursor, as WHERE CURRENT OF needs it.
+struct CursorRow {
+  std::string cursor;
+  absl::Status status = {};               // Why the cursor is on no row.
+  std::multimap<TableId, Row> keys = {};  // The identifying columns for each table of its FROM.
+};
 
 // A statement with the types and values of its parameters.
 struct BoundStatement {
@@ -24,6 +33,9 @@ struct BoundStatement {
   bool nested = false;  // `described` has the columns of an enclosing statement.
   // Unless it is 0, a query that changes nothing may stop after this many rows.
   size_t rows_max = 0;
+  bool of_cursor = false;  // It is planned by PlanCursor().
+  // For Statement::current_of. A replay uses this row, wherever the cursor has moved since.
+  std::shared_ptr<const CursorRow> cursor_row = {};
 
   static BoundStatement Of(ParsedStatementPtr parsed);
   BoundStatement Within(const syntax::Statement& inner) const;

@@ -4,6 +4,7 @@
 #define SQL_FRAME_COMMAND_RUNNER_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -13,6 +14,7 @@
 namespace sql {
 
 class Frame;
+struct CursorRow;    // Defined in bound_statement.h.
 struct RoutineCall;  // Defined in routine_call.h.
 
 class CommandRunner {
@@ -24,6 +26,8 @@ class CommandRunner {
   virtual runtime::Task<absl::StatusOr<StatementDescription>> Describe(Frame* frame) = 0;
   // Runs the code of a routine, in the frame that RunRoutine() has made for it.
   virtual runtime::Task<absl::StatusOr<Datum>> RunBody(Frame* frame, RoutineCall* call) = 0;
+
+  virtual CursorRow RowUnderCursor(const Frame& frame, const std::string& name) = 0;
 
   // A query in `frame` is about to change rows. Open portals must not see that.
   virtual void BeforeWrite(Frame* frame) = 0;

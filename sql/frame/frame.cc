@@ -167,6 +167,18 @@ runtime::Task<absl::StatusOr<std::vector<Row>>> Frame::ReadView(const ViewReques
   return StayOnLoop(ReadViewInFrame(const_cast<Frame*>(this), request));
 }
 
+absl::StatusOr<Datum> Frame::KeyOfCurrentRow(const Table& table, size_t position) const {
+  if (statement_ == nullptr || statement_->cursor_row == nullptr)
+    return SessionFacts::KeyOfCurrentRow(table, position);
+  const CursorRow& row = *statement_->cursor_row;
+  RETURN_IF_ERROR(row.status);
+  const auto [key, end] = row.keys.equal_range(table.id);
+  if (std::distance(key, end) == 1 && position < key->second.size()) return key->second[position];
+  return SqlError(sqlstate::kInvalidCursorState,
+                  absl::StrCat("cursor \"", row.cursor,
+                               "\" is not a simply updatable scan of table \"", table.name, "\""));
+}
+
 absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::string>& value,
                               bool local) const {
   const runtime::OnLoop on_loop;

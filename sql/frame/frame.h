@@ -149,6 +149,7 @@ class Frame final : public SessionFacts {
   void BeginAction(const Table& child) const override;
   void EndAction() const override;
   bool ignores_foreign_keys() const override { return settings().effects().replica; }
+  absl::StatusOr<Datum> KeyOfCurrentRow(const Table& table, size_t position) const override;
   absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
                          bool local) const override;
 

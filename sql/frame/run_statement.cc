@@ -62,10 +62,26 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   co_return co_await sink->Complete(run->Tag(given));
 }
 
+Task<absl::Status> RunWithCursorRow(Frame* caller, const BoundStatement* written,
+                                    const syntax::CurrentOf* of, ResultSink* sink) {
+  BoundStatement statement = *written;
+  std::string cursor = of->cursor;
+  if (of->parameter > 0) {
+    const Datum& variable = statement.parameters[static_cast<size_t>(of->parameter) - 1];
+    const Type& type = statement.types[static_cast<size_t>(of->parameter) - 1];
+    if (type == Type{TypeId::kRefcursor} && !variable.is_null()) cursor = variable.text();
+  }
+  statement.cursor_row = std::make_shared<const CursorRow>(
+      caller->session().commands->RowUnderCursor(*caller, cursor));
+  co_return co_await RunStatement(caller, &statement, sink);
+}
+
 }  // namespace
 
 Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement, ResultSink* sink) {
   CO_RETURN_IF_ERROR(CheckAccepted(caller->block(), *statement->statement));
+  if (const auto& of = statement->statement->current_of; of && statement->cursor_row == nullptr)
+    co_return co_await RunWithCursorRow(caller, statement, &*of, sink);
   Frame frame(caller, statement);
   if (frame.depth() > Frame::kDepthMax) {
     co_return SqlError(sqlstate::kStatementTooComplex, "stack depth limit exceeded");
@@ -88,7 +104,8 @@ Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,
                       statement->Plan(frame.visible_catalog(), &session.database.sizes(),
                                       Served(session.isolation())));
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
-  if (QueryRun::HasColumns(*plan)) description.columns = plan->plan->output;
+  if (QueryRun::HasColumns(*plan)) description.columns = plan->ColumnsWithoutKeys();
+  description.cursor_keys = plan->cursor_keys;
   co_return description;
 }
 

@@ -14,7 +14,8 @@ add_floor(
           bind/record_binder.cc bind/recursion_binder.cc bind/resolution.cc
           bind/routine_aggregate.cc bind/routine_binder.cc procedure_call.cc
           resolved_change.cc sql_body.cc
-          bind/row_function.cc bind/same_subquery.cc
+          bind/row_function.cc bind/row_identity.cc
+          bind/same_subquery.cc
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc

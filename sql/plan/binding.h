@@ -155,6 +155,13 @@ class Binding {
   };
   Access& access() { return access_; }
 
+  // See PlannedStatement::cursor_keys.
+  struct Cursor {
+    const syntax::Select* query = nullptr;
+    std::vector<std::pair<TableId, size_t>> keys = {};
+  };
+  Cursor& cursor() { return cursor_; }
+
   // Whether a definition is being resolved, even within a view that it uses.
   bool is_resolving() const { return resolution_ != nullptr; }
   // Where the binder reports its decisions while a definition is resolved. It is null otherwise,
@@ -186,6 +193,7 @@ class Binding {
   std::set<ObjectId> inlined_routines_;
   std::vector<std::shared_ptr<const Function>> own_functions_;
   Access access_;
+  Cursor cursor_;
   Resolution* resolution_ = nullptr;
   bool reads_old_text_ = false;
   size_t working_tables_ = 0;

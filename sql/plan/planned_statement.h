@@ -17,6 +17,12 @@
 
 namespace sql {
 
+// The rows of a cursor end with the identifying columns of the tables that they come from.
+struct CursorKey {
+  TableId table;
+  size_t columns = 0;
+};
+
 struct PlannedStatement {
   enum class Kind : uint8_t { kSelect, kInsert, kUpdate, kDelete, kMerge };
 
@@ -50,6 +56,13 @@ struct PlannedStatement {
   std::vector<const Function*> called;  // Without operators and casts.
   // It uses a table with row level security, so it suits only the user of its catalog's scope.
   bool for_one_user = false;
+  std::vector<CursorKey> cursor_keys;
+
+  std::vector<OutputColumn> ColumnsWithoutKeys() const {
+    std::vector<OutputColumn> columns = plan->output;
+    for (const CursorKey& key : cursor_keys) columns.resize(columns.size() - key.columns);
+    return columns;
+  }
 
   // Whether it writes or locks rows, or calls a function that may.
   bool may_write() const { return writes || (traits & kWritesRows) != 0; }

@@ -84,6 +84,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                         binding->inline_subqueries().empty();
   planned.needs = std::move(binding->access().needs);
   planned.called = binding->resolver().called();
+  for (const auto& [table, columns] : binding->cursor().keys)
+    planned.cursor_keys.push_back({table, columns});
   planned.for_one_user = binding->access().for_one_user;
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
   return planned;
@@ -126,6 +128,15 @@ absl::StatusOr<PlannedStatement> PlanNode(const syntax::Statement& statement, Bi
   return PlanChange(Kind::kDelete, *deletion, binding, std::move(catalog));
 }
 
+absl::StatusOr<PlannedStatement> PlanWritten(const syntax::Statement& statement, Binding* binding,
+                                             std::shared_ptr<const Catalog> catalog) {
+  binding->access().of_statement = true;
+  ASSIGN_OR_RETURN(PlannedStatement planned,
+                   Guarded([&] { return PlanNode(statement, binding, std::move(catalog)); }));
+  RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
+  return planned;
+}
+
 }  // namespace
 
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
@@ -134,11 +145,16 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                Isolation isolation) {
   const Catalog& tables = *catalog;
   Binding binding(tables, std::move(parameters), sizes, isolation);
-  binding.access().of_statement = true;
-  ASSIGN_OR_RETURN(PlannedStatement planned,
-                   Guarded([&] { return PlanNode(statement, &binding, std::move(catalog)); }));
-  RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));
-  return planned;
+  return PlanWritten(statement, &binding, std::move(catalog));
+}
+
+absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
+                                            std::shared_ptr<const Catalog> catalog,
+                                            std::vector<Type> parameters, TableSizes* sizes,
+                                            Isolation isolation) {
+  Binding binding(*catalog, std::move(parameters), sizes, isolation);
+  binding.cursor().query = std::get_if<syntax::Select>(&statement.node);
+  return PlanWritten(statement, &binding, std::move(catalog));
 }
 
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,

@@ -24,6 +24,12 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                TableSizes* sizes = nullptr,
                                                Isolation isolation = Isolation::kSerializable);
 
+// Like PlanStatement(), but adds PlannedStatement::cursor_keys if the query is updatable.
+absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
+                                            std::shared_ptr<const Catalog> catalog,
+                                            std::vector<Type> parameters, TableSizes* sizes,
+                                            Isolation isolation);
+
 // Plans the INSERT that fills a new table or a materialized view.
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::shared_ptr<const Catalog> catalog,

@@ -76,6 +76,7 @@ class Conversion {
   PgNodes windows = {};
   // Collected for Statement::names_with_database.
   std::vector<Name> names_with_database = {};
+  std::optional<CurrentOf> current_of = {};  // Likewise.
   // Null outside the body of a routine.
   VariableFinder find_variable = nullptr;
   std::map<Name, VariableUse> variables = {};  // What it has found.

@@ -135,6 +135,19 @@ absl::StatusOr<Merge::When> ToMergeWhen(const PgQuery__MergeWhenClause& written,
   return when;
 }
 
+// Converts the WHERE of an UPDATE or a DELETE. It has no expression if it is WHERE CURRENT OF.
+absl::StatusOr<ExpressionPtr> ToChangeCondition(const PgQuery__Node* where, bool* current_of,
+                                                Conversion* conversion) {
+  *current_of = where != nullptr && where->node_case == PG_QUERY__NODE__NODE_CURRENT_OF_EXPR;
+  if (!*current_of) return ToExpression(where, conversion);
+  CurrentOf of{where->current_of_expr->cursor_name};
+  if (conversion->current_of && conversion->current_of->cursor != of.cursor)
+    return NotSupported("WHERE CURRENT OF with two cursors in one statement");
+  if (conversion->find_variable) of.parameter = conversion->find_variable({of.cursor}).parameter;
+  conversion->current_of = std::move(of);
+  return nullptr;
+}
+
 }  // namespace
 
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* conversion) {
@@ -164,7 +177,8 @@ absl::StatusOr<Update> ToUpdate(const PgQuery__UpdateStmt& written, Conversion* 
                    ToAssignments(List(written.n_target_list, written.target_list), conversion));
   ASSIGN_OR_RETURN(update.from,
                    ToFrom(List(written.n_from_clause, written.from_clause), conversion));
-  ASSIGN_OR_RETURN(update.where, ToExpression(written.where_clause, conversion));
+  ASSIGN_OR_RETURN(update.where,
+                   ToChangeCondition(written.where_clause, &update.current_of, conversion));
   ASSIGN_OR_RETURN(
       update.returning,
       ToSelectItems(List(written.n_returning_list, written.returning_list), conversion));
@@ -178,7 +192,8 @@ absl::StatusOr<Delete> ToDelete(const PgQuery__DeleteStmt& written, Conversion* 
   ASSIGN_OR_RETURN(remove.with, ToCommonTables(written.with_clause, conversion));
   ASSIGN_OR_RETURN(remove.using_tables,
                    ToFrom(List(written.n_using_clause, written.using_clause), conversion));
-  ASSIGN_OR_RETURN(remove.where, ToExpression(written.where_clause, conversion));
+  ASSIGN_OR_RETURN(remove.where,
+                   ToChangeCondition(written.where_clause, &remove.current_of, conversion));
   ASSIGN_OR_RETURN(
       remove.returning,
       ToSelectItems(List(written.n_returning_list, written.returning_list), conversion));

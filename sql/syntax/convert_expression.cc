@@ -316,8 +316,6 @@ Converted FromOther(const PgQuery__Node& node, Conversion* conversion) {
                          node.grouping_func->location, conversion);
     case PG_QUERY__NODE__NODE_NAMED_ARG_EXPR:
       return NotSupported("an argument by name", conversion->At(node.named_arg_expr->location));
-    case PG_QUERY__NODE__NODE_CURRENT_OF_EXPR:
-      return NotSupported("WHERE CURRENT OF");
     default:
       return NotSupported("this expression");
   }

@@ -176,17 +176,14 @@ absl::StatusOr<RefreshCollation> ToRefreshCollation(const PgQuery__AlterCollatio
   return RefreshCollation{ToStrings(List(written.n_collname, written.collname))};
 }
 
-}  // namespace
+absl::StatusOr<AlterLargeObject> ToAlterLargeObject(const PgQuery__AlterOwnerStmt& written) {
+  ASSIGN_OR_RETURN(const uint32_t oid, ToLargeObject(*written.object));
+  return AlterLargeObject{oid, ToRoleName(written.newowner)};
+}
 
-absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
+// Converts a statement whose kind of node says what it does.
+absl::StatusOr<Statement::Node> ToChangeByKind(const PgQuery__Node& node, absl::string_view text,
                                                Conversion* conversion) {
-  if (ConcernsStatistics(node)) return ToMaintenance(node, conversion);
-  if (ConcernsTextSearch(node)) return ToSearchStatement(node, conversion);
-  if (IsTriggerStatement(node)) return ToTriggerStatement(node, conversion);
-  if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
-      node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
-    return Tagged("CREATE COLLATION", ToCreateCollation(*node.define_stmt, conversion));
-  if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   switch (node.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return Tagged("CREATE TABLE", ToCreateTable(*node.create_stmt, conversion));
@@ -237,9 +234,12 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
         return Tagged("ALTER", ToAlter(node, text, conversion));
       }
       return Tagged(kAlterRole, ToRenameRole(*node.rename_stmt));
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+      if (node.alter_owner_stmt->object_type == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT)
+        return Tagged("ALTER LARGE OBJECT", ToAlterLargeObject(*node.alter_owner_stmt));
+      [[fallthrough]];
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
     case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
     case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
@@ -247,6 +247,20 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
     default:
       return ToUtility(node, text, conversion);
   }
+}
+
+}  // namespace
+
+absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::string_view text,
+                                               Conversion* conversion) {
+  if (ConcernsStatistics(node)) return ToMaintenance(node, conversion);
+  if (ConcernsTextSearch(node)) return ToSearchStatement(node, conversion);
+  if (IsTriggerStatement(node)) return ToTriggerStatement(node, conversion);
+  if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
+      node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
+    return Tagged("CREATE COLLATION", ToCreateCollation(*node.define_stmt, conversion));
+  if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
+  return ToChangeByKind(node, text, conversion);
 }
 
 absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text) {

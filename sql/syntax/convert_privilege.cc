@@ -4,6 +4,7 @@
 #include "sql/syntax/convert_routine.h"
 #include "sql/syntax/convert_table.h"
 #include "sql/types/error.h"
+#include "sql/types/format.h"
 
 namespace sql::syntax {
 namespace {
@@ -22,12 +23,10 @@ absl::StatusOr<GrantPrivileges::On> ToGrantedKind(PgQuery__ObjectType type) {
       {PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE, On::kRoutine},
       {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, On::kLanguage},
       {PG_QUERY__OBJECT_TYPE__OBJECT_PARAMETER_ACL, On::kParameter},
+      {PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT, On::kLargeObject},
   };
   for (const auto& [known, kind] : kKinds) {
     if (known == type) return kind;
-  }
-  if (type == PG_QUERY__OBJECT_TYPE__OBJECT_LARGEOBJECT) {
-    return NotSupported("a privilege on a large object");
   }
   return NotSupported(type == PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE
                           ? "a privilege on a tablespace"
@@ -50,7 +49,9 @@ absl::StatusOr<GrantPrivileges> ToGrant(const PgQuery__GrantStmt& written, Conve
   }
   if (grant.privileges.empty()) grant.privileges.push_back({""});
   for (const PgQuery__Node* node : List(written.n_objects, written.objects)) {
-    if (node->node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
+    if (grant.on == GrantPrivileges::On::kLargeObject) {
+      ASSIGN_OR_RETURN(grant.large_objects.emplace_back(), ToLargeObject(*node));
+    } else if (node->node_case == PG_QUERY__NODE__NODE_RANGE_VAR) {
       grant.names.push_back(ToName(*node->range_var, conversion));
     } else if (node->node_case == PG_QUERY__NODE__NODE_OBJECT_WITH_ARGS) {
       ASSIGN_OR_RETURN(
@@ -134,6 +135,14 @@ absl::StatusOr<Statement::Node> OfPrivileges(const char* tag, absl::StatusOr<Nod
 }
 
 }  // namespace
+
+// The grammar reads a number beyond int4 as a float.
+absl::StatusOr<uint32_t> ToLargeObject(const PgQuery__Node& number) {
+  if (number.node_case == PG_QUERY__NODE__NODE_INTEGER)
+    return static_cast<uint32_t>(number.integer->ival);
+  ASSIGN_OR_RETURN(const Datum oid, FromText({TypeId::kOid}, number.float_->fval, {}));
+  return static_cast<uint32_t>(oid.integer());
+}
 
 bool IsPrivilegeStatement(const PgQuery__Node& node) {
   switch (node.node_case) {

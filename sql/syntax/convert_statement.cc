@@ -153,6 +153,7 @@ std::unique_ptr<Statement> MakeInner(Statement::Node node, absl::string_view tex
   auto statement = std::make_unique<Statement>(std::move(node));
   statement->text = std::string(text);
   statement->parameters = conversion.parameters();
+  statement->current_of = conversion.current_of;
   return statement;
 }
 

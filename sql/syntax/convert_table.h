@@ -37,6 +37,7 @@ absl::StatusOr<Statement::Node> ToTriggerStatement(const PgQuery__Node& node,
 std::optional<AlterTable::SetTriggers> ToSetTriggers(const PgQuery__AlterTableCmd& command);
 // GRANT, REVOKE, ALTER DEFAULT PRIVILEGES, the statements on policies, and REASSIGN and DROP OWNED.
 bool IsPrivilegeStatement(const PgQuery__Node& node);
+absl::StatusOr<uint32_t> ToLargeObject(const PgQuery__Node& number);
 absl::StatusOr<Statement::Node> ToPrivilegeStatement(const PgQuery__Node& node,
                                                      Conversion* conversion);
 

@@ -63,7 +63,8 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
                    .text = std::string(own),
                    .position = static_cast<int>(start),
                    .parameters = conversion.parameters(),
-                   .names_with_database = std::move(conversion.names_with_database)};
+                   .names_with_database = std::move(conversion.names_with_database),
+                   .current_of = std::move(conversion.current_of)};
 }
 
 }  // namespace

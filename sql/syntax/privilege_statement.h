@@ -28,6 +28,7 @@ struct GrantPrivileges {
     kRoutine,
     kLanguage,
     kParameter,
+    kLargeObject,
   };
   enum class Target : uint8_t { kNamed, kAllInSchemas, kDefaults };
   struct Privilege {
@@ -40,6 +41,7 @@ struct GrantPrivileges {
   Target target = Target::kNamed;
   std::vector<Name> names = {};  // The objects, or else the schemas.
   std::vector<RoutineName> routines = {};
+  std::vector<uint32_t> large_objects = {};
   std::vector<Privilege> privileges = {};
   std::vector<RoleName> grantees = {};
   bool grant_option = false;
@@ -77,6 +79,12 @@ struct ChangeOwned {
   std::vector<RoleName> roles;
   std::optional<RoleName> new_owner = {};
   bool cascade = false;
+};
+
+// ALTER LARGE OBJECT ... OWNER TO. Like any other OWNER TO, it is not a privilege statement.
+struct AlterLargeObject {
+  uint32_t oid = 0;
+  RoleName owner = {};
 };
 
 struct PrivilegeStatement {

@@ -462,13 +462,13 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node =
-      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
-                   CreateTrigger, RenameTrigger, DropTrigger, CreateView, CreateSequence,
-                   CreateEnum, CreateComposite, CreateDomain, CreateSchema, CreateDatabase,
-                   CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
-                   RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
-                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine, SearchCommand>;
+  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
+                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
+                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
+                            CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
+                            AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
+                            Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
+                            CommentOnRoutine, SearchCommand, AlterLargeObject>;
   Node node;
 };
 

@@ -178,6 +178,12 @@ struct Insert {
   int position = -1;  // The position of the table's name.
 };
 
+// The cursor of WHERE CURRENT OF.
+struct CurrentOf {
+  std::string cursor;
+  int parameter = 0;  // In a routine, the n of the parameter $n whose value is the cursor's name.
+};
+
 struct Update {
   TableName table;
   std::vector<Assignment> assignments;
@@ -186,6 +192,7 @@ struct Update {
   std::vector<SelectItem> returning = {};
   std::vector<CommonTable> with = {};
   int position = -1;
+  bool current_of = false;  // Statement::current_of takes the place of `where`.
 };
 
 struct Delete {
@@ -195,6 +202,7 @@ struct Delete {
   std::vector<SelectItem> returning = {};
   std::vector<CommonTable> with = {};
   int position = -1;
+  bool current_of = false;
 };
 
 struct Merge {
@@ -416,6 +424,7 @@ struct Statement {
   int parameters = 0;  // The highest parameter number ($n) in the statement.
   // The names of relations that were written with a database: database.schema.table.
   std::vector<Name> names_with_database = {};
+  std::optional<CurrentOf> current_of = {};
 };
 
 }  // namespace sql::syntax

@@ -1,11 +1,10 @@
 // lo_open() and its relatives, and the view pg_largeobject_metadata.
 #include <utility>
 
-#include "runtime/status_macros.h"
-#include "sql/catalog/oids.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/transaction/large_object_calls.h"
 #include "sql/system/system_tables.h"
+#include "sql/views/catalog_rows.h"
 #include "sql/views/view_rows.h"
 
 namespace sql {
@@ -44,10 +43,12 @@ constexpr FunctionEntry kLargeObjectFunctions[] = {
 Task<absl::Status> FillLargeObjects(Frame* frame, ViewRows* rows) {
   RowAccess* const transaction = frame->transaction();
   if (transaction == nullptr) co_return NotSupported(rows->view().name + " in this place");
-  CO_ASSIGN_OR_RETURN(const std::vector<int64_t> oids,
-                      co_await LargeObject::List(transaction, frame->catalog().scope().database));
-  for (const int64_t oid : oids) rows->Add({{"oid", Number(oid)}, {"lomowner", Number(kOwnerOid)}});
-  co_return absl::OkStatus();
+  const auto add = [frame, rows](const Object& head) {
+    rows->Add({{"oid", Number(static_cast<uint32_t>(head.id.value()))},
+               {"lomowner", OwnerOidOf(*frame, head)},
+               {"lomacl", PrivilegesOf(*frame, head)}});
+  };
+  co_return co_await LargeObject::List(transaction, frame->catalog().scope().database, add);
 }
 
 // clang-format off

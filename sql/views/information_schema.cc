@@ -167,7 +167,7 @@ void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows
                {prefix + "catalog", Text(session.database())},
                {prefix + "schema", Text(schema)},
                {prefix + "name", Text(InternalNameOf(type))}});
-  if (!type.collation) return;
+  if (!type.collation || type.collation->spec().name == "default") return;
   const Object* const created = session.catalog().Find(CollationObjectOf(type));
   rows->Amend(
       {{"collation_catalog", Text(session.database())},
@@ -221,14 +221,14 @@ void AddColumn(const SessionFacts& session, const Table& table, const Column& co
 
 void FillColumns(const SessionFacts& session, ViewRows* rows) {
   ForEachStandardTable(session, *rows, [&](const Table& table) {
-    const Datum takes_writes = TakesWrites(session.catalog(), table);
     const Rights rights(session.catalog());
     for (const Column& column : table.columns) {
       if (column.hidden || !(rights.Owns(table) ||
                              rights.HasOnColumn(table, &column, AllPrivileges(AclKind::kColumn))))
         continue;
       AddColumn(session, table, column, rows);
-      rows->Amend({{"is_updatable", takes_writes}});
+      if (rows->Wants("is_updatable"))
+        rows->Amend({{"is_updatable", YesOrNo(IsUpdatable(session.catalog(), table, &column))}});
     }
   });
 }

@@ -157,6 +157,13 @@ void FillApplicableRoles(const SessionFacts& session, ViewRows* rows) {
                  {"is_grantable", YesOrNo(membership.admin)}});
     }
   }
+  const Catalog& catalog = session.catalog();
+  if (kOnlyAdministrable || !catalog.enforces_rights()) return;
+  const ObjectId owner = OwnerOf(catalog, *catalog.FindDatabase(catalog.scope().database));
+  if (!rights.HasRightsOf(owner)) return;
+  rows->Add({{"grantee", Text(RoleNameOf(session, owner))},
+             {"role_name", Text(RoleNameOf(session, kDatabaseOwnerRole))},
+             {"is_grantable", YesOrNo(false)}});
 }
 
 // clang-format off

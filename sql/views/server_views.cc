@@ -23,18 +23,20 @@ void FillNamespace(const SessionFacts& session, ViewRows* rows) {
 
 void FillDatabase(const SessionFacts& session, ViewRows* rows) {
   ForEachDatabase(session, [&](const Object& database, const std::string& name) {
+    const DatabaseDefinition::Locale& locale = database.As<DatabaseDefinition>()->locale();
     rows->Add({{"oid", Number(OidOf(database))},
                {"datname", Text(name)},
                {"datdba", OwnerOidOf(session, database)},
                {"datacl", PrivilegesOf(session, database)},
                {"datistemplate", Datum(database.id == kTemplateDatabase)},
                {"encoding", Number(kUtf8)},
-               {"datlocprovider", Datum("c")},
+               {"datlocprovider", Datum(locale.provided_by_icu ? "i" : "c")},
+               {"daticulocale", locale.provided_by_icu ? Text(locale.icu) : Datum()},
                {"datallowconn", Datum(true)},
                {"datconnlimit", Number(-1)},
                {"dattablespace", Number(kDefaultTablespace)},
-               {"datcollate", Datum("C")},
-               {"datctype", Text(session.Setting("lc_ctype").value_or("C"))}});
+               {"datcollate", Text(locale.collate)},
+               {"datctype", Text(locale.ctype)}});
   });
 }
 

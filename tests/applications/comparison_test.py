@@ -8,10 +8,11 @@ import random
 import sys
 import tempfile
 import unittest
+from pathlib import Path
 
 import psycopg2
 
-from databases import HAS_POSTGRESQL, isochron, postgresql
+from databases import HAS_POSTGRESQL, Database, isochron, postgresql
 
 ISOCHRON = sys.argv.pop(1)
 
@@ -158,6 +159,21 @@ class Comparison(unittest.TestCase):
         for text in ("BEGIN DEFERRABLE", "COMMIT", "BEGIN; SET TRANSACTION DEFERRABLE", "ROLLBACK"):
             self.same(text)
             self.same("SHOW transaction_deferrable")
+
+    def test_default_collation_of_a_database(self):
+        script = Path(__file__).with_name("locale.sql").read_text()
+        icu = "TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en-US'"
+        self.same(f"CREATE DATABASE english {icu}")
+        theirs, ours = (Database(server.port, "english") for server in self.servers)
+        expected = theirs.psql(script)
+        self.assertEqual(expected, ours.psql(script))
+
+        # A locale of the C library stands for ICU's.
+        self.ours.execute("CREATE DATABASE libc LC_COLLATE 'en_US.UTF-8' LC_CTYPE 'en_US.UTF-8'")
+        libc = Database(ours.port, "libc")
+        self.assertEqual(expected.replace("i|en-US", "c|"), libc.psql(script))
+        self.assertIn("en_US.UTF-8", libc.psql("SHOW lc_collate"))
+        self.same("CREATE DATABASE nowhere TEMPLATE template0 LOCALE 'xx_YY'", fails=True)
 
     def test_parameters_of_create_table_as(self):
         script = self.enterContext(tempfile.NamedTemporaryFile(buffering=0))

@@ -14,8 +14,9 @@ Task<absl::Status> RunDeclare(Portals* portals, Frame* frame, ResultSink* sink) 
   const auto& declare = frame->node<syntax::DeclareCursor>();
   CO_RETURN_IF_ERROR(portals->CheckNameFree(*frame, declare.name));
   const Portal::Options options{.hold = declare.hold, .scroll = declare.scroll};
-  CO_RETURN_IF_ERROR(co_await portals->Open(frame, declare.name,
-                                            frame->statement().Within(*declare.query), options));
+  BoundStatement query = frame->statement().Within(*declare.query);
+  query.of_cursor = true;
+  CO_RETURN_IF_ERROR(co_await portals->Open(frame, declare.name, std::move(query), options));
   co_return co_await sink->Complete("DECLARE CURSOR");
 }
 

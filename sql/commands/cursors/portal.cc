@@ -61,7 +61,10 @@ class Portal::Output {
 
   Task<absl::Status> Rows(Batch rows) {
     // A value that does not fit its type any more is printed as it was read.
-    for (Row& row : rows) UpdateValues(types_, &row).IgnoreError();
+    for (Row& row : rows) {
+      row.resize(types_.size());  // This drops the values of StatementDescription::cursor_keys.
+      UpdateValues(types_, &row).IgnoreError();
+    }
     return sink_.Rows(std::move(rows));
   }
 
@@ -110,6 +113,28 @@ absl::Status Portal::CheckRunnable(absl::string_view name) const {
   if (state_ != State::kClosed && !running_) return absl::OkStatus();
   return SqlError(sqlstate::kNotInPrerequisiteState,
                   absl::StrCat("portal \"", name, "\" cannot be run"));
+}
+
+CursorRow Portal::CurrentRow(const std::string& name) {
+  const auto refuse = [&name](absl::string_view why) {
+    return CursorRow{
+        name, SqlError(sqlstate::kInvalidCursorState, absl::StrCat("cursor \"", name, "\" ", why))};
+  };
+  if (committed_) return refuse("is held from a previous transaction");
+  const std::vector<CursorKey>& keys = description()->cursor_keys;
+  if (keys.empty()) return {name};
+  if (scroll_ ? position_ < 1 || position_ > std::ssize(read_) : !current_)
+    return refuse("is not positioned on a row");
+  const absl::StatusOr<Row> row =
+      scroll_ ? read_.CopyOf(static_cast<size_t>(position_ - 1)) : current_.value_or(Row());
+  CursorRow found{name, row.status()};
+  if (!row.ok()) return found;
+  auto end = row->end();
+  for (auto key = keys.rbegin(); key != keys.rend(); ++key) {
+    const auto start = end - static_cast<ptrdiff_t>(key->columns);
+    found.keys.emplace(key->table, Row(start, std::exchange(end, start)));
+  }
+  return found;
 }
 
 Task<absl::Status> Portal::Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,

@@ -50,6 +50,9 @@ class Portal {
     return (is_cursor_ || bound_.IsQuery()) && description()->columns.has_value();
   }
 
+  // Implements WHERE CURRENT OF. `name` is that of the cursor.
+  CursorRow CurrentRow(const std::string& name);
+
   // Implements Session::Execute(). The statement may end the transaction and destroy the portal.
   runtime::Task<absl::Status> Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
                                       ResultSink* sink);

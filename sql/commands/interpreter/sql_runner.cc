@@ -399,6 +399,7 @@ Task<absl::Status> SqlRunner::Open(const plpgsql::Open* open, LoopCursor* loop) 
   }
   BoundStatement& query = prepared.statements.front();
   dynamic.shift = query.statement->position;
+  query.of_cursor = !variables_.name(open->cursor).empty();  // No statement can name the others.
   const Portal::Options options{.scroll = open->scroll && query.IsPlainSelect(),
                                 .pinned = open->loops};
   absl::Status status = co_await portals_.Open(&frame_, name, std::move(query), options);

@@ -89,6 +89,7 @@ absl::Status Variables::UseCatalogOfFrame() {
 // --- Declarations ---
 
 absl::Status Variables::Give(Slot slot, const Type& type, Datum value) {
+  if (type.collation) collation_of_call_ = type.collation;
   adapts_[slot] = type == kRecordType;
   types_[slot] = adapts_[slot] && !value.is_null() ? value.record().type : type;
   return Set(slot, std::move(value));
@@ -121,6 +122,8 @@ absl::Status Variables::Declare(const plpgsql::Declare& declaration) {
                       "collations are not supported by type " + TypeName(types_[slot]));
     }
     ASSIGN_OR_RETURN(types_[slot].collation, RequireCollation(name, *catalog_));
+  } else if (collation_of_call_) {
+    types_[slot] = WithCollation(std::move(types_[slot]), collation_of_call_);
   }
   adapts_[slot] = types_[slot] == kRecordType;
   memory_.Give(SharedBytesOf(values_[slot]));

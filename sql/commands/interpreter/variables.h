@@ -76,7 +76,8 @@ class Variables {
   std::shared_ptr<const Catalog> catalog_;
   Row values_;
   std::vector<Type> types_;
-  std::vector<bool> adapts_;  // The variable takes the type of each value.
+  std::vector<bool> adapts_;        // The variable takes the type of each value.
+  CollationPtr collation_of_call_;  // Variables without COLLATE take it from the arguments.
   MemoryBudget memory_;
   Row operand_;  // The row that a conversion reads.
   std::vector<Unfinished> unfinished_;

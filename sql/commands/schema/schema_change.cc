@@ -19,6 +19,7 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/interpreter.h"
 #include "sql/commands/routines/sql_routine.h"
+#include "sql/commands/schema/large_object_heads.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/expression/routine_function.h"
 #include "sql/frame/identity.h"
@@ -162,6 +163,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   SessionState& session = frame->session();
   SqlTransaction* const transaction = frame->transaction();
   const BoundStatement& bound = frame->statement();
+  CO_ASSIGN_OR_RETURN(const CatalogChanges large_objects, co_await ReadLargeObjectHeads(frame));
   const auto define = [&] {
     return transaction->migration().Define(
         bound.statement, {.catalog = &frame->catalog(),
@@ -170,7 +172,8 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
                           .temporary_schema = [&session] { return session.TemporarySchema(); },
                           .database_aliases = session.database_aliases,
                           .check_setting = std::bind_front(CheckStoredDefault, frame),
-                          .verifier = verifier});
+                          .verifier = verifier,
+                          .large_objects = large_objects});
   };
   // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
   // It would not find a REVOKE, so only superusers take this way.
@@ -304,6 +307,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
         co_await session.database.world().level().Require(runtime::Level::k2, feature));
   }
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
+  CO_RETURN_IF_ERROR(co_await WriteLargeObjectHeads(frame, &step.edit.large_objects));
 
   std::string tag = frame->node<syntax::SchemaChange>().tag;
   if (!step.changes.empty() || !step.edit.annotations.empty() || !step.affected.empty() ||

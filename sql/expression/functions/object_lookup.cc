@@ -171,6 +171,7 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
 absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Catalog& catalog) {
   const std::string schema = SchemaPart(name);
   if (schema.empty() || schema == "pg_catalog") {
+    if (name.back() == "default" && catalog.default_collation()) return catalog.default_collation();
     if (const BuiltInCollation* const built_in = FindBuiltInCollation(name.back()))
       return Collation::Of(built_in->spec);
   }

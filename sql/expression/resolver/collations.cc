@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/collation.h"
@@ -120,6 +121,25 @@ CollationPtr WrittenCollationOf(const Expression& expression) {
   return {};
 }
 
+// The type `name` always compares bytes.
+bool TakesDefaultCollation(const ExpressionPtr& value) {
+  return IsCollatable(value->type) && value->type.id != TypeId::kName && !value->type.collation &&
+         !WrittenCollationOf(*value);
+}
+
+// Returns the database's collation if the call's result depends on it.
+CollationPtr DefaultCollationFor(const Catalog* catalog, const Function& function,
+                                 const std::vector<ExpressionPtr>& arguments) {
+  if (catalog == nullptr || arguments.empty() || !TakesDefaultCollation(arguments[0]) ||
+      function.comparison == Comparison::kEqual || function.comparison == Comparison::kNotEqual) {
+    return {};
+  }
+  const CollationPtr collation = catalog->default_collation();
+  if (!collation || CollationUseOf(function) == nullptr) return {};
+  const auto is_written = [](const ExpressionPtr& one) { return !!WrittenCollationOf(*one); };
+  return std::ranges::any_of(arguments, is_written) ? CollationPtr() : collation;
+}
+
 // Level 1 accepts any mix of collations that compare bytes, so those never differ.
 bool AreDifferentCollations(CollationPtr a, CollationPtr b) {
   return a && b && a != b && !a->IsNamedLike(*b.get());
@@ -165,6 +185,11 @@ ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation) {
       Expression{type, std::move(node), operand->position, 0, operand->written_collation});
 }
 
+ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key) {
+  if (!TakesDefaultCollation(key)) return key;
+  return Recollated(std::move(key), catalog.default_collation());
+}
+
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
   if (cast_observer_) cast_observer_(*operand, to, context);
@@ -179,16 +204,20 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
 }
 
 absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> operands) {
-  CollationPtr common;
+  CollationPtr common, of_database;
   bool matters = false;
   for (const ExpressionPtr& operand : operands) {
     const CollationPtr own = operand->type.collation;
     matters |= own || !operand->written_collation.compares_bytes();
-    if (!own || own->spec().name == "default") continue;
+    if (!own || own->spec().name == "default") {
+      if (!own.compares_bytes()) of_database = own;
+      continue;
+    }
     common = AreDifferentCollations(common, own) ? Collation::Undetermined()
              : common                            ? common
                                                  : own;
   }
+  if (!common) common = of_database;
   if (!matters) return common;
   CollationPtr written;
   for (const ExpressionPtr& operand : operands) {
@@ -204,12 +233,13 @@ absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> ope
   return written ? written : common;
 }
 
-absl::StatusOr<const Function*> ApplyCollation(const Function* function,
+absl::StatusOr<const Function*> ApplyCollation(const Catalog* catalog, const Function* function,
                                                std::vector<ExpressionPtr>* arguments,
                                                Type* result) {
-  ASSIGN_OR_RETURN(const CollationPtr common, CommonCollation(*arguments));
+  ASSIGN_OR_RETURN(CollationPtr common, CommonCollation(*arguments));
   if (function->routine == nullptr && function->name == "pg_collation_for")
     return FunctionUnder(function, common ? common : WrittenCollationOf(*arguments->front()));
+  if (!common) common = DefaultCollationFor(catalog, *function, *arguments);
   if (!common) return function;
   // A domain keeps a collation of its own.
   if (!result->collation || !IsDomain(*result)) *result = WithCollation(*result, common);

@@ -22,11 +22,14 @@ absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr colla
 // Returns the operand with this collation in its type.
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation);
 
+// Gives the database's collation to a string that has none, so that it can be sorted.
+ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key);
+
 // Fails with 42P21 if COLLATE names two. Two others give Collation::Undetermined().
 absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> operands);
 // Returns the record to call with these arguments, converts them to their common collation if the
-// function needs it, and gives that to `result`.
-absl::StatusOr<const Function*> ApplyCollation(const Function* function,
+// function needs it, and gives that to `result`. `catalog` may be null.
+absl::StatusOr<const Function*> ApplyCollation(const Catalog* catalog, const Function* function,
                                                std::vector<ExpressionPtr>* arguments, Type* result);
 
 }  // namespace sql

@@ -453,7 +453,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                      Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
                           CastContext::kImplicit, position));
   }
-  ASSIGN_OR_RETURN(function, ApplyCollation(function, &arguments, &result));
+  ASSIGN_OR_RETURN(function, ApplyCollation(catalog_, function, &arguments, &result));
   traits_ |= function->traits;
   AddCalled(function);
   if (function->Has(kSinceLevel2)) newer_function_ = function;
@@ -583,7 +583,8 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   if (aggregate->Has(kSinceLevel2)) newer_function_ = aggregate;
   AggregateCall call{.arguments = std::move(arguments),
                      .result = Instantiated(aggregate->result, generic)};
-  ASSIGN_OR_RETURN(call.aggregate, ApplyCollation(aggregate, &call.arguments, &call.result));
+  ASSIGN_OR_RETURN(call.aggregate,
+                   ApplyCollation(catalog_, aggregate, &call.arguments, &call.result));
   return call;
 }
 

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/plan/output_column.h"
+#include "sql/plan/planned_statement.h"
 #include "sql/types/datum.h"
 
 namespace sql {
@@ -47,6 +48,7 @@ struct StatementDescription {
   std::vector<Type> parameters;
   // Unset if the statement returns no result set.
   std::optional<std::vector<OutputColumn>> columns;
+  std::vector<CursorKey> cursor_keys = {};  // Their values follow those of `columns`.
 };
 using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
 

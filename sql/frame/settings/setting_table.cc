@@ -396,7 +396,7 @@ constexpr SettingDefinition kSettings[] = {
     PlannerNumber("jit_inline_above_cost", "500000", -1),
     PlannerNumber("jit_optimize_above_cost", "500000", -1),
     {"join_collapse_limit", "8", kForPlanner, Integer<1, INT32_MAX>},
-    {"lc_collate", "C", "Texts are compared by their bytes", nullptr},
+    {"lc_collate", "C", "The locale of the database's default collation", nullptr},
     {"lc_ctype", "C.UTF-8", "The locale for character classes", nullptr},
     {"lc_messages", "C", "Messages are in English", Fixed},
     {"lc_monetary", "C", "The locale for amounts of money", Fixed},

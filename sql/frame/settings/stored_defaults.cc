@@ -102,6 +102,11 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
 
 std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId database,
                                              const std::string& user, Settings* settings) {
+  if (const DatabaseDefinition* const found = catalog.FindDatabase(database);
+      found != nullptr && found->locale() != DatabaseDefinition::Locale()) {
+    settings->Fix("lc_collate", found->locale().collate);
+    settings->Fix("lc_ctype", found->locale().ctype);
+  }
   std::map<std::string, StoredSetting> defaults = DefaultsInForce(catalog, database, user);
   // To store an isolation level is to opt in to the weaker levels.
   if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {

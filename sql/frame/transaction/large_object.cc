@@ -1,11 +1,13 @@
 #include "sql/frame/transaction/large_object.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
@@ -41,10 +43,31 @@ txn::Key LargeObject::PageKey(int64_t offset) const {
   return key.AppendInt64(oid_, {}).AppendInt64(offset / kObjectPageBytes, {}).Take();
 }
 
-absl::Status LargeObject::PutSize(int64_t size) const {
-  std::string header;
-  storage::AppendVarint(static_cast<uint64_t>(size), &header);
-  return rows_.Put(HeaderKey(), std::move(header));
+absl::Status LargeObject::PutHeader(const Header& header) const {
+  std::string value;
+  storage::AppendVarint(static_cast<uint64_t>(header.size), &value);
+  if (!header.head.empty()) storage::AppendBytes(header.head, &value);
+  return rows_.Put(HeaderKey(), std::move(value));
+}
+
+absl::StatusOr<LargeObject::Header> LargeObject::DecodeHeader(absl::string_view value) {
+  storage::Decoder record(value);
+  Header header{.size = static_cast<int64_t>(record.TakeVarint())};
+  if (!record.rest().empty()) header.head = std::string(record.TakeBytes());
+  RETURN_IF_ERROR(record.Finish("the header of a large object"));
+  return header;
+}
+
+absl::StatusOr<Object> LargeObject::HeadIn(const Header& header) const {
+  if (header.head.empty()) {
+    return Object{.id = IdOfLargeObject(database_, static_cast<uint32_t>(oid_)),
+                  .schema = "",
+                  .name = absl::StrCat(oid_),
+                  .kind = Object::Kind::kLargeObject,
+                  .database = database_};
+  }
+  ASSIGN_OR_RETURN(const std::shared_ptr<Object> head, DecodeObject(header.head));
+  return *head;
 }
 
 absl::Status LargeObject::CheckOffset(int64_t offset) {
@@ -53,37 +76,52 @@ absl::Status LargeObject::CheckOffset(int64_t offset) {
                   absl::StrCat("invalid large object seek target: ", offset));
 }
 
-Task<absl::StatusOr<std::vector<int64_t>>> LargeObject::List(RowAccess* rows, TableId database) {
-  std::vector<int64_t> oids;
+Task<absl::Status> LargeObject::List(RowAccess* rows, TableId database,
+                                     std::function<void(const Object&)> visit) {
   for (std::optional rest = storage::PrefixRange(IndexPrefix(database, kObjectHeaders)); rest;) {
     CO_ASSIGN_OR_RETURN(const txn::ScanPage found,
                         co_await rows->Scan({.range = *rest}, RowLock::kShared));
-    for (const txn::ScannedRow& header : found.rows) {
-      CO_ASSIGN_OR_RETURN(oids.emplace_back(), NumberInObjectKey(header.key, 0));
+    for (const txn::ScannedRow& row : found.rows) {
+      CO_ASSIGN_OR_RETURN(const int64_t oid, NumberInObjectKey(row.key, 0));
+      CO_ASSIGN_OR_RETURN(const Header header, DecodeHeader(row.value));
+      CO_ASSIGN_OR_RETURN(const Object head, LargeObject(rows, database, oid).HeadIn(header));
+      visit(head);
     }
     rest = found.rest;
   }
-  co_return oids;
+  co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<bool>> LargeObject::Create() const {
+Task<absl::StatusOr<bool>> LargeObject::Create(ObjectId owner) const {
   CO_ASSIGN_OR_RETURN(const txn::Values header,
                       co_await rows_.Get({HeaderKey()}, RowLock::kExclusive));
   if (header.front()) co_return false;
-  CO_RETURN_IF_ERROR(PutSize(0));
+  CO_ASSIGN_OR_RETURN(Object head, HeadIn(Header()));
+  head.owner.id = owner;
+  CO_RETURN_IF_ERROR(PutHeader({.head = owner != ObjectId() ? EncodeObject(head) : ""}));
   co_return true;
 }
 
-Task<absl::StatusOr<int64_t>> LargeObject::Size(RowLock lock) const {
+Task<absl::StatusOr<LargeObject::Header>> LargeObject::ReadHeader(RowLock lock) const {
   CO_ASSIGN_OR_RETURN(const txn::Values header, co_await rows_.Get({HeaderKey()}, lock));
-  if (!header.front()) {
-    co_return SqlError(sqlstate::kUndefinedObject,
-                       absl::StrCat("large object ", oid_, " does not exist"));
-  }
-  storage::Decoder record(*header.front());
-  const auto size = static_cast<int64_t>(record.TakeVarint());
-  CO_RETURN_IF_ERROR(record.Finish("the header of a large object"));
-  co_return size;
+  if (header.front()) co_return DecodeHeader(*header.front());
+  co_return SqlError(sqlstate::kUndefinedObject,
+                     absl::StrCat("large object ", oid_, " does not exist"));
+}
+
+Task<absl::StatusOr<int64_t>> LargeObject::Size() const {
+  CO_ASSIGN_OR_RETURN(const Header header, co_await ReadHeader(RowLock::kShared));
+  co_return header.size;
+}
+
+Task<absl::StatusOr<Object>> LargeObject::Head(RowLock lock) const {
+  CO_ASSIGN_OR_RETURN(const Header header, co_await ReadHeader(lock));
+  co_return HeadIn(header);
+}
+
+Task<absl::Status> LargeObject::SetHead(const Object* head) const {
+  CO_ASSIGN_OR_RETURN(const Header header, co_await ReadHeader(RowLock::kExclusive));
+  co_return PutHeader({header.size, EncodeObject(*head)});
 }
 
 Task<absl::StatusOr<std::string>> LargeObject::Read(int64_t offset, int64_t length) const {
@@ -112,7 +150,7 @@ Task<absl::StatusOr<std::string>> LargeObject::Read(int64_t offset, int64_t leng
 }
 
 Task<absl::Status> LargeObject::Write(int64_t offset, std::string bytes) const {
-  CO_ASSIGN_OR_RETURN(const int64_t size, co_await Size(RowLock::kExclusive));
+  CO_ASSIGN_OR_RETURN(const Header header, co_await ReadHeader(RowLock::kExclusive));
   CO_RETURN_IF_ERROR(CheckOffset(offset));
   const int64_t end = offset + std::ssize(bytes);
   CO_RETURN_IF_ERROR(CheckOffset(end));
@@ -120,7 +158,7 @@ Task<absl::Status> LargeObject::Write(int64_t offset, std::string bytes) const {
     const int64_t within = at % kObjectPageBytes;
     const int64_t count = std::min(kObjectPageBytes - within, end - at);
     std::string page;
-    if (count < kObjectPageBytes && at - within < size) {
+    if (count < kObjectPageBytes && at - within < header.size) {
       CO_ASSIGN_OR_RETURN(const txn::Values old,
                           co_await rows_.Get({PageKey(at)}, RowLock::kExclusive));
       page = old.front().value_or("");
@@ -130,11 +168,11 @@ Task<absl::Status> LargeObject::Write(int64_t offset, std::string bytes) const {
     CO_RETURN_IF_ERROR(rows_.Put(PageKey(at), std::move(page)));
     at += count;
   }
-  co_return end > size && !bytes.empty() ? PutSize(end) : absl::OkStatus();
+  co_return end > header.size && !bytes.empty() ? PutHeader({end, header.head}) : absl::OkStatus();
 }
 
 Task<absl::Status> LargeObject::Resize(int64_t size) const {
-  CO_RETURN_IF_ERROR((co_await Size(RowLock::kExclusive)).status());
+  CO_ASSIGN_OR_RETURN(const Header header, co_await ReadHeader(RowLock::kExclusive));
   CO_RETURN_IF_ERROR(CheckOffset(size));
   const txn::Key last = PageKey(size);
   const auto kept = static_cast<size_t>(size % kObjectPageBytes);
@@ -147,7 +185,7 @@ Task<absl::Status> LargeObject::Resize(int64_t size) const {
     }
     rest = found.rest;
   }
-  co_return PutSize(size);
+  co_return PutHeader({size, header.head});
 }
 
 Task<absl::Status> LargeObject::Unlink() const {

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/rights.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -29,13 +30,23 @@ LargeObjectCalls::Result LargeObjectCalls::Run(Method method, const Call* call) 
 
 // --- By OID ---
 
+runtime::Task<absl::Status> LargeObjectCalls::Authorize(const Call* call, Use use) const {
+  if (Rights(call->session->catalog()).is_superuser()) co_return absl::OkStatus();
+  const LargeObject object = Object(call->integer(0));
+  CO_ASSIGN_OR_RETURN(const sql::Object head, co_await object.Head());
+  const Rights rights(call->session->catalog());
+  if (use == Use::kOwn) co_return rights.RequireOwner(head);
+  CO_RETURN_IF_ERROR(rights.Require(head, privilege::kSelect));
+  co_return use == Use::kWrite ? rights.Require(head, privilege::kUpdate) : absl::OkStatus();
+}
+
 LargeObjectCalls::Result LargeObjectCalls::CreateAny(const Call* call) {
-  return CreateWith(0, "", &call->session->random());
+  return CreateWith(0, "", call->session);
 }
 
 LargeObjectCalls::Result LargeObjectCalls::Create(const Call* call) {
   return CreateWith(call->integer(0), call->arguments.size() > 1 ? call->arguments[1].text() : "",
-                    &call->session->random());
+                    call->session);
 }
 
 LargeObjectCalls::Result LargeObjectCalls::Get(const Call* call) {
@@ -43,6 +54,7 @@ LargeObjectCalls::Result LargeObjectCalls::Get(const Call* call) {
   const int64_t length = whole ? LargeObject::kBytesMax : call->integer(2);
   if (length < 0)
     co_return SqlError(sqlstate::kInvalidParameter, "requested length cannot be negative");
+  CO_RETURN_IF_ERROR(co_await Authorize(call, Use::kRead));
   const LargeObject object = Object(call->integer(0));
   CO_ASSIGN_OR_RETURN(std::string bytes,
                       co_await object.Read(whole ? 0 : call->integer(1), length));
@@ -50,12 +62,14 @@ LargeObjectCalls::Result LargeObjectCalls::Get(const Call* call) {
 }
 
 LargeObjectCalls::Result LargeObjectCalls::Put(const Call* call) {
+  CO_RETURN_IF_ERROR(co_await Authorize(call, Use::kWrite));
   const LargeObject object = Object(call->integer(0));
   CO_RETURN_IF_ERROR(co_await object.Write(call->integer(1), call->arguments[2].text()));
   co_return Datum("");  // The value of type void.
 }
 
 LargeObjectCalls::Result LargeObjectCalls::Unlink(const Call* call) {
+  CO_RETURN_IF_ERROR(co_await Authorize(call, Use::kOwn));
   const int64_t oid = call->integer(0);
   const LargeObject object = Object(oid);
   CO_RETURN_IF_ERROR(co_await object.Unlink());
@@ -65,14 +79,18 @@ LargeObjectCalls::Result LargeObjectCalls::Unlink(const Call* call) {
 
 // Random OIDs need no counter, on which all creators would conflict.
 LargeObjectCalls::Result LargeObjectCalls::CreateWith(int64_t oid, std::string contents,
-                                                      runtime::Random* random) {
+                                                      const SessionFacts* session) {
+  // Only a catalog of level 2 holds its roles, and nodes of level 1 cannot read an owner.
+  const Catalog& catalog = session->catalog();
+  const Role* const user = catalog.holds_roles() ? catalog.FindRole(session->user()) : nullptr;
+  const ObjectId owner = user != nullptr ? user->id : ObjectId();
   while (true) {
     const int64_t chosen =
-        oid != 0
-            ? oid
-            : static_cast<int64_t>(kFirstTableId + random->Next() % (INT32_MAX - kFirstTableId));
+        oid != 0 ? oid
+                 : static_cast<int64_t>(kFirstTableId +
+                                        session->random().Next() % (INT32_MAX - kFirstTableId));
     const LargeObject object = Object(chosen);
-    CO_ASSIGN_OR_RETURN(const bool created, co_await object.Create());
+    CO_ASSIGN_OR_RETURN(const bool created, co_await object.Create(owner));
     if (created) {
       if (!contents.empty()) CO_RETURN_IF_ERROR(co_await object.Write(0, std::move(contents)));
       co_return Datum(chosen);
@@ -98,6 +116,7 @@ LargeObjectCalls::Result LargeObjectCalls::Open(const Call* call) {
     co_return SqlError(sqlstate::kLimitExceeded, "too many open large objects");
   const LargeObject object = Object(oid);
   CO_RETURN_IF_ERROR((co_await object.Size()).status());
+  CO_RETURN_IF_ERROR(co_await Authorize(call, (mode & kWrite) != 0 ? Use::kWrite : Use::kRead));
   // The scripts of pg_dump rely on getting 0 when no descriptor is open.
   const int64_t number = descriptors_.empty() ? 0 : descriptors_.rbegin()->first + 1;
   descriptors_[number] = {.oid = oid, .writable = (mode & kWrite) != 0, .serial = opened_++};

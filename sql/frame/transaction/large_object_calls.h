@@ -62,7 +62,10 @@ class LargeObjectCalls {
   };
 
   LargeObject Object(int64_t oid) const { return {&rows_, database_, oid}; }
-  Result CreateWith(int64_t oid, std::string contents, runtime::Random* random);
+  Result CreateWith(int64_t oid, std::string contents, const SessionFacts* session);
+  // Fails with 42501 unless the user may read the call's object, or write it, or owns it.
+  enum class Use : uint8_t { kRead, kWrite, kOwn };
+  runtime::Task<absl::Status> Authorize(const Call* call, Use use) const;
   // Calls do not overlap, so the descriptor stays valid during the call.
   absl::StatusOr<Descriptor*> DescriptorOf(const Call& call);
 

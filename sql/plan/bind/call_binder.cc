@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/grouping_sets.h"
@@ -117,11 +118,12 @@ absl::Status CheckStar(const syntax::FunctionCall& aggregate, int position) {
 
 // Checks that a DISTINCT aggregate sorts only by its arguments. `written` holds the arguments
 // before implicit casts.
-absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const AggregateCallPlan& plan,
+absl::Status CheckDistinctOrder(const Catalog& catalog, const syntax::FunctionCall& node,
+                                const AggregateCallPlan& plan,
                                 const std::vector<ExpressionPtr>& written) {
   for (size_t i = 0; i < plan.order.size(); ++i) {
     const auto is_key = [&](const ExpressionPtr& argument) {
-      return Alike(*argument, *plan.order[i].expression);
+      return Alike(*InDefaultOrder(catalog, argument), *plan.order[i].expression);
     };
     if (std::any_of(written.begin(), written.end(), is_key) ||
         std::any_of(plan.arguments.begin(), plan.arguments.end(), is_key))
@@ -136,13 +138,14 @@ absl::Status CheckDistinctOrder(const syntax::FunctionCall& node, const Aggregat
 
 // PostgreSQL finds duplicates by sorting, and applications rely on the sorted result of
 // string_agg(DISTINCT ...) and the other aggregates that collect their input.
-void SortDistinctValues(AggregateCallPlan* plan) {
+void SortDistinctValues(const Catalog& catalog, AggregateCallPlan* plan) {
   if (!plan->aggregate->Has(kCollects)) return;
   for (size_t i = 0; i < plan->aggregate->arguments.size(); ++i) {
     const ExpressionPtr& argument = plan->arguments[i];
     // A sort key is evaluated apart from the argument, which would repeat a volatile call.
     if (!IsComparable(argument->type) || VolatilityOf(*argument) == Volatility::kVolatile) return;
-    if (As<Constant>(argument) == nullptr) plan->order.push_back({argument, SortOrder()});
+    if (As<Constant>(argument) == nullptr)
+      plan->order.push_back({InDefaultOrder(catalog, argument), SortOrder()});
   }
 }
 
@@ -260,8 +263,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
   }
   if (node.distinct) {
-    RETURN_IF_ERROR(CheckDistinctOrder(node, plan, arguments));
-    SortDistinctValues(&plan);
+    RETURN_IF_ERROR(CheckDistinctOrder(binding_.catalog(), node, plan, arguments));
+    SortDistinctValues(binding_.catalog(), &plan);
   }
   AttributeSet used = AttributesOf(plan.arguments);
   for (const SortKey& key : plan.order) AddAttributes(*key.expression, &used);

@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<SortKey>> ExpressionBinder::BindOrder(
   for (const syntax::OrderBy& key : order) {
     ASSIGN_OR_RETURN(ExpressionPtr expression, Bind(*key.expression));
     RETURN_IF_ERROR(CheckComparable(*expression, "ordering"));
-    keys.push_back({.expression = std::move(expression),
+    keys.push_back({.expression = InDefaultOrder(binding_.catalog(), std::move(expression)),
                     .order = {.descending = key.descending,
                               .nulls_first = key.nulls_first.value_or(key.descending)}});
   }
@@ -158,7 +158,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
     if (!HasState(column.status(), sqlstate::kUndefinedColumn)) return column.status();
     if (node.name.size() == 1 && scope_.FindRange(node.name) != nullptr)
       return BindNode(syntax::Star{node.name}, position);
-    if (ExpressionPtr oid = BindTableOid(node.name)) return oid;
+    ASSIGN_OR_RETURN(ExpressionPtr system, BindSystemColumn(node.name, position));
+    if (system != nullptr) return system;
     for (const char* const name : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
       if (node.name.back() != name) continue;
       return NotSupported(absl::StrCat("the system column ", name), position);

@@ -137,8 +137,8 @@ class ExpressionBinder {
   Bound BindNode(const syntax::Subscript& node, int position);
   Bound BindNode(const syntax::Field& node, int position);
   Bound BindWholeRow(const Scope::TableEntry& range, int position);
-  // Binds `tableoid` for a table that is not partitioned. Returns null for any other name.
-  ExpressionPtr BindTableOid(const syntax::Name& name) const;
+  // Binds `ctid`, and `tableoid` for a table that is not partitioned. Returns null for the rest.
+  Bound BindSystemColumn(const syntax::Name& name, int position);
   absl::StatusOr<std::vector<Scope::Column>> ExpandStar(const syntax::Star& star,
                                                         int position) const;
   // Binds consecutive subscripts, and returns the expression that they apply to.

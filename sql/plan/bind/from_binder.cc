@@ -485,7 +485,9 @@ bool NamesTransitionTable(const Catalog& catalog, const syntax::TableName& writt
 
 absl::Status AddTableTo(Scope* scope, const syntax::TableName& name, const Table& table,
                         Attribute first, int position) {
-  scope->AddTable(RangeOf(name, table));
+  Scope::TableEntry range = RangeOf(name, table);
+  range.first = first;
+  scope->AddTable(range);
   size_t visible = 0;
   for (size_t i = 0; i < table.columns.size(); ++i) {
     const Column& column = table.columns[i];

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/select_binder.h"
 #include "sql/types/error.h"
@@ -188,7 +189,7 @@ absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select,
 }
 
 // Binds the ORDER BY of a set operation or VALUES, which may name only output columns.
-absl::Status SortByColumns(const syntax::Select& select, Query* query) {
+absl::Status SortByColumns(const Catalog& catalog, const syntax::Select& select, Query* query) {
   if (select.order_by.empty()) return absl::OkStatus();
   logical::Sort sort{.input = nullptr, .keys = {}};
   for (const syntax::OrderBy& order : select.order_by) {
@@ -203,7 +204,7 @@ absl::Status SortByColumns(const syntax::Select& select, Query* query) {
                    "FROM clause.",
            .position = order.expression->position});
     }
-    sort.keys.push_back({.expression = query->columns[*column].value,
+    sort.keys.push_back({.expression = InDefaultOrder(catalog, query->columns[*column].value),
                          .order = {.descending = order.descending,
                                    .nulls_first = order.nulls_first.value_or(order.descending)}});
   }
@@ -225,7 +226,7 @@ absl::StatusOr<Query> BindAfterWith(Binding* binding, const syntax::Select& sele
   ASSIGN_OR_RETURN(Query query, select.values.empty()
                                     ? BindSetOperation(binding, select, outer, in_force)
                                     : BindValues(binding, select, outer, in_force));
-  RETURN_IF_ERROR(SortByColumns(select, &query));
+  RETURN_IF_ERROR(SortByColumns(binding->catalog(), select, &query));
   std::vector<ExpressionPtr> ties;
   if (select.with_ties) {
     for (const SortKey& key : logical::As<logical::Sort>(query.relation)->keys)

@@ -11,6 +11,7 @@
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/resolution.h"
+#include "sql/plan/bind/row_identity.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -133,16 +134,29 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const Scope::TableE
   return NullIfMissing(binding_, range, row);
 }
 
-ExpressionPtr ExpressionBinder::BindTableOid(const syntax::Name& name) const {
-  // A resolved tree has no way to name it.
-  if (name.back() != "tableoid" || binding_.resolution() != nullptr) return nullptr;
-  const Scope::TableEntry* range = scope_.tables().size() == 1 ? scope_.tables().data() : nullptr;
-  if (name.size() > 1) range = scope_.FindRange(syntax::Name(name.begin(), name.end() - 1));
-  const Table* const table = range != nullptr ? range->relation : nullptr;
-  if (table == nullptr || table->kind != Table::Kind::kStored || table->partitioning)
-    return nullptr;
-  return NullIfMissing(binding_, *range,
-                       MakeConstant({TypeId::kOid}, Datum(int64_t{OidOf(*table)})));
+absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSystemColumn(const syntax::Name& name,
+                                                                 int position) {
+  // A resolved tree has no way to name one.
+  if (binding_.resolution() != nullptr) return nullptr;
+  const std::vector<Scope::TableEntry>& all = scope_.tables();
+  const Scope::TableEntry* range = nullptr;
+  if (name.size() > 1) {
+    range = scope_.FindRange(syntax::Name(name.begin(), name.end() - 1));
+  } else if (std::ranges::count_if(all, HasStoredRows) == 1) {
+    range = &*std::ranges::find_if(all, HasStoredRows);
+  }
+  if (range == nullptr || !HasStoredRows(*range)) return nullptr;
+  if (name.back() == "tableoid" && !range->relation->partitioning) {
+    return NullIfMissing(binding_, *range,
+                         MakeConstant({TypeId::kOid}, Datum(int64_t{OidOf(*range->relation)})));
+  }
+  if (name.back() != "ctid") return nullptr;
+  scope_.ColumnsOf(*range);  // The user needs SELECT on the whole table.
+  std::vector<ExpressionPtr> key = IdentityOfRow(binding_, *range);
+  if (key.size() == 1) return key.front();
+  ASSIGN_OR_RETURN(const ExpressionPtr row,
+                   binding_.resolver().MakeRow(std::move(key), {}, position));
+  return NullIfMissing(binding_, *range, row);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& node, int position) {

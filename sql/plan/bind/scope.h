@@ -73,6 +73,7 @@ class Scope {
     std::string_view hidden = {};  // The table's real name, if an alias hides it.
     bool working_table = false;
     const Table* relation = nullptr;  // Set for a table or view of the catalog.
+    Attribute first = 0;              // For a stored table, the attribute of its first column.
     bool scalar = false;  // A function of one column, whose whole row is that column's value.
     // In an outer join, an attribute that is null exactly if the table's row is missing.
     std::optional<Attribute> presence = {};

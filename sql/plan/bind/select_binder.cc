@@ -9,6 +9,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/resolver/collations.h"
+#include "sql/plan/bind/row_identity.h"
 #include "sql/plan/placement.h"
 #include "sql/types/error.h"
 
@@ -84,6 +86,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
                      BindWhere(&binding_, scope_, *select_.where, kWhere, std::move(relation_)));
   }
   RETURN_IF_ERROR(BindKeys());
+  if (binding_.cursor().query == &select_) AddCursorKeys();
   RETURN_IF_ERROR(Group());
   RETURN_IF_ERROR(CheckDistinct());
   AddWindows();
@@ -165,6 +168,21 @@ absl::Status SelectBinder::BindKeys() {
   return absl::OkStatus();
 }
 
+// As in PostgreSQL, only FOR UPDATE or FOR SHARE makes a join updatable.
+void SelectBinder::AddCursorKeys() {
+  if (select_.distinct || select_.has_group_by() || having_ != nullptr ||
+      !found_.aggregates.empty() ||
+      (scope_.tables().size() > 1 && select_.locking == syntax::Select::Locking::kNone)) {
+    return;
+  }
+  for (const Scope::TableEntry& range : scope_.tables()) {
+    if (!HasStoredRows(range)) continue;
+    const std::vector<ExpressionPtr> key = IdentityOfRow(binding_, range);
+    for (const ExpressionPtr& value : key) columns_.push_back({"ctid", value});
+    binding_.cursor().keys.emplace_back(range.relation->id, key.size());
+  }
+}
+
 absl::StatusOr<SelectBinder::Key> SelectBinder::BindKey(const syntax::Expression& expression,
                                                         const char* clause) {
   ASSIGN_OR_RETURN(const std::optional<size_t> column,
@@ -198,10 +216,27 @@ absl::StatusOr<ExpressionPtr> SelectBinder::BindGroup(const syntax::Expression& 
   if (!of_from) {
     ASSIGN_OR_RETURN(const std::optional<size_t> column,
                      FindOutputColumn(columns_, expression, "GROUP BY"));
-    if (column.has_value()) return columns_[*column].value;
+    if (column.has_value()) return GroupOfOutput(*column);
   }
   ExpressionBinder binder(&binding_, &scope_, {.name = "GROUP BY", .row_functions = true}, &found_);
   return binder.Bind(expression);
+}
+
+// Grouping sets tell two outputs apart even if they have the same expression.
+ExpressionPtr SelectBinder::GroupOfOutput(size_t column) {
+  ExpressionPtr& value = columns_[column].value;
+  const auto is_twin = [&](size_t other) {
+    return other != column && Alike(*columns_[other].value, *value);
+  };
+  if (!select_.grouping.empty() && std::ranges::any_of(grouped_outputs_, is_twin) &&
+      relation_->attributes.HasAll(AttributesOf(*value))) {
+    const Attribute copy = binding_.Add(columns_[column].name, value->type);
+    relation_ =
+        logical::Make(logical::Extend{.input = std::move(relation_), .columns = {{copy, value}}});
+    value = binding_.Ref(copy);
+  }
+  grouped_outputs_.push_back(column);
+  return value;
 }
 
 absl::Status SelectBinder::CheckGroup(const Expression& group, int position) const {
@@ -422,7 +457,8 @@ void SelectBinder::Sort() {
   if (!distinct_on_.empty() || select_.with_ties) ComputeVolatileKeys();
   logical::Sort sort;
   for (const Key& key : order_) {
-    if (!IsConstant(ValueOf(key))) sort.keys.push_back({ValueOf(key), key.order});
+    if (IsConstant(ValueOf(key))) continue;
+    sort.keys.push_back({InDefaultOrder(binding_.catalog(), ValueOf(key)), key.order});
   }
   if (!sort.keys.empty()) {
     sort.input = std::move(relation_);

@@ -31,8 +31,10 @@ class SelectBinder {
   };
 
   absl::Status BindKeys();
+  void AddCursorKeys();
   absl::StatusOr<Key> BindKey(const syntax::Expression& expression, const char* clause);
   absl::StatusOr<ExpressionPtr> BindGroup(const syntax::Expression& expression);
+  ExpressionPtr GroupOfOutput(size_t column);
   absl::Status CheckGroup(const Expression& group, int position) const;
 
   absl::Status Group();
@@ -67,6 +69,7 @@ class SelectBinder {
   Scope scope_;
   logical::RelationPtr relation_;
   std::vector<Query::Column> columns_;
+  std::vector<size_t> grouped_outputs_;  // Those that GROUP BY names, or gives by position.
   ExpressionPtr having_;
   std::vector<Key> order_;
   std::vector<Key> distinct_on_;

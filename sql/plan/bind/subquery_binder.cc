@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/evaluate.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
@@ -132,6 +133,16 @@ Membership AsMembership(const syntax::Expression& term) {
   return membership;
 }
 
+// As in PostgreSQL, a condition on constants fails even if no row reaches it.
+absl::Status CheckConstantCondition(const ExpressionPtr& condition) {
+  const auto varies = [](const Expression& part) {
+    const Call* const call = std::get_if<Call>(&part.node);
+    if (call == nullptr) return !std::holds_alternative<Constant>(part.node);
+    return call->function->volatility != Volatility::kImmutable || call->function->waits();
+  };
+  return AnyPart(*condition, varies) ? absl::OkStatus() : Evaluate(*condition, {}).status();
+}
+
 class WhereBinder {
  public:
   WhereBinder(Binding* binding, const Scope* scope, Clause clause, RelationPtr relation)
@@ -148,6 +159,7 @@ class WhereBinder {
     const Membership membership = AsMembership(term);
     if (membership.subquery != nullptr) return AddMembership(membership, term.position);
     ASSIGN_OR_RETURN(ExpressionPtr condition, binder_.BindCondition(term));
+    if (conditions_.empty() && joins_.empty()) RETURN_IF_ERROR(CheckConstantCondition(condition));
     AddCondition(std::move(condition));
     return absl::OkStatus();
   }
@@ -360,6 +372,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
     return AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), std::move(value),
                        type, "subquery");
   }
+  if (IsVector(type)) return NotSupported("an array of " + TypeName(type), position);
   type = type.array ? BaseTypeOf(type) : ArrayTypeOf(type);
   return AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation), std::move(value), type,
                      "array");

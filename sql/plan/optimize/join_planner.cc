@@ -429,6 +429,11 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
   const AttributeSet& own = right.relation->attributes;
   Conditions both = std::move(path.filter);
   Conditions waiting = TakeWaiting(&both);
+  const auto on_row_key = [&right](const ExpressionPtr& condition) {
+    return ReadsRowKey(right.scan->table, *condition);
+  };
+  std::ranges::copy_if(both, std::back_inserter(waiting), on_row_key);
+  std::erase_if(both, on_row_key);
   path.filter = TakeWithin(&both, own, SetOf(left.layout));
   MoveBehind(&both, std::move(waiting));
   ReplaceKeys(&path, [&](const ExpressionPtr& key) { return planner_.Precomputed(key, &left); });
@@ -440,7 +445,8 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
                       .right = planner_.MakeScan(*right.scan, path, columns, left.layout)};
   if (right.scan->table.partitions != nullptr) {
     for (const ExpressionPtr& condition : both) {
-      if (!Waits(*condition) && !IsVolatile(condition)) path.filter.push_back(condition);
+      if (!Waits(*condition) && !IsVolatile(condition) && !on_row_key(condition))
+        path.filter.push_back(condition);
     }
     plan.right.partitions = std::make_shared<const PartitionScan>(
         planner_.RequestFor(right.scan->table, path.filter, left.layout));

@@ -74,6 +74,11 @@ bool OrderPays(const PartitionScan& ordered, const ScanPlan& whole, double rows_
 
 }  // namespace
 
+bool ReadsRowKey(const TableColumns& table, const Expression& condition) {
+  return table.partitions != nullptr &&
+         AttributesOf(condition).Has(table.first + table.partitions->row_key_column());
+}
+
 PartitionScan::PartitionScan(Request request)
     : request_(std::move(request)),
       bounds_are_in_order_(BoundsFollow(tree().node(0).level, order())) {}
@@ -193,7 +198,12 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   const TableColumns& table = scan.table;
   std::vector<SubqueryArgument> keys;
   conditions = ComputeKeysFirst(table, std::move(conditions), &keys);
-  const Conditions waiting = TakeWaiting(&conditions);
+  Conditions waiting = TakeWaiting(&conditions);
+  const auto on_row_key = std::ranges::stable_partition(
+      conditions,
+      [&table](const ExpressionPtr& condition) { return !ReadsRowKey(table, *condition); });
+  waiting.insert(waiting.begin(), on_row_key.begin(), on_row_key.end());
+  conditions.erase(on_row_key.begin(), on_row_key.end());
   AttributeSet read = wanted.attributes;
   std::vector<OrderColumn> order;
   for (const OrderColumn& column : wanted.order) {

@@ -182,6 +182,9 @@ class PhysicalPlanner {
   absl::Status mistake_;
 };
 
+// Whether the condition uses the ctid of a partitioned table, which no leaf has.
+bool ReadsRowKey(const TableColumns& table, const Expression& condition);
+
 }  // namespace sql
 
 #endif  // SQL_PLAN_OPTIMIZE_PHYSICAL_PLANNER_H_

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/placement.h"
@@ -198,8 +199,8 @@ absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock, boo
 
 absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
                                              const std::vector<syntax::FromItemPtr>& others,
-                                             const syntax::ExpressionPtr& where, RowLock lock,
-                                             int position) {
+                                             const syntax::ExpressionPtr& where, bool current_of,
+                                             RowLock lock, int position) {
   Scope scope(nullptr, &with_);
   Found found;
   ASSIGN_OR_RETURN(const auto views, target_->AddTo(&scope, name, first_, &found));
@@ -217,6 +218,11 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
   }
   if (where != nullptr) {
     ASSIGN_OR_RETURN(rows, BindWhere(&binding_, scope, *where, kWhere, std::move(rows)));
+  }
+  if (current_of) {
+    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> key,
+                     BindCurrentOf(&binding_, scope.tables().front()));
+    rows = Filter(std::move(rows), std::move(key));
   }
   if (!scan_locks && table().kind != Table::Kind::kView) {
     rows = logical::Make(logical::LockRows{.input = std::move(rows),
@@ -252,8 +258,8 @@ Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& want
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
   RETURN_IF_ERROR(BindWith(update.with));
   RETURN_IF_ERROR(FindTarget(update.table, Trigger::kUpdate, update.position));
-  ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, RowLock::kExclusive,
-                                       update.position));
+  ASSIGN_OR_RETURN(From rows, BindRows(update.table, update.from, update.where, update.current_of,
+                                       RowLock::kExclusive, update.position));
   Found found;
   ExpressionBinder binder(&binding_, &rows.scope, {.name = "UPDATE"}, &found);
   ASSIGN_OR_RETURN(const Values values, BindAssignments(update.assignments, first_, &binder));
@@ -285,7 +291,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Delete& deletion) {
   RETURN_IF_ERROR(BindWith(deletion.with));
   RETURN_IF_ERROR(FindTarget(deletion.table, Trigger::kDelete, deletion.position));
   ASSIGN_OR_RETURN(From rows, BindRows(deletion.table, deletion.using_tables, deletion.where,
-                                       RowLock::kDelete, deletion.position));
+                                       deletion.current_of, RowLock::kDelete, deletion.position));
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(deletion.table, deletion.returning, /*new_rows=*/false));
   RETURN_IF_ERROR(Authorize(privilege::kDelete, {}));

@@ -82,7 +82,8 @@ class ChangePlanner {
   // At SERIALIZABLE the scan locks all that it reads. Otherwise the rows found get `lock`.
   absl::StatusOr<From> BindRows(const syntax::TableName& name,
                                 const std::vector<syntax::FromItemPtr>& others,
-                                const syntax::ExpressionPtr& where, RowLock lock, int position);
+                                const syntax::ExpressionPtr& where, bool current_of, RowLock lock,
+                                int position);
   // Returns all rows of the target, whose attributes start at `first_`.
   absl::StatusOr<logical::RelationPtr> TargetRows(RowLock lock, bool only);
   // Records the needs of the statement, and hides the rows that its policies do not show.

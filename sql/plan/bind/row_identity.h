@@ -1,0 +1,24 @@
+// What tells the rows of a table apart: its primary key, or its hidden row id. The system column
+// ctid and WHERE CURRENT OF find a row by these values.
+#ifndef SQL_PLAN_BIND_ROW_IDENTITY_H_
+#define SQL_PLAN_BIND_ROW_IDENTITY_H_
+
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/plan/bind/scope.h"
+#include "sql/plan/binding.h"
+
+namespace sql {
+
+// Whether the item of FROM is a table or a materialized view.
+bool HasStoredRows(const Scope::TableEntry& range);
+// Returns the identifying columns of such an item.
+std::vector<ExpressionPtr> IdentityOfRow(const Binding& binding, const Scope::TableEntry& range);
+// Returns the conditions of WHERE CURRENT OF on the table that a statement changes.
+absl::StatusOr<std::vector<ExpressionPtr>> BindCurrentOf(Binding* binding,
+                                                         const Scope::TableEntry& target);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_ROW_IDENTITY_H_

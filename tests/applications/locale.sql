@@ -1,0 +1,69 @@
+-- Texts in a database whose default collation is that of English.
+create table t (id serial primary key, s text unique, v varchar(9), c text collate "C", j jsonb, a
+  text[], n name);
+insert into t (s,v,c,j,a,n) select w,w,w,jsonb_build_object('k',w),array[w],w from
+  unnest('{zebra,Äpfel,apple,Bar,bar}'::text[]) w;
+create index on t (v);
+create index on t ((j->>'k'));
+create index on t (lower(s));
+create index on t using gin (a);
+select s from t order by s;
+select c from t order by c;
+select n from t order by n;
+select j->>'k' from t order by 1;
+select j->>'k' from t where j->>'k' < 'bb' order by id;
+select id from t where j->>'k' = 'bar';
+select id from t where lower(s) = 'bar' order by 1;
+select id from t where s like 'b%' or v ilike 'Z%' order by 1;
+select id from t where a @> '{bar}';
+select id from t where s = any('{bar,Bar}') and s in ('bar','x');
+select min(s), max(j->>'k'), min(c), 'a' < 'B', 'a' < 'B' collate "C", greatest('a','B'),
+  'a'::name < 'B' from t;
+select 'B' union select 'a' order by 1;
+select * from (values ('B'),('a')) v order by 1;
+select string_agg(distinct j->>'k', ',' order by j->>'k'), array_agg(distinct j->>'k'),
+  string_agg(distinct v, ',' order by v) from t;
+select distinct on (j->>'k') id from t order by j->>'k';
+select j->>'k', count(*), rank() over (order by j->>'k') from t group by 1 order by 1;
+select percentile_disc(0.1) within group (order by j->>'k') from t;
+select t.id from t join t u on t.s = u.c and t.v = u.j->>'k' order by 1;
+select count(*) from t join pg_class on relname = s;
+create table u as select 'B'::text x union all select 'a';
+select * from u order by x;
+create table f (s text references t(s));
+insert into f values ('bar');
+insert into t (s) values ('bar') on conflict (s) do update set v = 'q' returning v;
+create view w as select s, s || 'x' y, id::text z from t;
+select y from w order by y limit 2;
+with recursive r(x) as (select 'a'::text union all select s from r, t where x = 'a' and id = 1)
+  select * from r;
+with recursive r(x) as (select s from t where id=1 union all select 'k' from r where x = 'zebra')
+  select * from r;
+create table p (s text) partition by range (s);
+create table p1 partition of p for values from ('a') to ('c');
+insert into p values ('B');
+select * from p where s = 'B';
+create function ff(x text) returns text language plpgsql as $$ declare y text := x; begin return y
+  || (y < 'B'); end $$; select ff(s) from t order by id;
+select collation_name from information_schema.columns where table_name = 't' and data_type <> 'name'
+  order by
+  ordinal_position;
+alter table t alter v type text;
+alter table t add z text default 'x';
+alter table t alter c type text;
+select c from t order by c;
+create extension pg_trgm;
+create index on t using gin (s gin_trgm_ops);
+select id from t where s like '%pfe%';
+create extension citext;
+create table ci (e citext primary key);
+insert into ci values ('Ab');
+select * from ci where e = 'aB';
+select to_tsvector('english', s) @@ 'bar' from t where id = 4;
+create domain d as text;
+create type ct as (x text);
+create table dd (x d, y ct);
+insert into dd values ('B', row('B')), ('a', row('a'));
+select x from dd order by x;
+select y from dd order by y;
+select datlocprovider, daticulocale from pg_database where datname = current_database();
