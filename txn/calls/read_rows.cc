@@ -1,6 +1,8 @@
 #include "txn/calls/read_rows.h"
 
+#include <algorithm>
 #include <bit>
+#include <iterator>
 #include <utility>
 
 #include "runtime/executor.h"
@@ -11,8 +13,13 @@
 namespace txn {
 namespace {
 
-// Reading this number of rows takes about as long as switching to a helper thread and back.
-constexpr size_t kFewRows = 16;
+// Looking up this number of keys takes about as long as switching to a helper thread and back. So
+// does a scan of this many rows or bytes.
+constexpr size_t kFewKeys = 16;
+constexpr size_t kFewScannedRows = 128;
+constexpr size_t kFewScannedBytes = 64 << 10;
+// A range often ends long before its first page is full. A larger page continues a long scan.
+constexpr size_t kFirstPageRowsMax = 1024;
 
 // A program ends its page early after this time. An expensive one would otherwise outlast the
 // call's timeout, and keep its thread from other scans.
@@ -50,17 +57,63 @@ absl::StatusOr<storage::ScanResult> ScanNow(ShardRead* read, const ScanQuery& qu
                     {query.range, read->at(), order, query.rows_max, query.bytes_max}, clock);
 }
 
-absl::StatusOr<RowsFound> ReadNow(ShardRead* read, const RowsWanted& wanted,
-                                  runtime::Executor* clock) {
-  RowsFound found;
-  if (!wanted.get.empty()) {
-    ASSIGN_OR_RETURN(found.cells, read->Get(wanted.get));
+// A read that can be done in two steps: a brief one on the loop, and the remainder on a helper.
+class RowReader {
+ public:
+  RowReader(ShardRead read, RowsWanted wanted) : read_(std::move(read)), left_(std::move(wanted)) {}
+
+  bool MayBeBrief() const {
+    // A program may compute for any length of time, even on one row.
+    return left_.program == nullptr && left_.get.size() <= kFewKeys &&
+           (!left_.scan || left_.scan->rows_max <= kFirstPageRowsMax);
   }
-  if (wanted.scan) {
-    ASSIGN_OR_RETURN(found.scanned, ScanNow(read, *wanted.scan, wanted.program.get(), clock));
+  bool done() const { return left_.empty(); }
+  RowsFound Take() { return std::move(found_); }
+
+  // A brief step fails with DEADLINE_EXCEEDED at a large row, or after many deleted ones.
+  absl::Status Step(bool brief) {
+    read_.view().set_brief(brief);
+    if (!left_.get.empty()) {
+      ASSIGN_OR_RETURN(found_.cells, read_.Get(left_.get));
+      left_.get.clear();
+    }
+    return left_.scan ? Scan(*left_.scan, brief) : absl::OkStatus();
   }
-  return found;
-}
+
+ private:
+  absl::Status Scan(ScanQuery whole, bool brief) {
+    ScanQuery part = whole;
+    if (brief) {
+      part.rows_max = std::min(part.rows_max, kFewScannedRows);
+      part.bytes_max = std::min(part.bytes_max, kFewScannedBytes);
+    }
+    ASSIGN_OR_RETURN(storage::ScanResult page, ScanNow(&read_, part, left_.program.get(), clock_));
+    left_.scan.reset();
+    if (brief && page.rest) left_.scan = Remainder(std::move(whole), page.rows, *page.rest);
+    std::vector<storage::Row>& earlier = found_.scanned.rows;
+    page.rows.insert(page.rows.begin(), std::make_move_iterator(earlier.begin()),
+                     std::make_move_iterator(earlier.end()));
+    found_.scanned = std::move(page);
+    return absl::OkStatus();
+  }
+
+  // Returns nullopt if `rows` reach a limit of the query.
+  static std::optional<ScanQuery> Remainder(ScanQuery query, const std::vector<storage::Row>& rows,
+                                            const KeyRange& rest) {
+    size_t bytes = 0;
+    for (const storage::Row& row : rows) bytes += row.key.size() + row.value.size();
+    if (rows.size() >= query.rows_max || bytes >= query.bytes_max) return std::nullopt;
+    query.range = rest;
+    query.rows_max -= rows.size();
+    query.bytes_max -= bytes;
+    return query;
+  }
+
+  runtime::Executor* const clock_ = &runtime::Executor::Current();
+  ShardRead read_;
+  RowsWanted left_;
+  RowsFound found_;
+};
 
 }  // namespace
 
@@ -74,22 +127,17 @@ std::vector<KeyRange> RowsWanted::ranges() const {
 
 runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
                                                   RowsWanted wanted) {
-  // A program may compute for any length of time, even on one row.
-  const bool few = wanted.program == nullptr && wanted.get.size() <= kFewRows &&
-                   (!wanted.scan || wanted.scan->rows_max <= kFewRows);
-  auto shared =
-      std::make_shared<std::pair<ShardRead, RowsWanted>>(std::move(read), std::move(wanted));
-  const auto read_now = [shared, clock = &runtime::Executor::Current()] {
-    return ReadNow(&shared->first, shared->second, clock);
-  };
-  if (few) {
-    shared->first.view().set_brief(true);
-    absl::StatusOr<RowsFound> found =
-        co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kSeldom);
-    if (!absl::IsDeadlineExceeded(found.status())) co_return found;
-    shared->first.view().set_brief(false);  // One of the rows is large, or many are deleted.
+  const auto reader = std::make_shared<RowReader>(std::move(read), std::move(wanted));
+  if (reader->MayBeBrief()) {
+    const absl::Status status = co_await runtime::RunBlocking(
+        blocking, [reader] { return reader->Step(/*brief=*/true); }, runtime::Blocks::kSeldom);
+    if (!absl::IsDeadlineExceeded(status)) CO_RETURN_IF_ERROR(status);
   }
-  co_return co_await runtime::RunBlocking(blocking, read_now, runtime::Blocks::kForClient);
+  if (!reader->done()) {
+    CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
+        blocking, [reader] { return reader->Step(/*brief=*/false); }, runtime::Blocks::kForClient));
+  }
+  co_return reader->Take();
 }
 
 }  // namespace txn
