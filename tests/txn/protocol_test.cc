@@ -479,5 +479,25 @@ TEST_F(Protocol, AWaitForALockEndsWithItsReason) {
   EXPECT_THAT(waited.message(), AllOf(HasSubstr(ToText(older.id)), HasSubstr("exclusive")));
 }
 
+TEST_F(Protocol, APrepareLeavesOutAnAgeThatItsIdImplies) {
+  Prepare prepare{.id = calls.Begin().id,
+                  .age = {},
+                  .coordinator = storage::GroupId(1),
+                  .writes = {Put("k", "1")}};
+  const size_t without_age = EncodeCommand(prepare).size();
+  prepare.age = Age::Of(prepare.id);
+  EXPECT_GT(EncodeCommand(prepare).size(), without_age + 20);
+
+  for (const Key key : {"k", "l"}) {
+    Caller caller = calls.Begin();
+    if (key == "l") caller.age = prepare.age;  // A later attempt.
+    ASSERT_TRUE(calls.LockKey(&caller, 2, key).ok());
+    ASSERT_EQ(calls.Prepare(caller, 2, 1, {Put(key, "1")}), absl::OkStatus());
+    calls.AwaitPrepared(caller, 2);
+    EXPECT_EQ(calls.MachineAt(cluster.AwaitLeader(2), 2).prepared().Find(caller.id)->age,
+              caller.age);
+  }
+}
+
 }  // namespace
 }  // namespace txn

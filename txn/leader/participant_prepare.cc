@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
@@ -259,6 +260,10 @@ Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ball
   if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
   prepare.follows = proposed_.PreparedIn(prepare.writes, prepare.locks);
+  // The id of a first attempt implies its age, which would be a fifth of a small entry.
+  if (prepare.age == Age::Of(prepare.id) && context_.world.level().Allows(runtime::Level::k2)) {
+    prepare.age = {};
+  }
   context_.world.experiments().Probe("txn.wait.prepare_entry");
   outcomes_.FlushWithNextEntry();
   CO_ASSIGN_OR_RETURN(

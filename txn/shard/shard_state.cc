@@ -235,7 +235,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
   }
   auto prepared = std::make_shared<const PreparedTransaction>(
       PreparedTransaction{.id = prepare->id,
-                          .age = prepare->age,
+                          .age = prepare->age == Age() ? Age::Of(prepare->id) : prepare->age,
                           .timestamp = t,
                           .coordinator = prepare->coordinator,
                           .writes = std::move(prepare->writes),

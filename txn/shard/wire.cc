@@ -112,7 +112,7 @@ absl::StatusOr<std::vector<Write>> Decode(Writes* in) {
 
 void Encode(const Prepare& prepare, proto::Prepare* out) {
   Encode(prepare.id, out->mutable_id());
-  Encode(prepare.age, out->mutable_age());
+  if (prepare.age != Age()) Encode(prepare.age, out->mutable_age());
   out->set_coordinator(prepare.coordinator.value());
   Encode(prepare.writes, out->mutable_writes());
   for (const KeyRange& lock : prepare.locks) Encode(lock, out->add_locks());
