@@ -19,7 +19,7 @@ add_floor(
           gateway/write_run.cc gateway/write_spiller.cc leader/participant_reclaim.cc
           leader/stager.cc shard/part.cc shard/shard_state_stage.cc shard/staging_area.cc
           gateway/read_write_programs.cc shard/vacant_state.cc leader/deadlock_detector.cc
-          leader/proposed_commits.cc gateway/unlocked_reads.cc
+          leader/proposed_commits.cc gateway/unlocked_reads.cc leader/locked_read.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor

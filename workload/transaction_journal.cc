@@ -71,6 +71,11 @@ void TransactionJournal::Committed(EntryId entry, Timestamp timestamp) {
                        timestamp.nanoseconds(), ", which is ",
                        runtime::FormatDuration(timestamp - TrueTime()), " ahead of the true time"));
   }
+  if (!open.writes && timestamp < open.begun_at) {
+    Wrong(absl::StrCat("TX-NO-WRITES: process ", open.process, " is told of a commit at ",
+                       timestamp.nanoseconds(), ", which is ",
+                       runtime::FormatDuration(open.begun_at - timestamp), " before it began"));
+  }
   if (open.writes && timestamp < open.commits_at) {
     Wrong(absl::StrCat("TX-COMMIT-TS: process ", open.process, " is told of a commit at ",
                        timestamp.nanoseconds(), ", which is ",

@@ -40,8 +40,10 @@ std::vector<Scenario> TransactionScenarios() {
   return {
       {"bank", "transfers between shards: the total is the same in every snapshot",
        RunBankScenario},
-      {"append", "lists appended to and read in transactions: strictly serializable",
-       RunAppendScenario},
+      {"append",
+       "lists appended to and read in transactions: strictly serializable",
+       RunAppendScenario,
+       {"txn.commit_under_promises", "txn.read_passed_open_slots"}},
       {"register", "registers read and written in transactions: strictly serializable",
        RunRegisterScenario},
       {"write-skew", "transactions keep a constraint over two rows: no write skew",

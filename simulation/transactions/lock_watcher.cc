@@ -174,7 +174,7 @@ void LockWatcher::Core::WatchLedgers(const NodeSight& sight, Node* node) {
       for (const auto& [group, known] : transaction->ledger().groups()) {
         if (!known.ballot) continue;
         uint64_t& fingerprint = ledgers_.emplace_back(id.sequence);
-        Mix(&fingerprint, group.value(), known.ballot->round(), known.generation);
+        Mix(&fingerprint, group.value(), known.ballot->round, known.generation);
         size_t ranges = 0;
         for (const auto& [mode, held] : known.held) {
           Mix(&fingerprint, mode, held.bytes());
@@ -311,8 +311,7 @@ void LockWatcher::Core::CheckLedger(const LeaderSight& leader, const txn::ReadWr
   const txn::LockLedger::Group* const known = transaction->ledger().Find(leader.group->id());
   if (known == nullptr || !known->ballot || leader.table().WoundOf(id) != nullptr) return;
   const txn::Participant::Open& open = leader.participant->transactions().at(id);
-  if (txn::wire::Decode(*known->ballot) != open.ballot || known->generation < open.moved_in ||
-      open.suspended) {
+  if (*known->ballot != open.ballot || known->generation < open.moved_in || open.suspended) {
     return;
   }
   const KeyRange range = leader.range();

@@ -101,6 +101,7 @@ Task<absl::Status> TransactionCatalog::Refresh() {
 
 absl::Status TransactionCatalog::Advance(std::shared_ptr<const Catalog> newest) {
   if (committed_ != nullptr && newest->version() <= committed_->version()) return absl::OkStatus();
+  advanced_ = committed_ != nullptr;
   return Rebase(std::move(newest));
 }
 
@@ -232,6 +233,10 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transacti
   }
   AfterCommit(absl::AbortedError("the transaction was reopened"));
   if (uses_.empty()) co_return Timestamp::Max();
+  // TX-NO-WRITES: the timestamp may be in the past, but not before a definition that was used.
+  if (advanced_ && transaction->writes().empty()) {
+    CO_RETURN_IF_ERROR(co_await transaction->HoldLocksThrough(catalogs_.truetime().Now().latest));
+  }
   co_return co_await KeepDefinitions(transaction);
 }
 

@@ -1,5 +1,6 @@
 // Reads that save round trips stay right: promised locks (TX-PROMISE), reads ahead of their locks
-// (TX-READ-AHEAD), foreseen locks, and scans of many shards at once.
+// (TX-READ-AHEAD), foreseen locks, scans of many shards at once, commits without writes
+// (TX-NO-WRITES), and reads at a leader on the gateway's node (TX-OWN-KEYS).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -9,10 +10,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
+#include "runtime/simulated/trace.h"
 #include "runtime/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"
+#include "txn/leader/replica_reads.h"
 
 namespace txn {
 namespace {
@@ -253,6 +258,170 @@ TEST(ScanOfShardsTest, ADeadlockWithAShardThatIsReadAtTheSameTimeIsFound) {
   EXPECT_TRUE(cluster.Await(4, writer->Get({"z"}, LockMode::kExclusive)).ok());
   EXPECT_LT(cluster.TakeTrips(), 10);
   EXPECT_TRUE(absl::IsAborted(scan->value_or(ScanPage()).status()));
+}
+
+// --- Commits without writes ---
+
+TEST(NoWritesTest, ACommitUnderPromisesNeedsNoRoundTripAndNoCommitWait) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  for (const bool promised : {true, false}) {
+    Transaction* const reader = cluster.Begin(4);
+    ASSERT_TRUE(cluster.Await(4, reader->Get({"a", "z"}, LockMode::kShared)).ok());
+    if (!promised) cluster->RunFor(1s);
+    cluster.TakeTrips();
+    const runtime::MonotonicTime asked = cluster->universe().now();
+    EXPECT_EQ(cluster.Await(4, reader->Commit()).status(), absl::OkStatus());
+    if (promised) EXPECT_LT(cluster->universe().now() - asked, 1ms);
+    EXPECT_EQ(cluster.TakeTrips(), promised ? 0 : 1);
+    cluster->RunFor(SpreadCluster::kRoundTrip);
+    EXPECT_FALSE(IsLocked(cluster, "z"));
+  }
+}
+
+TEST(NoWritesTest, TheTimestampLiesBetweenTheBeginningAndTheAcknowledgement) {
+  SpreadCluster cluster(1);
+  const int node = cluster->AwaitLeader(1);
+  cluster.Fill(node);
+  const runtime::Timestamp before = cluster->universe().true_time();
+  Transaction* const reader = cluster.Begin(node);
+  ASSERT_TRUE(cluster.Await(node, reader->Get({"a"}, LockMode::kShared)).ok());
+  const runtime::Timestamp committed = cluster.Await(node, reader->Commit()).value();
+  EXPECT_GE(committed, before);
+  EXPECT_LT(committed, cluster->universe().true_time());
+}
+
+TEST(NoWritesWalk, TheReadsHoldAtTheCommitTimestamp) {
+  tests::WalkSeeds(6, [](uint64_t seed) -> std::string {
+    SpreadCluster cluster(seed, /*silence_max=*/seed % 3 == 0 ? 100ms : 10s);
+    cluster.Fill(4);
+    Transaction* const reader = cluster.Begin(4);
+    if (!cluster.Await(4, reader->Get({"a"}, LockMode::kShared)).ok()) return "the read failed";
+    LoseLocksOfFirstShard(cluster, seed % 3);
+    absl::Status stored = absl::AbortedError("");
+    for (int i = 0; i < 20 && !stored.ok(); ++i) stored = cluster.Store(4, {"a"}, "1");
+    const absl::StatusOr<runtime::Timestamp> committed = cluster.Await(4, reader->Commit());
+    if (!committed.ok()) return "";
+    const auto snapshot = cluster->gateway(4)->BeginReadOnly(ReadBound::At(*committed));
+    const bool holds = cluster.Await(4, snapshot->Get({"a"})).value() == Values{"0"};
+    return holds ? "" : "TX-NO-WRITES: it committed above a write of the row that it read";
+  });
+}
+
+// --- A leader on the gateway's node ---
+
+// Counts the calls to shards, also those of a node to itself.
+class ShardCallCounter final : public simulated::TraceSink {
+ public:
+  void Line(absl::string_view line) override {
+    if (absl::StrContains(line, "/isochron.txn.Shard/")) ++lines;
+  }
+  int lines = 0;
+};
+
+TEST(LocalLeaderTest, ATransactionWithoutWritesMakesNoCallAndUsesNoHelper) {
+  ShardCallCounter calls;
+  SpreadCluster cluster(1);
+  const int leader = cluster->AwaitLeader(1);
+  cluster->universe().SetTrace(&calls);
+  for (const int node : {leader, 4}) {
+    cluster.Fill(node);
+    calls.lines = 0;
+    Transaction* const reader = cluster.Begin(node);
+    EXPECT_EQ(cluster.Await(node, reader->Get({"a"}, LockMode::kShared)).value(), Values{"0"});
+    const ScanQuery scan{.range = {"a", "h"}};
+    EXPECT_EQ(cluster.Await(node, reader->Scan(scan, LockMode::kShared)).value().rows.size(), 1U);
+    EXPECT_EQ(cluster.Await(node, reader->Commit()).status(), absl::OkStatus());
+    cluster->RunFor(SpreadCluster::kRoundTrip);
+    EXPECT_EQ(calls.lines == 0, node == leader);
+    EXPECT_FALSE(IsLocked(cluster, "a"));
+  }
+  EXPECT_EQ(cluster->program(leader)->client_work().jobs, 0);
+}
+
+TEST(LocalLeaderTest, RequestsFollowALeaderThatLeaves) {
+  SpreadCluster cluster(1);
+  const int node = cluster->AwaitLeader(1);
+  cluster.Fill(node);
+  Transaction* const reader = cluster.Begin(node);
+  Transaction* const idle = cluster.Begin(node);
+  ASSERT_TRUE(cluster.Await(node, idle->Get({"b"}, LockMode::kShared)).ok());
+  cluster->Begin(node, HandOverTo(cluster->program(node)->host()->FindGroup(storage::GroupId(1)),
+                                  runtime::NodeId(static_cast<uint32_t>(cluster->FollowerOf(1)))));
+  cluster->RunFor(1s);
+  ASSERT_NE(cluster->AwaitLeader(1), node);
+  cluster->Begin(node, idle->Rollback());
+  EXPECT_EQ(cluster.Await(node, reader->Get({"a"}, LockMode::kShared)).value(), Values{"0"});
+  cluster->RunFor(100ms);
+  EXPECT_FALSE(IsLocked(cluster, "b"));
+}
+
+TEST(LocalLeaderTest, ALongScanGoesOnAtAHelperAndKeepsItsLimits) {
+  SpreadCluster cluster(1);
+  const int node = cluster->AwaitLeader(1);
+  std::vector<Key> keys;
+  for (int i = 100; i < 400; ++i) keys.push_back(absl::StrCat("b", i));
+  ASSERT_EQ(cluster.Store(node, keys, "0"), absl::OkStatus());
+  int& jobs = cluster->program(node)->client_work().jobs;
+  for (const bool backward : {false, true}) {
+    for (const size_t count : {100U, 128U, 129U, 299U, 300U}) {
+      // Each row has five bytes.
+      for (const ScanQuery& query : {ScanQuery{{"b", "c"}, backward, count},
+                                     ScanQuery{{"b", "c"}, backward, 1000, 5 * count}}) {
+        jobs = 0;
+        const ScanPage page =
+            cluster.Await(node, cluster.Begin(node)->Scan(query, LockMode::kShared)).value();
+        ASSERT_EQ(page.rows.size(), count);
+        for (size_t i = 0; i < count; ++i) {
+          ASSERT_EQ(page.rows[i].key, keys[backward ? keys.size() - 1 - i : i]);
+        }
+        EXPECT_EQ(jobs, count > 128 ? 1 : 0);
+      }
+    }
+  }
+}
+
+// A leader whose next entries stay open, because its followers are paused.
+class OwnKeysTest : public testing::Test {
+ protected:
+  OwnKeysTest() {
+    cluster_.Fill(leader_);
+    for (const int node : {1, 2, 3}) {
+      if (node != leader_) cluster_->world(node).Pause();
+    }
+  }
+  // Reads at the present, without waiting for the safe time.
+  std::string Read(const Key& key) {
+    cluster_->RunFor(10ms);
+    TransactionNode& node = *cluster_->program(leader_);
+    const absl::StatusOr<ReplicaRows> rows = cluster_.Await(
+        leader_, node.shards().reads().Read({.group = storage::GroupId(1),
+                                             .timestamp = node.truetime().Now().latest,
+                                             .wanted = {.get = {key}}}));
+    return rows.ok() ? rows->found.cells[0].value_or(storage::Cell{{}, "absent"}).value : "waits";
+  }
+
+  SpreadCluster cluster_{1};
+  const int leader_ = cluster_->AwaitLeader(1);
+};
+
+TEST_F(OwnKeysTest, AReadWaitsOnlyForCommitsOnItsKeys) {
+  Transaction* const writer = cluster_.Begin(leader_);
+  ASSERT_EQ(writer->Put("b", "1"), absl::OkStatus());
+  const auto committed = std::make_shared<std::optional<absl::StatusOr<runtime::Timestamp>>>();
+  cluster_->Begin(leader_, KeepResult(writer->Commit(), committed));
+  EXPECT_EQ(Read("a"), "0");
+  EXPECT_EQ(Read("b"), "waits");
+  EXPECT_FALSE(committed->has_value());
+}
+
+TEST_F(OwnKeysTest, AReadWaitsForASplitThatTakesItsKeys) {
+  const SplitOrder order{.generation = 1, .at = "c", .child = storage::GroupId(9)};
+  cluster_->Begin(leader_,
+                  KeepResult(cluster_->program(leader_)->shards().Split(storage::GroupId(1), order),
+                             std::make_shared<std::optional<absl::Status>>()));
+  EXPECT_EQ(Read("a"), "0");
+  EXPECT_EQ(Read("d"), "waits");
 }
 
 }  // namespace

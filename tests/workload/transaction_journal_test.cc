@@ -79,6 +79,18 @@ TEST_F(TransactionJournalTest, ACommitTimestampBeforeTheRequest) {
   EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-COMMIT-TS")));
 }
 
+TEST_F(TransactionJournalTest, ACommitWithoutWritesBeforeItsBeginning) {
+  now_ = Timestamp(200);
+  const auto early = journal_.Begin(1);
+  const auto timely = journal_.Begin(2);
+  now_ = Timestamp(300);
+  journal_.Commits(early);
+  journal_.Committed(early, Timestamp(199));
+  journal_.Commits(timely);
+  journal_.Committed(timely, Timestamp(200));
+  EXPECT_THAT(wrong_, ElementsAre(HasSubstr("TX-NO-WRITES")));
+}
+
 TEST_F(TransactionJournalTest, ReadsOutsideTheirRequestedBounds) {
   const auto exact = journal_.Begin(1);
   journal_.Read(exact, Timestamp(51), txn::ReadBound::At(Timestamp(50)));

@@ -54,10 +54,16 @@ void Encode(const ScanQuery& scan, proto::Scan* out) {
 }
 
 ScanQuery Decode(const proto::Scan& in) {
-  return {.range = Decode(in.range()),
-          .backward = in.backward(),
-          .rows_max = std::clamp<size_t>(in.rows_max(), 1, kScanRowsMax),
-          .bytes_max = std::min<size_t>(in.bytes_max(), kScanBytesMax)};
+  return WithinLimits({.range = Decode(in.range()),
+                       .backward = in.backward(),
+                       .rows_max = in.rows_max(),
+                       .bytes_max = in.bytes_max()});
+}
+
+ScanQuery WithinLimits(ScanQuery scan) {
+  scan.rows_max = std::clamp<size_t>(scan.rows_max, 1, kScanRowsMax);
+  scan.bytes_max = std::min(scan.bytes_max, kScanBytesMax);
+  return scan;
 }
 
 void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest) {
@@ -74,6 +80,28 @@ void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest) {
     one.set_timestamp(row.timestamp.nanoseconds());
   }
   *rest = std::move(found.scanned.rest);
+}
+
+absl::StatusOr<RowsFound> Decode(const RowsWanted& wanted, Cells* cells,
+                                 std::optional<KeyRange> rest) {
+  if (!wanted.scan && static_cast<size_t>(cells->size()) != wanted.get.size()) {
+    return absl::DataLossError("a replica answered other keys than were asked for");
+  }
+  RowsFound found;
+  if (wanted.scan) found.scanned.rows.reserve(static_cast<size_t>(cells->size()));
+  for (proto::Cell& cell : *cells) {
+    const Timestamp timestamp(cell.timestamp());
+    if (wanted.scan) {
+      found.scanned.rows.push_back(
+          {std::move(*cell.mutable_key()), timestamp, std::move(*cell.mutable_value())});
+    } else if (cell.has_value()) {
+      found.cells.emplace_back(storage::Cell{timestamp, std::move(*cell.mutable_value())});
+    } else {
+      found.cells.emplace_back();
+    }
+  }
+  found.scanned.rest = std::move(rest);
+  return found;
 }
 
 }  // namespace txn::wire

@@ -32,6 +32,14 @@ ScanQuery Decode(const proto::Scan& in);
 // Hard limits on one scan, whatever the request asks for.
 inline constexpr size_t kScanRowsMax = 100'000;
 inline constexpr size_t kScanBytesMax = 8 << 20;
+ScanQuery WithinLimits(ScanQuery scan);
+
+// Sets a request's `get` and `scan`.
+template <typename Request>
+void SetWanted(const RowsWanted& wanted, Request* request) {
+  for (const Key& key : wanted.get) request->add_get(key);
+  if (wanted.scan) Encode(*wanted.scan, request->mutable_scan());
+}
 
 // Extracts a request's `get` and `scan`. Returns INVALID_ARGUMENT if the scan's range is empty.
 template <typename Request>
@@ -52,6 +60,15 @@ void SetFound(RowsFound found, Reply* reply) {
   std::optional<KeyRange> rest;
   Encode(std::move(found), reply->mutable_cells(), &rest);
   if (rest) Encode(*rest, reply->mutable_rest());
+}
+
+// Moves them out again. Returns DATA_LOSS if they do not fit `wanted`.
+absl::StatusOr<RowsFound> Decode(const RowsWanted& wanted, Cells* cells,
+                                 std::optional<KeyRange> rest);
+template <typename Reply>
+absl::StatusOr<RowsFound> TakeFound(const RowsWanted& wanted, Reply* reply) {
+  return Decode(wanted, reply->mutable_cells(),
+                reply->has_rest() ? std::optional(Decode(reply->rest())) : std::nullopt);
 }
 
 }  // namespace txn::wire

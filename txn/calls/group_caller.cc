@@ -24,13 +24,12 @@ constexpr int kElectionTries = 64;
 
 std::string Name(GroupId group) { return absl::StrCat("group ", group.value()); }
 
-// Whether a retry, at the same node or another, may succeed.
+}  // namespace
+
 bool MayBeRepeated(Refusal::Kind kind) {
   return kind == Refusal::Kind::kNotLeader || kind == Refusal::Kind::kNotNow ||
          kind == Refusal::Kind::kNotSafeYet;
 }
-
-}  // namespace
 
 std::optional<NodeId> GroupCaller::LeaderOf(GroupId group) const {
   if (const auto found = leaders_.find(group); found != leaders_.end()) return found->second;

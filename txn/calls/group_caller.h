@@ -43,6 +43,9 @@ struct GroupCallerOptions {
   runtime::Duration backoff_max = std::chrono::milliseconds(200);
 };
 
+// Whether a retry, at the same node or another, may succeed.
+bool MayBeRepeated(Refusal::Kind kind);
+
 class GroupCaller {
  public:
   enum class Repeat : uint8_t { kSafe, kOnce };

@@ -38,6 +38,7 @@ GatewayCore::GatewayCore(runtime::World* world, truetime::TrueTime* truetime, Sh
     : world_(*world),
       truetime_(*truetime),
       map_(*map),
+      local_(local),
       options_(options),
       caller_(world, map,
               {.attempt_max = options.attempt_max,
@@ -62,6 +63,23 @@ absl::StatusOr<Timestamp> GatewayCore::NowLatest() const {
   // PX-STALL: the clock is checked after it is read, so the check covers the reading.
   RETURN_IF_ERROR(truetime_.CheckSafe());
   return latest;
+}
+
+Task<absl::StatusOr<LockedRows>> GatewayCore::Access(LockedRead* read, MonotonicTime deadline) {
+  read->wait_max = deadline - Now();
+  if (LeadsHere(read->group) && read->wait_max > Duration(0)) {
+    runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+    if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
+    absl::StatusOr<LockedRows> rows = co_await local_->Access(*read);
+    if (rows.ok()) co_return rows;
+    if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
+    // The caller below finds the new leader, or waits until this one serves again.
+    if (!MayBeRepeated(Translate(rows.status()).kind)) co_return rows;
+  }
+  CO_ASSIGN_OR_RETURN(
+      proto::AccessReply reply,
+      co_await caller_.CallPatiently(kAccess, read->group, wire::Encode(*read), deadline));
+  co_return wire::Decode(read->wanted, &reply);
 }
 
 Task<absl::StatusOr<Outcome>> GatewayCore::Conclude(TransactionId id, GroupId coordinator,
@@ -121,16 +139,18 @@ void GatewayCore::Remove(ReadWrite* transaction) { open_.erase(transaction->id()
 void GatewayCore::Release(const TransactionId& id, const std::vector<GroupId>& groups,
                           std::optional<Timestamp> committed) {
   if (Executor::Current().crashing() || releases_.closed()) return;
-  proto::ReleaseRequest request;
-  wire::Encode(id, request.mutable_id());
-  if (committed) request.set_committed(committed->nanoseconds());
   for (const GroupId group : groups) {
     // A release may be skipped, because the leader eventually frees a silent transaction's locks.
-    if (releases_.size() < options_.transactions_max) releases_.Spawn(SendRelease(group, request));
+    if (releases_.size() >= options_.transactions_max) return;
+    releases_.Spawn(SendRelease(group, id, committed.value_or(Timestamp(0))));
   }
 }
 
-Task<void> GatewayCore::SendRelease(GroupId group, proto::ReleaseRequest request) {
+Task<void> GatewayCore::SendRelease(GroupId group, TransactionId id, Timestamp committed) {
+  if (LeadsHere(group) && (co_await local_->Release(group, id, committed)).ok()) co_return;
+  proto::ReleaseRequest request;
+  wire::Encode(id, request.mutable_id());
+  request.set_committed(committed.nanoseconds());
   (co_await caller_.Call(kRelease, group, std::move(request), Now() + options_.attempt_max))
       .status()
       .IgnoreError();

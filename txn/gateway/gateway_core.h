@@ -23,6 +23,7 @@
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/replica_caller.h"
 #include "txn/gateway/unlocked_reads.h"
+#include "txn/leader/locked_read.h"
 
 namespace txn {
 
@@ -52,8 +53,13 @@ class GatewayCore {
   // Returns Now().latest, which is above every acknowledged commit, or UNAVAILABLE while the node
   // is not time-safe.
   absl::StatusOr<runtime::Timestamp> NowLatest() const;
+  // Returns the latest timestamp that has certainly passed.
+  runtime::Timestamp Passed() const { return truetime_.Now().earliest - runtime::Duration(1); }
   // Waits until `time` has certainly passed. Refuses with kNotNow at the deadline.
   runtime::Task<absl::Status> WaitUntilAfter(runtime::Timestamp time, MonotonicTime deadline);
+  // Takes locks and reads at the group's leader, and sets the request's `wait_max`. It retries like
+  // GroupCaller::CallPatiently(). A leader on this node is called without a message.
+  runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead* read, MonotonicTime deadline);
   // Like Gateway: Conclude(), but errors are refusals. A non-empty `give_up` asks to abort a commit
   //              in progress, with that reason. `participants` may be prepared, and are notified of
   //              an abort.
@@ -83,11 +89,16 @@ class GatewayCore {
   runtime::Task<void> KeepAlives();
   runtime::Task<void> SendKeepAlive(TransactionId id, storage::GroupId group,
                                     isochron::txn::KeepAliveRequest request);
-  runtime::Task<void> SendRelease(storage::GroupId group, isochron::txn::ReleaseRequest request);
+  runtime::Task<void> SendRelease(storage::GroupId group, TransactionId id,
+                                  runtime::Timestamp committed);
+  bool LeadsHere(storage::GroupId group) const {
+    return local_ != nullptr && caller_.LeadsHere(group);
+  }
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   ShardMap& map_;
+  ShardServer* const local_;
   const GatewayOptions options_;
   GroupCaller caller_;
   ReplicaCaller replicas_;

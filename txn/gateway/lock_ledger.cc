@@ -57,8 +57,8 @@ std::vector<Lock> LockLedger::Missing(GroupId group, std::vector<Lock> wants) co
   return wants;
 }
 
-void LockLedger::Granted(GroupId group, const std::vector<Lock>& locks,
-                         const isochron::txn::Ballot& ballot, runtime::MonotonicTime now) {
+void LockLedger::Granted(GroupId group, const std::vector<Lock>& locks, paxos::Ballot ballot,
+                         runtime::MonotonicTime now) {
   Group& known = groups_[group];
   known.ballot = ballot;
   known.heard_at = now;

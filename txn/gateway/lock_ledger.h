@@ -11,11 +11,11 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/kernel/ballot.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
 #include "txn/gateway/range_cover.h"
 #include "txn/kernel/lock.h"
-#include "txn/service.pb.h"
 
 namespace txn {
 
@@ -42,7 +42,7 @@ class LockLedger {
  public:
   struct Group {
     // The ballot of the locks. Absent before the first reply, when locks may or may not be held.
-    std::optional<isochron::txn::Ballot> ballot = {};
+    std::optional<paxos::Ballot> ballot = {};
     // The shard's generation at the first reply, and the latest AccessReply::held_at (TX-RECLAIM).
     uint64_t generation = 0;
     runtime::Timestamp held_at = runtime::Timestamp::Min();
@@ -72,8 +72,8 @@ class LockLedger {
 
   // Returns the locks of `wants` that are not yet held in their mode or a stronger one.
   std::vector<Lock> Missing(storage::GroupId group, std::vector<Lock> wants) const;
-  void Granted(storage::GroupId group, const std::vector<Lock>& locks,
-               const isochron::txn::Ballot& ballot, runtime::MonotonicTime now);
+  void Granted(storage::GroupId group, const std::vector<Lock>& locks, paxos::Ballot ballot,
+               runtime::MonotonicTime now);
 
   // Returns the locks to request for `missing`. If the group's locks would exceed `bytes_max`,
   // these are fewer and wider, and also cover the locks already held (TX-ESCALATE).

@@ -123,7 +123,7 @@ void ReadWrite::KeepAlive(MonotonicTime now) {
     if ((!known.ballot && !known.visited) || known.telling || !due) continue;
     known.telling = true;
     proto::KeepAliveRequest request;
-    SignRequest(group, &request);
+    wire::Sign(AttemptIn(group), &request);
     core_.KeepAlive(id_, group, std::move(request));
   }
 }
@@ -309,43 +309,38 @@ Task<absl::StatusOr<Values>> ReadWrite::LookUp(Lookup lookup) {
 Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positions, Lookup* lookup,
                                        MonotonicTime deadline) {
   const bool only_locks = lookup->on_conflict == proto::AccessRequest::SKIP;
-  proto::AccessRequest request;
-  request.set_on_conflict(lookup->on_conflict);
-  request.set_omit_values(lookup->mode == LockMode::kExistence);
-  request.set_may_follow(may_follow_ && lookup->mode >= LockMode::kExclusive);
-  std::vector<Lock> locks;
-  locks.reserve(positions.size());
+  LockedRead read{.group = group,
+                  .on_conflict = lookup->on_conflict,
+                  .may_follow = may_follow_ && lookup->mode >= LockMode::kExclusive};
+  std::vector<Key>& get = read.wanted.get;
+  read.locks.reserve(positions.size());
   for (const size_t i : positions) {
-    if (!only_locks && !lookup->written[i]) request.add_get(lookup->keys[i]);
-    locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
+    if (!only_locks && !lookup->written[i]) get.push_back(lookup->keys[i]);
+    read.locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
   }
-  const int own_cells = request.get_size();
+  const size_t own_cells = get.size();
   std::vector<Key> sought;
-  for (Lock& lock : ledger_.Missing(group, std::move(lookup->foreseen[group]))) {
-    if (lock.mode == LockMode::kExistence) request.add_get(sought.emplace_back(lock.range.start));
-    locks.push_back(std::move(lock));
+  if (const auto foreseen = lookup->foreseen.extract(group)) {
+    for (Lock& lock : ledger_.Missing(group, std::move(foreseen.mapped()))) {
+      if (lock.mode == LockMode::kExistence) get.push_back(sought.emplace_back(lock.range.start));
+      read.locks.push_back(std::move(lock));
+    }
   }
-  if (locks.empty()) co_return absl::OkStatus();
-  request.set_existence_gets(static_cast<uint32_t>(sought.size()));
-  const int cells = request.get_size();
-  CO_ASSIGN_OR_RETURN(proto::AccessReply reply,
-                      co_await Access(group, std::move(request), std::move(locks), deadline));
-  if (reply.cells_size() != cells) {
-    co_return absl::DataLossError("a shard answered other keys than were asked for");
+  if (read.locks.empty()) co_return absl::OkStatus();
+  read.existence_gets = lookup->mode == LockMode::kExistence ? get.size() : sought.size();
+  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
+  for (size_t i = 0; i < sought.size(); ++i) {
+    if (reply.found.cells[own_cells + i]) foreseen_.Found(std::move(sought[i]));
   }
-  for (int i = own_cells; i < cells; ++i) {
-    if (reply.cells(i).has_value())
-      foreseen_.Found(std::move(sought[static_cast<size_t>(i - own_cells)]));
-  }
-  int next = 0;
+  size_t next = 0;
   for (const size_t i : positions) {
     lookup->done[i] = true;
     if (only_locks) {
       const Lock lock{PointRange(lookup->keys[i]), lookup->mode};
       if (ledger_.Missing(group, {lock}).empty()) lookup->values[i].emplace();
     } else if (!lookup->written[i]) {
-      proto::Cell& cell = *reply.mutable_cells(next++);
-      if (cell.has_value()) lookup->values[i] = std::move(*cell.mutable_value());
+      std::optional<storage::Cell>& cell = reply.found.cells[next++];
+      if (cell) lookup->values[i] = std::move(cell->value);
     }
   }
   co_return absl::OkStatus();
@@ -381,16 +376,15 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::Scan(ScanQuery query, LockMode mode) {
 
 Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
                                      MonotonicTime deadline) {
-  proto::AccessRequest request;
-  wire::Encode(stretch->query, request.mutable_scan());
-  std::vector<Lock> locks = {{stretch->query.range, mode}};
-  CO_ASSIGN_OR_RETURN(proto::AccessReply reply, co_await Access(stretch->group, std::move(request),
-                                                                std::move(locks), deadline));
-  stretch->rows.reserve(static_cast<size_t>(reply.cells_size()));
-  for (proto::Cell& cell : *reply.mutable_cells()) {
-    stretch->rows.push_back({std::move(*cell.mutable_key()), std::move(*cell.mutable_value())});
+  LockedRead read{.group = stretch->group,
+                  .locks = {{stretch->query.range, mode}},
+                  .wanted = {.scan = wire::WithinLimits(stretch->query)}};
+  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
+  stretch->rows.reserve(reply.found.scanned.rows.size());
+  for (storage::Row& row : reply.found.scanned.rows) {
+    stretch->rows.push_back({std::move(row.key), std::move(row.value)});
   }
-  if (reply.has_rest()) stretch->rest = wire::Decode(reply.rest());
+  stretch->rest = std::move(reply.found.scanned.rest);
   co_return absl::OkStatus();
 }
 

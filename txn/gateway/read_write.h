@@ -36,6 +36,7 @@
 #include "txn/gateway/unlocked_reads.h"
 #include "txn/gateway/write_buffer.h"
 #include "txn/gateway/write_spiller.h"
+#include "txn/leader/locked_read.h"
 
 namespace txn {
 
@@ -158,15 +159,14 @@ class ReadWrite final : public Transaction {
 
   // --- Locks: errors are refusals; read_write_locks.cc ---
 
-  runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
-      storage::GroupId group, isochron::txn::AccessRequest request, std::vector<Lock> locks,
-      MonotonicTime deadline);
+  // Signs the request, leaves out the locks that are held, and records those that are granted.
+  runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read, MonotonicTime deadline);
   // Sends a request that takes locks, and repeats it for as long as the leader says that it waits.
-  template <typename Request, typename Reply>
-  runtime::Task<absl::StatusOr<Reply>> AskForLocks(runtime::Method<Request, Reply> method,
-                                                   storage::GroupId group, Request request,
+  // `send` gets whether it is the first try, and its deadline.
+  template <typename Reply, typename Send>
+  runtime::Task<absl::StatusOr<Reply>> AskForLocks(storage::GroupId group, Send send,
                                                    MonotonicTime deadline);
-  isochron::txn::WaitTerms TermsFor(storage::GroupId group, bool first_try) const;
+  WaitTerms TermsFor(storage::GroupId group, bool first_try) const;
   // Moves a deadline so that the time in a lock queue does not count.
   MonotonicTime AfterWaits(MonotonicTime deadline) const;
   bool patient() const { return owner_ != nullptr; }
@@ -244,9 +244,8 @@ class ReadWrite final : public Transaction {
   isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan);
   runtime::Task<void> SendPrepare(storage::GroupId group, isochron::txn::PrepareRequest request,
                                   MonotonicTime deadline);
-  // Sets the transaction's id, age and ballot in a request.
-  template <typename Request>
-  void SignRequest(storage::GroupId group, Request* request) const;
+  // Returns the id, age and ballot for a request to the group.
+  Attempt AttemptIn(storage::GroupId group) const;
 
   GatewayCore& core_;
   TransactionId id_;
@@ -281,16 +280,6 @@ class ReadWrite final : public Transaction {
   std::optional<Timeline> timeline_;
   LockWait last_wait_;
 };
-
-template <typename Request>
-void ReadWrite::SignRequest(storage::GroupId group, Request* request) const {
-  wire::Encode(id_, request->mutable_id());
-  wire::Encode(age_, request->mutable_age());
-  const LockLedger::Group* const known = ledger_.Find(group);
-  if (known == nullptr || !known->ballot) return;
-  *request->mutable_ballot() = *known->ballot;
-  request->set_generation(known->generation);
-}
 
 }  // namespace txn
 

@@ -159,18 +159,29 @@ std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write
 // --- Without writes ---
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
-  // The timestamp is at least that of every version read, even if this node's clock is behind. If
-  // all locks are still held after it has passed, later writes to those keys get higher timestamps
-  // (TX-COMMIT-WAIT).
+  // TX-NO-WRITES: the reads hold at every timestamp from their newest version to the present. One
+  // that has passed already needs no commit wait. The leaders' promises usually reach the present,
+  // so that no leader is asked.
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
-  const Timestamp commits_at = std::max(now, read_through_);
-  if (commits_at > commit_by_) {
+  Timestamp floor = core_.Passed();
+  for (const auto& [group, known] : ledger_.groups()) {
+    floor = std::max(floor, known.held_at);
+  }
+  const Timestamp commits_at = std::max({id_.begun, read_through_, std::min(floor, now)});
+  const Timestamp held_through = std::max(now, commits_at);
+  if (held_through > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
   core_.world().experiments().Probe("txn.wait.read_only_commit");
-  CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
+  if (commits_at > core_.Passed()) {
+    CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
+  }
   Spend(TimelineStep::Kind::kCommitWait);
-  CO_RETURN_IF_ERROR(co_await ConfirmLocks(commits_at, deadline));
+  if (ledger_.LastsThrough(held_through)) {
+    core_.world().experiments().Probe("txn.commit_under_promises");
+  } else {
+    CO_RETURN_IF_ERROR(co_await ConfirmLocks(held_through, deadline));
+  }
   co_return commits_at;
 }
 
@@ -181,7 +192,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
   const auto& [group, writes] = *plan->begin();
   ledger_.At(group);
   proto::CommitRequest request;
-  SignRequest(group, &request);
+  wire::Sign(AttemptIn(group), &request);
   wire::Encode(writes, request.mutable_writes());
   std::vector<Lock> locks = MissingLocks(group, writes);
   if (!unlocked_.empty()) {
@@ -191,7 +202,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
   }
   wire::Encode(locks, request.mutable_locks());
   if (request.locks_size() > 0) {
-    *request.mutable_terms() = TermsFor(group, /*first_try=*/false);
+    wire::Encode(TermsFor(group, /*first_try=*/false), request.mutable_terms());
     if (patient()) request.mutable_terms()->set_try_max(kCommitTryMax.count());
   }
   co_return co_await Decide(group, std::move(request), deadline);
@@ -202,7 +213,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
   const GroupId coordinator = ChooseCoordinator(*plan);
   coordinator_ = coordinator;
   proto::CommitRequest commit;
-  SignRequest(coordinator, &commit);
+  wire::Sign(AttemptIn(coordinator), &commit);
   wire::Encode(plan->at(coordinator), commit.mutable_writes());
   if (staged_.contains(coordinator)) *commit.mutable_staged() = StagedIn(coordinator);
   for (const auto& [group, writes] : *plan) {
@@ -280,11 +291,12 @@ GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
 
 proto::PrepareRequest ReadWrite::PrepareFor(GroupId group, const Plan& plan) {
   proto::PrepareRequest request;
-  SignRequest(group, &request);
+  wire::Sign(AttemptIn(group), &request);
   request.set_coordinator(coordinator_->value());
   const std::optional<runtime::NodeId> node = core_.caller().LeaderOf(*coordinator_);
   request.set_coordinator_node(node.value_or(runtime::NodeId()).value());
-  request.set_report_here(node == core_.world().node());
+  // A participant beside the coordinator reports to it, and need not wake the gateway's loop.
+  request.set_report_here(node == core_.world().node() && !core_.caller().LeadsHere(group));
   const auto writes = plan.find(group);
   if (writes != plan.end()) wire::Encode(writes->second, request.mutable_writes());
   if (staged_.contains(group)) *request.mutable_staged() = StagedIn(group);

@@ -34,24 +34,28 @@ void ReadWrite::LimitLockWaits(runtime::Duration limit, absl::Status error) {
   lock_wait_error_ = std::move(error);
 }
 
-proto::WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
-  proto::WaitTerms terms;
-  terms.set_withdrawals(withdrawals_);
+Attempt ReadWrite::AttemptIn(GroupId group) const {
+  const LockLedger::Group* const known = ledger_.Find(group);
+  if (known == nullptr || !known->ballot) return {.id = id_, .age = age_};
+  return {.id = id_, .age = age_, .ballot = known->ballot, .generation = known->generation};
+}
+
+WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
+  WaitTerms terms{.withdrawals = withdrawals_};
   if (patient()) {
     if (first_try && ledger_.groups().size() > kGroupsAlwaysNamed) {
-      terms.set_try_max(kUnnamedTryMax.count());
+      terms.try_max = kUnnamedTryMax;
       return terms;
     }
     // The tries also serve as keep-alives, and end before a second try would begin (TX-PATIENT).
     const GatewayOptions& options = core_.options();
-    terms.set_try_max(
-        std::min({options.attempt_max / 2, options.keep_alive_every, lock_wait_max_}).count());
+    terms.try_max = std::min({options.attempt_max / 2, options.keep_alive_every, lock_wait_max_});
   }
   for (const auto& [other, known] : ledger_.groups()) {
-    if (other != group) terms.add_groups(other.value());
+    if (other != group) terms.groups.push_back(other);
   }
   // A transaction without locks is in no deadlock.
-  if (patient() && (terms.groups_size() > 0 || ledger_.Holds(group))) terms.set_owner(owner_());
+  if (patient() && (!terms.groups.empty() || ledger_.Holds(group))) terms.owner = owner_();
   return terms;
 }
 
@@ -59,15 +63,12 @@ MonotonicTime ReadWrite::AfterWaits(MonotonicTime deadline) const {
   return std::max(deadline, waited_at_ + core_.options().call_max);
 }
 
-template <typename Request, typename Reply>
-Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Reply> method,
-                                                   GroupId group, Request request,
+template <typename Reply, typename Send>
+Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
                                                    MonotonicTime deadline) {
   const MonotonicTime begin = GatewayCore::Now();
   for (bool first_try = true;; first_try = false) {
-    if (request.locks_size() > 0) *request.mutable_terms() = TermsFor(group, first_try);
-    absl::StatusOr<Reply> reply =
-        co_await core_.caller().CallPatiently(method, group, request, AfterWaits(deadline));
+    absl::StatusOr<Reply> reply = co_await send(first_try, AfterWaits(deadline));
     if (reply.ok()) co_return reply;
     if (!RefusalOf(reply.status())) ledger_.At(group).may_wait = true;
     if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
@@ -77,12 +78,11 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(runtime::Method<Request, Repl
   }
 }
 
-Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
-                                                           proto::AccessRequest request,
-                                                           std::vector<Lock> locks,
-                                                           MonotonicTime deadline) {
+Task<absl::StatusOr<LockedRows>> ReadWrite::Access(LockedRead read, MonotonicTime deadline) {
+  const GroupId group = read.group;
+  std::vector<Lock>& locks = read.locks;
   locks = ledger_.Missing(group, std::move(locks));
-  if (request.on_conflict() == proto::AccessRequest::WOUND) {
+  if (read.on_conflict == proto::AccessRequest::WOUND) {
     locks = ledger_.Escalate(group, std::move(locks), core_.options().lock_bytes_max);
   }
   // If locked keys have moved, others may have written them, and this read could contradict an
@@ -91,35 +91,33 @@ Task<absl::StatusOr<proto::AccessReply>> ReadWrite::Access(GroupId group,
     co_return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
   }
   LockLedger::Group& known = ledger_.At(group);
-  SignRequest(group, &request);
-  wire::Encode(locks, request.mutable_locks());
-  request.set_timed(timeline_.has_value());
-  request.set_promise_for(core_.options().promise_length.count());
+  read.attempt = AttemptIn(group);
+  read.timed = timeline_.has_value();
+  read.promise_for = core_.options().promise_length;
+  const auto send = [this, &read](bool first_try, MonotonicTime end) {
+    if (!read.locks.empty()) read.attempt.terms = TermsFor(read.group, first_try);
+    return core_.Access(&read, end);
+  };
   const MonotonicTime sent = GatewayCore::Now();
-  absl::StatusOr<proto::AccessReply> reply =
-      co_await AskForLocks(kAccess, group, std::move(request), deadline);
+  absl::StatusOr<LockedRows> reply = co_await AskForLocks<LockedRows>(group, send, deadline);
   if (!reply.ok()) co_return reply;
 
   active_at_ = GatewayCore::Now();
   known.visited = true;
   std::vector<Lock> granted;
   for (size_t i = 0; i < locks.size(); ++i) {
-    if (!std::binary_search(reply->skipped().begin(), reply->skipped().end(), i)) {
-      granted.push_back(std::move(locks[i]));
-    }
+    if (!std::ranges::binary_search(reply->skipped, i)) granted.push_back(std::move(locks[i]));
   }
-  if (!known.ballot) known.generation = reply->generation();
-  if (known.ballot || !granted.empty())
-    ledger_.Granted(group, granted, reply->ballot(), active_at_);
-  known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
-  known.promised = std::max(known.promised, Timestamp(reply->promised()));
-  read_through_ = std::max(read_through_, Timestamp(reply->read_through()));
-  for (const TransactionId& writer : wire::Decode(reply->follows())) followed_[writer] = group;
+  if (!known.ballot) known.generation = reply->generation;
+  if (known.ballot || !granted.empty()) ledger_.Granted(group, granted, reply->ballot, active_at_);
+  known.held_at = std::max(known.held_at, reply->held_at);
+  known.promised = std::max(known.promised, reply->promised);
+  read_through_ = std::max(read_through_, reply->read_through);
+  for (const TransactionId& writer : reply->follows) followed_[writer] = group;
   if (timeline_) {
     // The locks may have been granted between two tries.
     const runtime::Duration tried = std::max(waited_at_, sent) - sent;
-    last_wait_ = {group, std::max(runtime::Duration(reply->lock_wait()), tried),
-                  std::move(*reply->mutable_waited_for())};
+    last_wait_ = {group, std::max(reply->lock_wait, tried), std::move(reply->waited_for)};
   }
   co_return reply;
 }
@@ -158,22 +156,20 @@ Task<absl::Status> ReadWrite::LockAll(std::vector<Lock> locks, MonotonicTime dea
 
 Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks, MonotonicTime deadline,
                                      Watch* watch) {
-  proto::AccessRequest request;
+  LockedRead read{.group = group, .locks = std::move(locks)};
   if (watch != nullptr) {
-    std::vector<Lock> watched = locks;
+    read.watched = read.locks;
     if (watch->only != nullptr) {
-      std::erase_if(watched,
+      std::erase_if(read.watched,
                     [&](const Lock& lock) { return std::ranges::count(*watch->only, lock) == 0; });
     }
-    wire::Encode(watched, request.mutable_watched());
-    request.set_unchanged_since(watch->since.nanoseconds());
+    read.unchanged_since = watch->since;
   } else {
-    locks = ledger_.Missing(group, std::move(locks));
-    if (locks.empty()) co_return absl::OkStatus();
+    read.locks = ledger_.Missing(group, std::move(read.locks));
+    if (read.locks.empty()) co_return absl::OkStatus();
   }
-  CO_ASSIGN_OR_RETURN(const proto::AccessReply reply,
-                      co_await Access(group, std::move(request), std::move(locks), deadline));
-  if (watch != nullptr && reply.has_changed()) watch->changed = reply.changed();
+  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
+  if (watch != nullptr && reply.changed) watch->changed = std::move(reply.changed);
   co_return absl::OkStatus();
 }
 
@@ -213,7 +209,7 @@ Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
 
 Task<absl::Status> ReadWrite::WithdrawIn(GroupId group) {
   proto::KeepAliveRequest request;
-  SignRequest(group, &request);
+  wire::Sign(AttemptIn(group), &request);
   request.set_withdrawals(withdrawals_);
   // The client waits for its error meanwhile, so a silent leader gets little time.
   const MonotonicTime deadline =
@@ -231,8 +227,7 @@ Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> through,
   while (true) {
     std::vector<Task<absl::Status>> tasks;
     for (const auto& [group, known] : ledger_.groups()) {
-      // A release ends a promise, so a commit cannot rely on one.
-      const bool lasts = through && state_ == State::kOpen && known.LastsThrough(*through);
+      const bool lasts = through && known.LastsThrough(*through);
       if (known.ballot && !lasts) tasks.push_back(ConfirmLocksIn(group, through, deadline));
     }
     const absl::Status confirmed = co_await AllOrFirstError(std::move(tasks));
@@ -248,7 +243,7 @@ Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> through,
 Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timestamp> through,
                                              MonotonicTime deadline) {
   proto::KeepAliveRequest request;
-  SignRequest(group, &request);
+  wire::Sign(AttemptIn(group), &request);
   if (through) request.set_commits_at(through->nanoseconds());
   if (through && state_ == State::kOpen)
     request.set_promise_for(core_.options().promise_length.count());
@@ -372,23 +367,27 @@ Task<absl::Status> ReadWrite::ReclaimAll() {
 Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock> locks,
                                       LockLedger* reclaimed) {
   proto::ReclaimRequest request;
-  SignRequest(at, &request);
+  wire::Sign(AttemptIn(at), &request);
   if (from != at) request.clear_ballot();
   request.set_held_at(ledger_.At(from).held_at.nanoseconds());
   request.set_acquire(true);
   wire::Encode(locks, request.mutable_locks());
+  const auto send = [this, at, &request](bool first_try, MonotonicTime end) {
+    wire::Encode(TermsFor(at, first_try), request.mutable_terms());
+    return core_.caller().CallPatiently(kReclaim, at, request, end);
+  };
   while (!request.locks().empty()) {
     absl::StatusOr<proto::ReclaimReply> reply =
-        co_await AskForLocks(kReclaim, at, request, core_.Deadline());
+        co_await AskForLocks<proto::ReclaimReply>(at, send, core_.Deadline());
     CO_RETURN_IF_ERROR(reply.status());
     LockLedger::Group& known = reclaimed->At(at);
-    if (known.ballot && (wire::Decode(*known.ballot) != wire::Decode(reply->ballot()) ||
-                         known.generation != reply->generation())) {
+    const paxos::Ballot ballot = wire::Decode(reply->ballot());
+    if (known.ballot && (known.ballot != ballot || known.generation != reply->generation())) {
       co_return Refuse(Refusal::Kind::kWrongRange, "a shard changed while locks were reclaimed");
     }
     known.generation = reply->generation();
     known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
-    reclaimed->Granted(at, std::exchange(locks, {}), reply->ballot(), GatewayCore::Now());
+    reclaimed->Granted(at, std::exchange(locks, {}), ballot, GatewayCore::Now());
     request.mutable_locks()->Swap(reply->mutable_unchecked());
   }
   co_return absl::OkStatus();

@@ -69,8 +69,7 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
       request.set_newest(true);
       break;
   }
-  for (const storage::Key& key : read.wanted.get) request.add_get(key);
-  if (read.wanted.scan) wire::Encode(*read.wanted.scan, request.mutable_scan());
+  wire::SetWanted(read.wanted, &request);
   if (read.wanted.program != nullptr) request.set_program(read.wanted.program->ToBytes());
   request.set_wait_max(read.wait_max.count());
   return request;
@@ -80,21 +79,7 @@ absl::StatusOr<ReplicaRows> FromReply(const ReplicaRead& read, proto::ReadReply 
   ReplicaRows rows{.timestamp = Timestamp(reply.timestamp()),
                    .safe_time = Timestamp(reply.safe_time()),
                    .leader = NodeId(reply.leader())};
-  if (!read.wanted.scan && static_cast<size_t>(reply.cells_size()) != read.wanted.get.size()) {
-    return absl::DataLossError("a replica answered other keys than were asked for");
-  }
-  for (proto::Cell& cell : *reply.mutable_cells()) {
-    const Timestamp timestamp(cell.timestamp());
-    if (read.wanted.scan) {
-      rows.found.scanned.rows.push_back(
-          {std::move(*cell.mutable_key()), timestamp, std::move(*cell.mutable_value())});
-    } else if (cell.has_value()) {
-      rows.found.cells.push_back(storage::Cell{timestamp, std::move(*cell.mutable_value())});
-    } else {
-      rows.found.cells.emplace_back();
-    }
-  }
-  if (reply.has_rest()) rows.found.scanned.rest = wire::Decode(reply.rest());
+  ASSIGN_OR_RETURN(rows.found, wire::TakeFound(read.wanted, &reply));
   return rows;
 }
 
@@ -120,7 +105,23 @@ bool ReplicaCaller::Leads(GroupId group) const {
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
-  if (read.at == ReplicaRead::At::kNewest) return ReadNewest(std::move(read), deadline);
+  const bool newest = read.at == ReplicaRead::At::kNewest;
+  // A leader on this node nearly always answers at once, which needs no race and no timer.
+  if (Leads(read.group) && (newest || read.wanted.program == nullptr)) {
+    read.wait_max = newest ? deadline - Now() : Duration(0);
+    absl::StatusOr<ReplicaRows> rows = co_await runtime::RunOn(&world_.loop(0), local_->Read(read));
+    if (rows.ok()) {
+      leaders_.Learn(read.group, rows->leader);
+      co_return rows;
+    }
+    if (IsFinal(map_, read.group, rows.status()) && !MeetsInstall(rows.status())) co_return rows;
+  }
+  co_return co_await (newest ? ReadNewest(std::move(read), deadline)
+                             : ReadAtAny(std::move(read), deadline));
+}
+
+Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadAtAny(ReplicaRead read,
+                                                           MonotonicTime deadline) {
   Task<absl::StatusOr<ReplicaRows>> first = ReadInRounds(read, deadline, Duration::max());
   const Duration attempt_max = options_.attempt_max + world_.network().round_trip();
   auto second = [this, read = std::move(read), deadline, attempt_max]() mutable {
@@ -186,12 +187,6 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
                                                             MonotonicTime deadline) {
-  if (Leads(read.group)) {
-    read.wait_max = deadline - Now();
-    absl::StatusOr<ReplicaRows> rows = co_await runtime::RunOn(&world_.loop(0), local_->Read(read));
-    if (rows.ok()) co_return rows;
-    if (IsFinal(map_, read.group, rows.status()) && !MeetsInstall(rows.status())) co_return rows;
-  }
   while (true) {
     absl::StatusOr<proto::ReadReply> reply =
         co_await leaders_.CallPatiently(kRead, read.group, ToRequest(read), deadline);

@@ -1,7 +1,8 @@
 // ReplicaCaller: reads at whichever replica of a group can probably answer first (TX-READ-ONLY,
 // TX-STALE).
 //
-// Place:       one per gateway. A local replica is called without the network.
+// Place:       one per gateway. A local replica is called without the network, and a local leader
+//              is asked before all others.
 // Hedging:     replicas are tried in the order given by Nearest. The next is asked when one fails
 //              or is silent for `hedge_after`, and the first success wins. The leader waits for the
 //              timestamp to become safe; a follower's wait is limited by its estimated lag.
@@ -51,6 +52,7 @@ class ReplicaCaller {
   Candidates CandidatesFor(const ReplicaRead& read, const ShardLocation& location,
                            bool all_wait) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadNewest(ReplicaRead read, MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<ReplicaRows>> ReadAtAny(ReplicaRead read, MonotonicTime deadline);
   // Asks the replicas in rounds, and gives each request at most `attempt_max`.
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadInRounds(ReplicaRead read, MonotonicTime deadline,
                                                           runtime::Duration attempt_max);

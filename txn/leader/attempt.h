@@ -51,6 +51,27 @@ Attempt AttemptOf(const Request& request) {
   return attempt;
 }
 
+namespace wire {
+
+// Sets a request's id, age and ballot.
+template <typename Request>
+void Sign(const Attempt& attempt, Request* request) {
+  Encode(attempt.id, request->mutable_id());
+  Encode(attempt.age, request->mutable_age());
+  if (!attempt.ballot) return;
+  Encode(*attempt.ballot, request->mutable_ballot());
+  request->set_generation(attempt.generation);
+}
+
+inline void Encode(const WaitTerms& terms, proto::WaitTerms* out) {
+  out->Clear();
+  out->set_try_max(terms.try_max.count());
+  for (const storage::GroupId group : terms.groups) out->add_groups(group.value());
+  if (!terms.owner.empty()) out->set_owner(terms.owner);
+  out->set_withdrawals(terms.withdrawals);
+}
+
+}  // namespace wire
 }  // namespace txn
 
 #endif  // TXN_LEADER_ATTEMPT_H_

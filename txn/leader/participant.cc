@@ -219,16 +219,24 @@ std::vector<GroupId> Participant::HeirsOf(const TransactionId& id) const {
   return open == open_.end() ? std::vector<GroupId>() : open->second.heirs;
 }
 
-void Participant::SkipContended(const TransactionId& id, std::vector<Lock>* locks,
-                                proto::AccessReply* reply) const {
+void Participant::Certify(const GroupPtr& group, const TransactionId& id, LockedRows* reply) const {
+  reply->ballot = open_.at(id).ballot;
+  reply->generation = MachineOf(group).descriptor().generation;
+  reply->held_at = group->PaxosSafeTime();
+}
+
+std::vector<uint32_t> Participant::SkipContended(const TransactionId& id,
+                                                 std::vector<Lock>* locks) const {
+  std::vector<uint32_t> skipped;
   std::vector<Lock> all = std::exchange(*locks, {});
   for (size_t i = 0; i < all.size(); ++i) {
     if (locks_.table().IsContended(id, all[i], /*passes=*/!Wounds())) {
-      reply->add_skipped(static_cast<uint32_t>(i));
+      skipped.push_back(static_cast<uint32_t>(i));
     } else {
       locks->push_back(std::move(all[i]));
     }
   }
+  return skipped;
 }
 
 absl::Status Participant::CheckInShard(const GroupPtr& group,
@@ -280,69 +288,56 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   co_return waited;
 }
 
-Task<absl::StatusOr<proto::AccessReply>> Participant::Access(GroupPtr group,
-                                                             proto::AccessRequest request) {
-  const Attempt attempt = AttemptOf(request);
-  CO_ASSIGN_OR_RETURN(std::vector<Lock> locks, wire::Decode(request.locks()));
-  CO_ASSIGN_OR_RETURN(std::vector<Lock> watched, wire::Decode(request.watched()));
-  CO_ASSIGN_OR_RETURN(RowsWanted wanted, wire::TakeWanted(&request));
-  CO_RETURN_IF_ERROR(Enter(group, attempt));
+Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead read) {
+  const TransactionId id = read.attempt.id;
+  CO_RETURN_IF_ERROR(Enter(group, read.attempt));
   const Ballot ballot = *locks_.ballot();
-  Sees sees = request.may_follow() ? Sees::kProposed : Sees::kCertain;
-  const size_t gets = wanted.get.size();
-  const size_t existence_gets =
-      request.omit_values() ? gets : std::min<size_t>(gets, request.existence_gets());
-  if (wanted.scan || !watched.empty() || existence_gets > 0) sees = Sees::kApplied;
-  open_.at(attempt.id).sees = sees;
-  proto::AccessReply reply;
+  Sees sees = read.may_follow ? Sees::kProposed : Sees::kCertain;
+  if (read.wanted.scan || !read.watched.empty() || read.existence_gets > 0) sees = Sees::kApplied;
+  open_.at(id).sees = sees;
+  LockedRows reply;
   OnConflict on_conflict =
-      request.on_conflict() == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
-  if (request.on_conflict() == proto::AccessRequest::SKIP) {
-    CO_RETURN_IF_ERROR(CheckInShard(group, locks));
-    SkipContended(attempt.id, &locks, &reply);
+      read.on_conflict == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
+  if (read.on_conflict == proto::AccessRequest::SKIP) {
+    CO_RETURN_IF_ERROR(CheckInShard(group, read.locks));
+    reply.skipped = SkipContended(id, &read.locks);
     // Otherwise a scan that waits for one job would hide all the others from the workers.
     if (!Wounds()) on_conflict = OnConflict::kPass;
   }
-  std::string waits_for;
   CO_ASSIGN_OR_RETURN(
-      const Duration waited,
-      co_await TakeLocks(group, ballot, attempt, std::move(locks), Duration(request.wait_max()),
-                         request.timed() ? &waits_for : nullptr, on_conflict));
-  reply.set_lock_wait(waited.count());
+      reply.lock_wait,
+      co_await TakeLocks(group, ballot, std::move(read.attempt), std::move(read.locks),
+                         read.wait_max, read.timed ? &reply.waited_for : nullptr, on_conflict));
   if (!proposed_.empty()) {
     const MonotonicTime granted = Now();
-    CO_RETURN_IF_ERROR(
-        co_await AwaitProposed(group, attempt.id, sees, Duration(request.wait_max())));
-    reply.set_lock_wait((waited + (Now() - granted)).count());
+    CO_RETURN_IF_ERROR(co_await AwaitProposed(group, id, sees, read.wait_max));
+    reply.lock_wait += Now() - granted;
   }
-  reply.set_waited_for(std::move(waits_for));
   // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
-  CO_RETURN_IF_ERROR(CheckNotEnded(attempt.id));
-  Certify(group, attempt.id, &reply);
+  CO_RETURN_IF_ERROR(CheckNotEnded(id));
+  Certify(group, id, &reply);
   // The transaction builds on these commits, and all later entries are above them.
-  const ProposedCommits::Beneath beneath = proposed_.Under(attempt.id);
-  reply.set_held_at(std::max(reply.held_at(), beneath.latest.nanoseconds()));
-  wire::Encode(beneath.uncertain, reply.mutable_follows());
-  reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
-  if (!watched.empty()) {
-    CO_ASSIGN_OR_RETURN(
-        std::optional<Key> changed,
-        co_await FindChange(group, std::move(watched), Timestamp(request.unchanged_since())));
-    if (changed) reply.set_changed(*std::move(changed));
-  } else if (!wanted.empty()) {
+  ProposedCommits::Beneath beneath = proposed_.Under(id);
+  reply.held_at = std::max(reply.held_at, beneath.latest);
+  reply.follows = std::move(beneath.uncertain);
+  reply.promised = Promise(group, id, read.promise_for);
+  if (!read.watched.empty()) {
+    CO_ASSIGN_OR_RETURN(reply.changed,
+                        co_await FindChange(group, std::move(read.watched), read.unchanged_since));
+  } else if (!read.wanted.empty()) {
     CO_RETURN_IF_ERROR(
-        co_await ReadInto(group, attempt.id, std::move(wanted), existence_gets, &reply));
+        co_await ReadInto(group, id, std::move(read.wanted), read.existence_gets, &reply));
   }
   // PX-STALL: check the lease after the last suspension. The rows were read under the locks, even
   // if those have been lost since.
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));
-  if (const auto open = open_.find(attempt.id); open != open_.end()) open->second.heard_at = Now();
+  if (const auto open = open_.find(id); open != open_.end()) open->second.heard_at = Now();
   co_return reply;
 }
 
 Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
-                                         size_t existence_gets, proto::AccessReply* reply) {
+                                         size_t existence_gets, LockedRows* reply) {
   const bool scans = wanted.scan.has_value();
   ProposedCommits::Cells proposed;
   if (existence_gets == 0) proposed = proposed_.Find(wanted.get);
@@ -352,7 +347,7 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
   Timestamp newest = MachineOf(group).newest_commit();
   if (!proposed.empty()) {
     context_.world.experiments().Probe("txn.read_proposed_commit");
-    newest = std::max(newest, Timestamp(reply->held_at()));
+    newest = std::max(newest, reply->held_at);
   }
   Timestamp read_through = scans ? newest : Timestamp::Min();
   for (size_t i = 0; i < found.cells.size(); ++i) {
@@ -360,8 +355,8 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
     read_through = std::max(read_through, cell ? cell->timestamp : newest);
     if (cell && i + existence_gets >= found.cells.size()) cell->value.clear();
   }
-  wire::SetFound(std::move(found), reply);
-  reply->set_read_through(read_through.nanoseconds());
+  reply->found = std::move(found);
+  reply->read_through = read_through;
   co_return absl::OkStatus();
 }
 

@@ -46,6 +46,7 @@
 #include "txn/leader/attempt.h"
 #include "txn/leader/deadlock_detector.h"
 #include "txn/leader/leader_locks.h"
+#include "txn/leader/locked_read.h"
 #include "txn/leader/outcome_log.h"
 #include "txn/leader/proposed_commits.h"
 #include "txn/leader/shard_context.h"
@@ -94,8 +95,7 @@ class Participant {
 
   // --- Requests from gateways and coordinators ---
 
-  runtime::Task<absl::StatusOr<isochron::txn::AccessReply>> Access(
-      GroupPtr group, isochron::txn::AccessRequest request);
+  runtime::Task<absl::StatusOr<LockedRows>> Access(GroupPtr group, LockedRead read);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(
       GroupPtr group, isochron::txn::PrepareRequest request);
   // TX-RECLAIM; participant_reclaim.cc.
@@ -240,15 +240,9 @@ class Participant {
   void KeepHeirsAlive(const Attempt& attempt);
   void ReleaseHeirs(const TransactionId& id, runtime::Timestamp committed);
   // Fills in what a reply says about the transaction's locks, which must be held right now.
-  template <typename Reply>
-  void Certify(const GroupPtr& group, const TransactionId& id, Reply* reply) const {
-    wire::Encode(open_.at(id).ballot, reply->mutable_ballot());
-    reply->set_generation(MachineOf(group).descriptor().generation);
-    reply->set_held_at(group->PaxosSafeTime().nanoseconds());
-  }
-  // Removes the locks that an open transaction is in the way of, and lists them in the reply.
-  void SkipContended(const TransactionId& id, std::vector<Lock>* locks,
-                     isochron::txn::AccessReply* reply) const;
+  void Certify(const GroupPtr& group, const TransactionId& id, LockedRows* reply) const;
+  // Removes the locks that an open transaction is in the way of, and returns their positions.
+  std::vector<uint32_t> SkipContended(const TransactionId& id, std::vector<Lock>* locks) const;
   absl::Status LocksLost(const TransactionId& id) const;
   void Remember(const TransactionId& id, Ending ending);
   // Frees the locks of a transaction whose gateway is silent. It may reclaim them later.
@@ -259,7 +253,7 @@ class Participant {
   void OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
   // Reads the rows that a request wants into its reply.
   runtime::Task<absl::Status> ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
-                                       size_t existence_gets, isochron::txn::AccessReply* reply);
+                                       size_t existence_gets, LockedRows* reply);
   // Reads the newest versions of rows that the transaction has locked. The last `existence_gets`
   // keys need only an existence lock.
   runtime::Task<absl::StatusOr<RowsFound>> Read(GroupPtr group, TransactionId id, RowsWanted wanted,

@@ -92,8 +92,12 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
       co_await AwaitProposed(group, attempt.id, Sees::kApplied, Duration(request.wait_max())));
   if (!group->current()) co_return NoState(group_);
 
+  LockedRows certified;
+  Certify(group, attempt.id, &certified);
   proto::ReclaimReply reply;
-  Certify(group, attempt.id, &reply);
+  wire::Encode(certified.ballot, reply.mutable_ballot());
+  reply.set_generation(certified.generation);
+  reply.set_held_at(certified.held_at.nanoseconds());
   const Timestamp since(request.held_at());
   if (!(never_lost && held) && MachineOf(group).newest_commit() > since) {
     CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead({}));

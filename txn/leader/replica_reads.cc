@@ -33,8 +33,8 @@ constexpr Duration kLook = std::chrono::milliseconds(5);
 constexpr Duration kInstallWait = std::chrono::milliseconds(200);
 
 // Returns the lowest safe time of the ranges.
-Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
-  const Timestamp paxos_safe = group->PaxosSafeTime();
+Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges,
+                   Timestamp paxos_safe) {
   Timestamp safe = paxos_safe;
   for (const KeyRange& range : ranges) {
     safe = std::min(safe, MachineOf(group).SafeTime(range, paxos_safe));
@@ -68,20 +68,6 @@ bool IsInstalling(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
   return std::ranges::any_of(ranges, installs) && group->leading() && group->CheckSpace().ok();
 }
 
-// Waits until the ranges are safe at `at`, or the time is up.
-Task<void> WaitUntilSafe(truetime::TrueTime* truetime, GroupPtr group, std::vector<KeyRange> ranges,
-                         Timestamp at, Duration wait_max) {
-  const MonotonicTime begin = Now();
-  const MonotonicTime end = begin + wait_max;
-  while (SafeTime(group, ranges) < at && Now() < end && !group->ended()) {
-    // The leader makes `at` safe by promising to assign only later timestamps.
-    if (group->leading() && MayBeNow(*truetime, at)) group->Pin(at).IgnoreError();
-    if (SafeTime(group, ranges) >= at) co_return;
-    if (Now() - begin > kInstallWait && IsInstalling(group, ranges)) co_return;
-    if (!(co_await group->WaitForChange(std::min(end, Now() + kLook))).ok()) co_return;
-  }
-}
-
 }  // namespace
 
 bool ReplicaReads::Has(GroupId group) const {
@@ -107,14 +93,43 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::Read(ReplicaRead read) {
   co_return ToStatus(refusal);
 }
 
+UnderWay ReplicaReads::UnderWayIn(const GroupPtr& group,
+                                  const std::vector<KeyRange>& ranges) const {
+  UnderWay most = UnderWay::kNothing;
+  for (const KeyRange& range : ranges) most = std::max(most, under_way_(group->id(), range));
+  return most;
+}
+
+Timestamp ReplicaReads::AppliedThrough(const GroupPtr& group, const std::vector<KeyRange>& ranges,
+                                       Timestamp at) const {
+  const Timestamp before = group->PaxosSafeTime();
+  // The leader makes `at` safe by promising to assign only later timestamps.
+  if (before >= at || !group->leading() || !MayBeNow(truetime_, at) || !group->Pin(at).ok()) {
+    return before;
+  }
+  const bool untouched = UnderWayIn(group, ranges) == UnderWay::kNothing;
+  const Timestamp pinned = group->PaxosSafeTime();
+  if (pinned >= at || !untouched || !group->current()) return pinned;
+  world_.experiments().Probe("txn.read_passed_open_slots");
+  return at;
+}
+
+Task<void> ReplicaReads::WaitUntilSafe(GroupPtr group, std::vector<KeyRange> ranges, Timestamp at,
+                                       Duration wait_max) const {
+  const MonotonicTime begin = Now();
+  const MonotonicTime end = begin + wait_max;
+  while (Now() < end && !group->ended()) {
+    if (Now() - begin > kInstallWait && IsInstalling(group, ranges)) co_return;
+    if (!(co_await group->WaitForChange(std::min(end, Now() + kLook))).ok()) co_return;
+    if (SafeTime(group, ranges, AppliedThrough(group, ranges, at)) >= at) co_return;
+  }
+}
+
 absl::StatusOr<Timestamp> ReplicaReads::ChooseNewest(const GroupPtr& group,
                                                      const std::vector<KeyRange>& ranges) {
   // A commit in progress may have a lower timestamp than one that is already acknowledged. The read
   // must be ordered after both, so it cannot use the last applied commit's timestamp.
-  const bool under_way = commits_under_way_ != nullptr &&
-                         std::any_of(ranges.begin(), ranges.end(), [&](const KeyRange& range) {
-                           return commits_under_way_(group->id(), range);
-                         });
+  const bool under_way = UnderWayIn(group, ranges) == UnderWay::kCommit;
   const std::optional<Timestamp> last = LastCommit(group, ranges);
   if (last && !under_way) return *last;
   const Timestamp latest = truetime_.Now().latest;
@@ -134,20 +149,24 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     CO_ASSIGN_OR_RETURN(ballot, co_await group->ReadBarrier());
     CO_ASSIGN_OR_RETURN(at, ChooseNewest(group, ranges));
   } else if (read.at == ReplicaRead::At::kAtLeast) {
-    at = std::max(at, SafeTime(group, ranges));
+    at = std::max(at, SafeTime(group, ranges, group->PaxosSafeTime()));
   }
   world_.experiments().Probe("txn.wait.safe_time");
   if (MachineOf(group).prepared().offers_keys()) {
     world_.experiments().Probe("txn.snapshot_meets_merge_offer");
   }
-  co_await WaitUntilSafe(&truetime_, group, ranges, at, read.wait_max);
-  if (IsInstalling(group, ranges) && SafeTime(group, ranges) < at) {
+  Timestamp applied = AppliedThrough(group, ranges, at);
+  if (SafeTime(group, ranges, applied) < at) {
+    co_await WaitUntilSafe(group, ranges, at, read.wait_max);
+    applied = AppliedThrough(group, ranges, at);
+  }
+  const Timestamp safe = SafeTime(group, ranges, applied);
+  if (safe < at && IsInstalling(group, ranges)) {
     co_return ToStatus({.kind = Refusal::Kind::kNotSafeYet,
                         .why = "a large transaction is writing these rows",
                         .installing = true});
   }
-  CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, group->PaxosSafeTime()));
-  const Timestamp safe = SafeTime(group, ranges);
+  CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, applied));
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await ReadRows(&world_.blocking(), std::move(rows),
                                                          std::move(read.wanted)));
   // PX-STALL: the rows are certain to be the newest only if the lease still holds after the read.

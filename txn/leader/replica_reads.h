@@ -3,8 +3,9 @@
 // Place:       one per node, for all its shards. The local gateway calls it directly; remote
 //              gateways go through ShardServer.
 // Waiting:     a read waits up to `wait_max` for its timestamp to become safe (TX-SAFE-TIME). The
-//              leader makes it safe by promising to assign only later timestamps. A follower waits
-//              for the leader's next such promise.
+//              leader makes it safe by promising to assign only later timestamps, and waits only
+//              for commits on the keys that are read (TX-OWN-KEYS). A follower waits for the
+//              leader's next such promise.
 // Errors:      see txn/shard/refusal.h.
 // Concurrency: one loop.
 #ifndef TXN_LEADER_REPLICA_READS_H_
@@ -58,6 +59,9 @@ struct ReplicaRows {
   runtime::NodeId leader = {};  // The leader known to the replica. Refusals carry it too.
 };
 
+// What a leader may have proposed for some keys, and has not applied yet.
+enum class UnderWay : uint8_t { kNothing, kChangeOfOwner, kCommit };
+
 class ReplicaReads {
  public:
   // The arguments must outlive this object.
@@ -66,9 +70,9 @@ class ReplicaReads {
 
   // Pass null while no host is open.
   void SetHost(paxos::Host* host) { host_ = host; }
-  // A callback that tells the leader whether a commit in progress writes in a range.
-  using CommitsUnderWay = std::function<bool(storage::GroupId, const KeyRange&)>;
-  void SetCommitsUnderWay(CommitsUnderWay commits) { commits_under_way_ = std::move(commits); }
+  // Sets the callback that tells a leader what is under way in a range.
+  using FindUnderWay = std::function<UnderWay(storage::GroupId, const KeyRange&)>;
+  void SetUnderWay(FindUnderWay find) { under_way_ = std::move(find); }
 
   // Whether this node has a replica of the group, and whether that replica leads.
   bool Has(storage::GroupId group) const;
@@ -82,11 +86,20 @@ class ReplicaReads {
   // Chooses, at the leader, a read timestamp that sees all earlier commits.
   absl::StatusOr<runtime::Timestamp> ChooseNewest(const GroupPtr& group,
                                                   const std::vector<KeyRange>& ranges);
+  // Returns the most that is under way in any of the ranges.
+  UnderWay UnderWayIn(const GroupPtr& group, const std::vector<KeyRange>& ranges) const;
+  // Returns a time up to which all entries on these ranges are applied. A leader tries to raise it
+  // to `at` (TX-OWN-KEYS).
+  runtime::Timestamp AppliedThrough(const GroupPtr& group, const std::vector<KeyRange>& ranges,
+                                    runtime::Timestamp at) const;
+  // Waits until the ranges are safe at `at`, or the time is up.
+  runtime::Task<void> WaitUntilSafe(GroupPtr group, std::vector<KeyRange> ranges,
+                                    runtime::Timestamp at, runtime::Duration wait_max) const;
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   paxos::Host* host_ = nullptr;
-  CommitsUnderWay commits_under_way_;
+  FindUnderWay under_way_;
 };
 
 }  // namespace txn

@@ -10,11 +10,13 @@
 #include "paxos/host.h"
 #include "runtime/executor.h"
 #include "runtime/rest.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
+#include "txn/leader/locked_read.h"
 #include "txn/leader/replica_reads.h"
 #include "txn/leader/shard.h"
 
@@ -30,6 +32,18 @@ namespace {
 constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
 constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
 
+// A read waits for a commit that it finds, so the outcome is then logged without delay.
+UnderWay FindUnderWay(Participant* participant, const KeyRange& range) {
+  const LockTable* const locks = participant->lock_table();
+  if (locks == nullptr) return UnderWay::kChangeOfOwner;
+  if (locks->IsBeingCommitted(range) || participant->proposed().WritesIn(range)) {
+    participant->outcomes().Hurry();
+    return UnderWay::kCommit;
+  }
+  const std::optional<KeyRange>& closed = participant->closed();
+  return closed && Overlap(*closed, range) ? UnderWay::kChangeOfOwner : UnderWay::kNothing;
+}
+
 }  // namespace
 
 class ShardServer::Core {
@@ -43,13 +57,10 @@ class ShardServer::Core {
         context_{*world, *truetime, caller_, options_},
         reads_(world, truetime),
         scope_(runtime::Executor::Current()) {
-    reads_.SetCommitsUnderWay([this](GroupId group, const KeyRange& range) {
+    reads_.SetUnderWay([this](GroupId group, const KeyRange& range) {
       Shard* const shard = FindShard(group);
-      const LockTable* const locks = shard == nullptr ? nullptr : shard->participant().lock_table();
-      const bool under_way = locks != nullptr && (locks->IsBeingCommitted(range) ||
-                                                  shard->participant().proposed().WritesIn(range));
-      if (under_way) shard->participant().outcomes().Hurry();
-      return under_way;
+      return shard == nullptr ? UnderWay::kChangeOfOwner
+                              : FindUnderWay(&shard->participant(), range);
     });
     ServeAll();
     scope_.Spawn(RunPeriodicWork());
@@ -64,6 +75,9 @@ class ShardServer::Core {
   Task<void> Close();
   Task<absl::Status> Split(GroupId group, SplitOrder order);
   Task<absl::Status> Merge(GroupId group, MergeOrder order);
+  Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
+  Task<absl::Status> Release(GroupId group, TransactionId id, runtime::Timestamp committed);
+  runtime::Executor* loop() const { return loop_; }
   ReplicaReads& reads() { return reads_; }
   const std::map<GroupId, std::shared_ptr<Shard>>& all() const { return shards_; }
   Shard* FindShard(GroupId group) {
@@ -90,6 +104,7 @@ class ShardServer::Core {
   Task<void> RunPeriodicWork();
 
   const ShardServerOptions options_;
+  runtime::Executor* const loop_ = &runtime::Executor::Current();
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   GroupCaller caller_;
@@ -178,6 +193,23 @@ Task<absl::Status> ShardServer::Core::Merge(GroupId group, MergeOrder order) {
   co_return co_await left.shard->Merge(left.group, order);
 }
 
+Task<absl::StatusOr<LockedRows>> ShardServer::Core::Access(LockedRead read) {
+  const absl::StatusOr<Here> here = Find(read.group.value());
+  if (!here.ok()) co_return ToStatus(Translate(here.status()));
+  absl::StatusOr<LockedRows> rows =
+      co_await here->shard->participant().Access(here->group, std::move(read));
+  if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
+  co_return rows;
+}
+
+Task<absl::Status> ShardServer::Core::Release(GroupId group, TransactionId id,
+                                              runtime::Timestamp committed) {
+  const absl::StatusOr<Here> here = Find(group.value());
+  const absl::Status released =
+      here.ok() ? here->shard->participant().Release(here->group, id, committed) : here.status();
+  co_return released.ok() ? released : ToStatus(Translate(released));
+}
+
 template <typename Request, typename Reply, typename Answer>
 Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer, Request request) {
   absl::StatusOr<Here> here = core->Find(request.group());
@@ -214,7 +246,10 @@ namespace {
 
 Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> shard, GroupPtr group,
                                                       proto::AccessRequest request) {
-  co_return co_await shard->participant().Access(std::move(group), std::move(request));
+  CO_ASSIGN_OR_RETURN(LockedRead read, wire::Decode(&request));
+  CO_ASSIGN_OR_RETURN(LockedRows rows,
+                      co_await shard->participant().Access(std::move(group), std::move(read)));
+  co_return wire::Encode(std::move(rows));
 }
 
 Task<absl::StatusOr<proto::PrepareReply>> AnswerPrepare(std::shared_ptr<Shard> shard,
@@ -414,6 +449,15 @@ Task<absl::Status> ShardServer::Split(GroupId group, SplitOrder order) {
 
 Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
   return core_->Merge(group, order);
+}
+
+Task<absl::StatusOr<LockedRows>> ShardServer::Access(LockedRead read) {
+  return runtime::RunOn(core_->loop(), core_->Access(std::move(read)));
+}
+
+Task<absl::Status> ShardServer::Release(GroupId group, TransactionId id,
+                                        runtime::Timestamp committed) {
+  return runtime::RunOn(core_->loop(), core_->Release(group, id, committed));
 }
 
 const std::map<GroupId, std::shared_ptr<Shard>>& ShardServer::all() const { return core_->all(); }

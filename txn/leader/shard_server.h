@@ -11,7 +11,7 @@
 //
 // Place:       one per node, on the loop of its Paxos host. The host closes first. The world, the
 //              clock and the map must outlive the server.
-// Concurrency: one loop.
+// Concurrency: one loop, except for Access() and Release().
 #ifndef TXN_LEADER_SHARD_SERVER_H_
 #define TXN_LEADER_SHARD_SERVER_H_
 
@@ -19,6 +19,8 @@
 #include <map>
 #include <memory>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "paxos/state_machine.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
@@ -39,6 +41,8 @@ class TrueTime;
 
 namespace txn {
 
+struct LockedRead;
+struct LockedRows;
 class ReplicaReads;
 class Shard;
 class ShardMap;
@@ -67,6 +71,12 @@ class ShardServer {
   // reshaping.h and paxos/errors.h.
   runtime::Task<absl::Status> Split(storage::GroupId group, SplitOrder order);
   runtime::Task<absl::Status> Merge(storage::GroupId group, MergeOrder order);
+
+  // The methods Access and Release of txn/service.proto, for this node's gateways. They need no
+  // message, and any loop may call them. Errors are refusals.
+  runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
+  runtime::Task<absl::Status> Release(storage::GroupId group, TransactionId id,
+                                      runtime::Timestamp committed);
 
   ReplicaReads& reads();
   // Returns the local shard for system views, or null. Valid until the caller suspends.
