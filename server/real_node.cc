@@ -35,18 +35,21 @@ namespace {
 
 // How often options.stopped is polled.
 constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(40);
-constexpr int kSqlLoopsMax = 256;
-constexpr int kSqlMemoryMin = 16;
 
-// This node's share of its container's memory in MB, or a huge number if there is no limit.
-int MemoryLimit(const RealNodeOptions& options) {
-  const uint64_t bytes = real::ReadContainerLimits().memory_bytes.value_or(UINT64_MAX);
-  return static_cast<int>(std::min<uint64_t>((bytes >> 20) / options.nodes_in_process, INT32_MAX));
+MachineShare ShareOfMachine(const RealNodeOptions& options) {
+  const auto share = [&options](uint64_t all) {
+    return static_cast<int>(std::clamp<uint64_t>(all / options.nodes_in_process, 1, INT32_MAX));
+  };
+  return {.cores = share(static_cast<uint64_t>(real::CoreCount())),
+          .memory_mb = share(real::UsableMemoryBytes() >> 20),
+          .descriptors = share(real::RaiseDescriptorLimit())};
 }
 
-// Statements get half of what the store and the log leave.
-int DefaultSqlMemory(const RealNodeOptions& options) {
-  return std::clamp((MemoryLimit(options) - 256) / 2, kSqlMemoryMin, 1024);
+storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
+  return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
+          .block_cache = storage::NewBlockCache(static_cast<size_t>(sizes.cache_mb) << 20),
+          .open_files_max = sizes.open_files,
+          .compact_period = std::chrono::seconds(2)};
 }
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
@@ -91,14 +94,6 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(
         absl::StrCat("--max-connections must be at least 1, not ", options.max_connections));
   }
-  if (options.sql_memory && *options.sql_memory < kSqlMemoryMin) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--sql-memory must be at least 16 MB, not ", *options.sql_memory));
-  }
-  if (options.sql_loops < 0 || options.sql_loops > kSqlLoopsMax) {
-    return absl::InvalidArgumentError(absl::StrCat("--sql-loops must be from 1 to ", kSqlLoopsMax,
-                                                   " (0: one per core), not ", options.sql_loops));
-  }
   if (options.keep_versions < 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("--keep-versions must be at least 1 second, not ", options.keep_versions));
@@ -107,7 +102,7 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--copy-rate limits copying at 1 MB/s or more (0: no limit), not at ", options.copy_rate));
   }
-  return absl::OkStatus();
+  return CheckSizeFlags(options.sizes);
 }
 
 // What a node needs to know before it has a world.
@@ -266,14 +261,14 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   ASSIGN_OR_RETURN(const real::HostAndPort listen, real::ParseHostAndPort(options.listen));
   ASSIGN_OR_RETURN(const std::string address, AddressToTell(options, listen.port));
   RETURN_IF_ERROR(CheckOptions(options));
-  if (!options.sql_memory) options.sql_memory = DefaultSqlMemory(options);
+  const MachineShare machine = ShareOfMachine(options);
+  const NodeSizes sizes = ChooseSizes(machine, options.sizes);
   // Check the addresses before any file is created.
   for (const std::string& one : {options.listen, options.sql_listen, options.http_listen}) {
     if (!one.empty()) RETURN_IF_ERROR(real::CheckListenAddress(one));
   }
-  const ConnectionBudget budget =
-      DivideDescriptors(real::RaiseDescriptorLimit() / options.nodes_in_process,
-                        static_cast<size_t>(options.max_connections));
+  const ConnectionBudget budget = DivideDescriptors(static_cast<size_t>(machine.descriptors),
+                                                    static_cast<size_t>(options.max_connections));
   LeaveOutSelf(address, &options.join);
   ASSIGN_OR_RETURN(Entry entry, PrepareEntry(options, address, /*findable=*/listen.port != 0));
   Admission& admission = entry.admission;
@@ -290,9 +285,8 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
         absl::StrCat("the file ", options.data, "/identity does not name a cluster"));
   }
   world_options.loops = 1;  // All of a node's shards are on one loop.
-  const int cores = std::max(1, real::CoreCount() / static_cast<int>(options.nodes_in_process));
-  world_options.session_loops = options.sql_loops > 0 ? options.sql_loops : cores;
-  world_options.helper_threads = std::max(world_options.helper_threads, 2 * cores);
+  world_options.session_loops = sizes.sql_loops;
+  world_options.helper_threads = std::max(world_options.helper_threads, 2 * machine.cores);
   world_options.listen_address = options.listen;
   world_options.tls = options.tls;
   const auto probation = std::make_shared<std::optional<Probation>>(std::move(entry.probation));
@@ -309,7 +303,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
       .node = identity.node, .zone = options.zone, .started = world->clocks().Realtime()};
   ASSIGN_OR_RETURN(self.address, AddressToTell(options, world->port()));
   std::unique_ptr<RealNode> node(new RealNode(std::move(options), std::move(world), std::move(self),
-                                              std::move(admission), budget));
+                                              std::move(admission), budget, sizes));
   RETURN_IF_ERROR(node->Listen());
   node->probation_ = probation;
   node->Warn(identity.levels.current, entry.set_aside);
@@ -347,16 +341,19 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
                       " SQL connections, not ", options_.max_connections,
                       ". Raise it (ulimit -Hn, or LimitNOFILE of systemd)."));
   }
-  const int sql_memory = options_.sql_memory.value_or(0);
-  if (const int limit = MemoryLimit(options_); sql_memory > limit) {
+  if (const int limit = ShareOfMachine(options_).memory_mb; sizes_.memory_mb() > limit) {
     warn("server.little_memory",
-         absl::StrCat("--sql-memory is ", sql_memory, " MB, but the container allows only ", limit,
-                      " MB, so large statements may get the node killed. Lower it."));
+         absl::StrCat("--sql-memory, --cache and the write buffers may take ", sizes_.memory_mb(),
+                      " MB, but the node has only ", limit,
+                      " MB, so it may get killed. Lower them."));
   }
   world_->log().Write(runtime::Severity::kInfo, "server.resources",
                       {{"cores", real::CoreCount()},
-                       {"sql_loops", world_->loop_count() - 1},
-                       {"sql_memory_mb", sql_memory}});
+                       {"sql_loops", sizes_.sql_loops},
+                       {"sql_memory_mb", sizes_.sql_memory_mb},
+                       {"cache_mb", sizes_.cache_mb},
+                       {"write_buffer_mb", sizes_.write_buffer_mb},
+                       {"open_files", sizes_.open_files}});
 }
 
 absl::Status RealNode::Listen() {
@@ -368,12 +365,14 @@ absl::Status RealNode::Listen() {
 }
 
 RealNode::RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
-                   cluster::NodeRecord self, Admission admission, ConnectionBudget budget)
+                   cluster::NodeRecord self, Admission admission, ConnectionBudget budget,
+                   NodeSizes sizes)
     : options_(std::move(options)),
       world_(std::move(world)),
       self_(std::move(self)),
       admission_(std::move(admission)),
-      budget_(budget) {}
+      budget_(budget),
+      sizes_(sizes) {}
 
 RealNode::~RealNode() { Close(Node::Leaving::kWithAll); }
 
@@ -443,10 +442,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.self = node->self_;
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
+  options.host.store = StoreOptionsFor(node->sizes_);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
-  size_t& cache_bytes = options.host.store.block_cache_bytes;
-  cache_bytes = std::min(cache_bytes, (static_cast<size_t>(MemoryLimit(node->options_)) << 20) / 8);
-  options.host.store.compact_period = std::chrono::seconds(2);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;

@@ -31,6 +31,7 @@
 #include "server/closed_front.h"
 #include "server/connection_budget.h"
 #include "server/node.h"
+#include "server/node_sizes.h"
 #include "server/probation.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/wire/access_rules.h"
@@ -70,15 +71,11 @@ struct RealNodeOptions {
   std::vector<std::string> database_names;
   bool enforce_rights = false;  // See sql::DatabaseOptions.
   int max_connections = 1000;
-  // The number of event loops for SQL sessions, or 0 for one per core.
-  int sql_loops = 0;
+  SizeFlags sizes;
   bool console = true;
-  // The memory that all statements together may buffer, in MB. The default is 1024, or less in a
-  // container with little memory.
-  std::optional<int> sql_memory;
   // The directory for temporary files. If empty, it is "temporary" in the data directory.
   std::string temporary;
-  // The number of nodes that share this process's file descriptors.
+  // The number of nodes that share this process's cores, memory and file descriptors.
   size_t nodes_in_process = 1;
   // The numbers of shards and of replicas per shard for a new cluster.
   int shards = 6;
@@ -138,7 +135,7 @@ class RealNode {
 
  private:
   RealNode(RealNodeOptions options, std::unique_ptr<real::RealWorld> world,
-           cluster::NodeRecord self, Admission admission, ConnectionBudget budget);
+           cluster::NodeRecord self, Admission admission, ConnectionBudget budget, NodeSizes sizes);
   void Warn(runtime::Level level, const std::string& set_aside);
   absl::Status Listen();
   static runtime::Task<absl::Status> OpenNode(RealNode* node, cluster::Directory news);
@@ -158,10 +155,11 @@ class RealNode {
   cluster::NodeRecord self_;
   const Admission admission_;
   const ConnectionBudget budget_;
+  const NodeSizes sizes_;
   real::HostScratch scratch_{
       options_.temporary.empty() ? options_.data + "/temporary" : options_.temporary,
       budget_.temporary_files};
-  sql::Workspace workspace_{static_cast<size_t>(options_.sql_memory.value_or(0)) << 20, &scratch_};
+  sql::Workspace workspace_{static_cast<size_t>(sizes_.sql_memory_mb) << 20, &scratch_};
   std::vector<std::string> warnings_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;

@@ -126,11 +126,19 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Limit on copying shards to this node, in MB/s; 0: no limit");
   add("--keep-versions", &options_.keep_versions,
       "Seconds for which old row versions stay readable; no snapshot can last longer");
-  add("--sql-loops", &options_.sql_loops,
+  add("--sql-loops", &options_.sizes.sql_loops,
       "Number of event loops for SQL sessions; 0: one per core");
-  add("--sql-memory", &options_.sql_memory,
+  add("--sql-memory", &options_.sizes.sql_memory,
       "Limit on the memory of all statements together, in MB (default: 1024, or less in a small "
       "container)");
+  add("--cache", &options_.sizes.cache,
+      "Size of the cache of stored rows, in MB (default: an eighth of the memory)");
+  add("--write-buffer", &options_.sizes.write_buffer,
+      "Size of each of a store's two write buffers, in MB; larger ones save compactions (default: "
+      "16 to 64, by the memory)");
+  add("--open-files", &options_.sizes.open_files,
+      "Number of table files that a store keeps open (default: 1000 to 50000, by the memory and "
+      "the limit on open files)");
   add("--temporary", &options_.temporary,
       "Directory for the temporary files of statements (default: in the data directory)");
   add("--max-connections", &options_.max_connections,

@@ -99,7 +99,9 @@ Database::Database(leveldb::Env* files, DatabaseOptions options)
     : overlay_(options.in_memory ? NewMemoryOverlay(files) : nullptr),
       files_(options.in_memory ? overlay_.get() : files, options.read_failed),
       options_(std::move(options)),
-      cache_(leveldb::NewLRUCache(options_.block_cache_bytes)),
+      cache_(options_.block_cache != nullptr ? options_.block_cache
+                                             : std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(
+                                                   options_.block_cache_bytes))),
       chain_(options_.write_buffer_bytes / kLinksPerBuffer),
       dead_stretches_(options_.heavy_stretch) {}
 
@@ -143,6 +145,7 @@ absl::Status Database::OpenLevelDb() {
   options.write_buffer_size = options_.write_buffer_bytes;
   options.max_file_size = std::clamp<size_t>(options_.write_buffer_bytes, 1 << 20, kTableBytesMax);
   options.block_cache = cache_.get();
+  options.max_open_files = options_.open_files_max;
   options.comparator = CountingKeyOrder();
   leveldb::DB* opened = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, options_.directory, &opened);

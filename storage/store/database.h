@@ -40,6 +40,8 @@ struct DatabaseOptions {
   std::string directory;
   size_t write_buffer_bytes = 0;
   size_t block_cache_bytes = 0;
+  std::shared_ptr<leveldb::Cache> block_cache = nullptr;  // Replaces a cache of that size.
+  int open_files_max = 1000;
   // Called from any thread when damage is first found, and when the disk first refuses a read.
   std::function<void(const absl::Status&)> read_failed = {};
   // The files are only read, and all changes stay in memory.
@@ -127,7 +129,7 @@ class Database {
   ManifestTwins twinned_files_{&files_};
   runtime::UnsyncedLogs leveldb_files_{&twinned_files_};
   const DatabaseOptions options_;
-  std::unique_ptr<leveldb::Cache> cache_;
+  std::shared_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::DB> leveldb_;
   WriteChain chain_;
   DeadStretches dead_stretches_;

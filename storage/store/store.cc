@@ -1,5 +1,6 @@
 #include "storage/store/store.h"
 
+#include <leveldb/cache.h>
 #include <leveldb/env.h>
 
 #include <algorithm>
@@ -51,6 +52,10 @@ StoreState StateAfter(const absl::Status& failure) {
 }
 
 }  // namespace
+
+std::shared_ptr<leveldb::Cache> NewBlockCache(size_t bytes) {
+  return std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(bytes));
+}
 
 absl::string_view StoreStateName(StoreState state) {
   switch (state) {
@@ -134,6 +139,8 @@ Task<absl::Status> Store::OpenDatabase() {
   DatabaseOptions options;
   options.write_buffer_bytes = options_.write_buffer_bytes;
   options.block_cache_bytes = options_.block_cache_bytes;
+  options.block_cache = options_.block_cache;
+  options.open_files_max = options_.open_files_max;
   options.in_memory = medium_ == Medium::kMemory;
   // Simulated workloads delete too few rows to make a heavy stretch.
   if (world_.experiments().Buggify("storage.short_dead_stretches")) options.heavy_stretch = 1;

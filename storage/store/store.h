@@ -48,6 +48,9 @@
 #include "storage/store/view.h"
 #include "storage/store/work_step.h"
 
+namespace leveldb {
+class Cache;
+}
 namespace runtime {
 class World;
 }
@@ -60,12 +63,19 @@ struct RangeWork;
 enum class StoreState { kOpen, kFull, kFailing, kDamaged, kClosed };
 absl::string_view StoreStateName(StoreState state);
 
+// Makes a block cache that several stores can share, on any threads.
+std::shared_ptr<leveldb::Cache> NewBlockCache(size_t bytes);
+
 struct StoreOptions {
   // The store's own directory. It is created if missing, but its parent must exist.
   std::string directory = "store";
   // The sizes of each of LevelDB's two memtables, and of its block cache.
   size_t write_buffer_bytes = 16 << 20;
   size_t block_cache_bytes = 64 << 20;
+  // If set, the store uses this cache, and makes none of its own.
+  std::shared_ptr<leveldb::Cache> block_cache = nullptr;
+  // The limit on open tables. Each keeps its index in memory.
+  int open_files_max = 1000;
   // Batches that wait are written together up to this size.
   size_t write_bytes_max = 1 << 20;
   size_t queue_bytes_max = 64 << 20;

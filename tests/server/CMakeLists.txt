@@ -3,6 +3,7 @@ add_isochron_test(
   SOURCES
     local_cluster_test.cc
     simulated_node.cc
+    node_sizes_test.cc
     node_test.cc
     probation_test.cc
     transaction_rows_test.cc

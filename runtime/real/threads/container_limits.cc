@@ -1,5 +1,7 @@
 #include "runtime/real/threads/container_limits.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <fstream>
 #include <vector>
@@ -121,6 +123,11 @@ ContainerLimits ReadContainerLimits(const std::string& root) {
     ReadGroup(root + mount->folder, &limits);
   }
   return limits;
+}
+
+uint64_t UsableMemoryBytes() {
+  const auto machine = static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+  return std::min(machine, ReadContainerLimits().memory_bytes.value_or(machine));
 }
 
 }  // namespace real

@@ -20,6 +20,9 @@ struct ContainerLimits {
 // `root` precedes every path; tests give a folder.
 ContainerLimits ReadContainerLimits(const std::string& root = "");
 
+// The memory that this process may use: that of the machine, or its container's limit if lower.
+uint64_t UsableMemoryBytes();
+
 }  // namespace real
 
 #endif  // RUNTIME_REAL_THREADS_CONTAINER_LIMITS_H_

@@ -1,0 +1,44 @@
+// NodeSizes: how a node divides the cores, the memory and the open files of its machine.
+#ifndef SERVER_NODE_SIZES_H_
+#define SERVER_NODE_SIZES_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/status/status.h"
+
+namespace server {
+
+// What one node may use of a machine or a container.
+struct MachineShare {
+  int cores = 1;
+  int memory_mb = 0;
+  int descriptors = 0;
+};
+
+// The operator's flags. What is unset, or 0 for the loops, follows the machine.
+struct SizeFlags {
+  int sql_loops = 0;
+  std::optional<int> sql_memory = {};
+  std::optional<int> cache = {};
+  std::optional<int> write_buffer = {};
+  std::optional<int> open_files = {};
+};
+// Returns INVALID_ARGUMENT, with the name of the flag, for a value out of range.
+absl::Status CheckSizeFlags(const SizeFlags& flags);
+
+struct NodeSizes {
+  int sql_loops = 0;
+  int sql_memory_mb = 0;
+  int cache_mb = 0;         // The block cache.
+  int write_buffer_mb = 0;  // Each of a store's two memtables.
+  int open_files = 0;       // The tables that stay open, with their indexes in memory.
+
+  // The memory that these limits allow together.
+  int64_t memory_mb() const;
+};
+NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags);
+
+}  // namespace server
+
+#endif  // SERVER_NODE_SIZES_H_
