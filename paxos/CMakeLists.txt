@@ -4,12 +4,14 @@ add_floor(
     applier.cc
     catch_up.cc
     codec.cc
+    disk.cc
     errors.cc
     garbage_collector.cc
     group.cc
     group_calls.cc
     host.cc
     host_births.cc
+    host_faults.cc
     host_members.cc
     host_merges.cc
     host_recovery.cc
@@ -36,11 +38,8 @@ add_floor(
     save_queue.cc
     snapshot_shelf.cc
     support_keeper.cc
-    host_damage.cc
-    host_space.cc
     store_rescue.cc
     fall_back.cc
-    host_set_aside.cc
   PROTOS paxos.proto
   FLOORS runtime truetime storage
   PACKAGES absl::status absl::statusor absl::strings leveldb::leveldb)

@@ -93,6 +93,7 @@ Host::Core::Core(runtime::World* world, truetime::TrueTime* truetime, StateMachi
       tick_period_(TickPeriod(options_)),
       instruments_(world->metrics()),
       executor_(runtime::Executor::Current()),
+      disk_(world, &options_, this, &scope_),
       turn_(this),
       ticker_(this),
       support_(this, this, &scope_),
@@ -106,6 +107,7 @@ Host::Core::~Core() = default;
 
 runtime::Task<void> Host::Core::Close() {
   closed_ = true;
+  disk_.StopWatching();
   registrations_.clear();
   ticker_.Stop();
   for (const std::shared_ptr<Group>& group : groups()) co_await group->End();
@@ -113,8 +115,7 @@ runtime::Task<void> Host::Core::Close() {
   groups_.clear();
   due_.clear();
   shelf_.DropAll();
-  if (store_ != nullptr) co_await store_->Close();
-  if (log_ != nullptr) co_await log_->Close();
+  co_await disk_.Close();
 }
 
 Moment Host::Core::Now() const {
@@ -139,13 +140,18 @@ std::vector<std::shared_ptr<Group>> Host::Core::groups() const {
   return all;
 }
 
-absl::Status Host::Core::status() const {
-  RETURN_IF_ERROR(log_->Check());
-  if (!store_usable_) {
-    return absl::UnavailableError(absl::StrCat("the store is out of use: ", out_of_use_.message()));
+std::set<runtime::NodeId> Host::Core::OtherNodes() const {
+  std::set<runtime::NodeId> nodes;
+  for (const auto& [id, group] : groups_) {
+    for (const Member& member : group->replica().configuration().members()) {
+      if (member.node != world_.node()) nodes.insert(member.node);
+    }
   }
-  if (disk_full_) return absl::ResourceExhaustedError("the disk is full");
-  RETURN_IF_ERROR(store_->status());
+  return nodes;
+}
+
+absl::Status Host::Core::status() const {
+  RETURN_IF_ERROR(disk_.status());
   const absl::Status lone = CheckLoneReplicas();
   if (lone.ok()) return CheckLeaderlessReplicas();
   return absl::UnavailableError(absl::StrCat(lone.message(), "; see isochron repair"));

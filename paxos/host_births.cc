@@ -52,7 +52,7 @@ Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child chil
   write.meta = EncodeGroupMeta(state, &founding);
   storage::RecoveredGroup log{
       .group = id, .meta = *write.meta, .truncated_before = {}, .first = {}, .last = {}};
-  const absl::Status written = co_await log_->Write(std::move(write));
+  const absl::Status written = co_await disk_.log().Write(std::move(write));
   leaving_.erase(id);
   CO_RETURN_IF_ERROR(written);
   unborn_.emplace(id, Unborn{.log = std::move(log), .founding = founding});
@@ -93,11 +93,11 @@ Task<void> Host::Core::BringToLife(GroupId id) {
 }
 
 Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
-  if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
+  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
   // PX-DURABLE: sync first, since the parent may now be removed and could not replay the split.
-  CO_RETURN_IF_ERROR(co_await store_->SyncApplied());
-  if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
-  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
+  CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
+  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
+  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
   const auto there = std::ranges::find(stored, id, &storage::StoredGroup::group);
   // A child without stored state fetches a snapshot from the other members.
   storage::RecoveredGroup log = unborn_.at(id).log;
@@ -133,10 +133,10 @@ void Host::Core::Discard(GroupId child) {
 
 Task<absl::StatusOr<Permits::Permit>> Host::Core::Claim(GroupId group, storage::KeyRange range) {
   CO_ASSIGN_OR_RETURN(Permits::Permit permit, co_await claims_.Take());
-  if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
+  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
   CO_RETURN_IF_ERROR(co_await FreeRows(group, range));
-  if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
-  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store_->Groups());
+  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
+  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
   const absl::Status taken = absl::UnavailableError(
       "a lagging replica of another group on this node still holds some of the keys");
   for (const std::shared_ptr<Group>& other : groups()) {

@@ -1,4 +1,4 @@
-// Host:        Core: the implementation of Host. Only host*.cc include this header.
+// Host::Core: runs the groups of a host on its Disk. Only host*.cc include this header.
 //
 //   host.cc           the public interface; turns, ticks, messages
 //   host_recovery.cc  opening and crash recovery
@@ -6,10 +6,8 @@
 //   host_births.cc    splits, and the ownership of keys
 //   host_merges.cc    merges
 //   host_renewals.cc  joint lease renewal, and what a change of support means for the groups
-//   host_upkeep.cc    store failures, log truncation, garbage collection
-//   host_damage.cc    a store that cannot be read
-//   host_set_aside.cc the generations that were set aside
-//   host_space.cc     a full disk
+//   host_upkeep.cc    log truncation, garbage collection
+//   host_faults.cc    what the disk's faults mean for the groups
 #ifndef PAXOS_HOST_CORE_H_
 #define PAXOS_HOST_CORE_H_
 
@@ -22,7 +20,7 @@
 
 #include "absl/container/btree_map.h"
 #include "paxos/codec.h"
-#include "paxos/fall_back.h"
+#include "paxos/disk.h"
 #include "paxos/group.h"
 #include "paxos/group_home.h"
 #include "paxos/host.h"
@@ -47,7 +45,7 @@ namespace paxos {
 // An empty message that announces that the sender's disk is full.
 inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
-class Host::Core final : public GroupHome, private SupportKeeper::Listener {
+class Host::Core final : public GroupHome, private SupportKeeper::Listener, private Disk::Listener {
  public:
   Core(runtime::World* world, truetime::TrueTime* truetime, StateMachineFactory factory,
        HostOptions options);
@@ -69,8 +67,8 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
   Instruments& instruments() override { return instruments_; }
   Moment Now() const override;
   Duration round_trip() const override { return support_.round_trip(); }
-  storage::LogStore& log() override { return *log_; }
-  storage::Store* store() override { return store_usable_ ? store_.get() : nullptr; }
+  storage::LogStore& log() override { return disk_.log(); }
+  storage::Store* store() override { return disk_.store(); }
   void WorkFor(Group* group) override;
   void Send(runtime::NodeId node, storage::GroupId group, const Message& message) override;
   void Save(GroupSave save) override;
@@ -121,15 +119,11 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
   void Receive(runtime::NodeId sender, const std::string& payload);
   // Sends Removed to a replica whose group has ended.
   void Dismiss(runtime::NodeId node, storage::GroupId group, const Message& asked);
+  // The nodes that share a group with this host.
+  std::set<runtime::NodeId> OtherNodes() const;
   void SaveIsDurable(storage::GroupId group, SaveId save);
 
   // --- Recovery (host_recovery.cc) ---
-  using StoredGroups = std::map<storage::GroupId, storage::StoredGroup>;
-  runtime::Task<absl::Status> OpenLog();
-  runtime::Task<absl::Status> OpenStore();
-  runtime::Task<absl::StatusOr<StoredGroups>> OpenStoreAndRead(bool has_lone);
-  runtime::Task<absl::StatusOr<StoredGroups>> RecoverStore(ReplicaCensus census);
-  runtime::Task<absl::Status> RecoverLog();
   runtime::Task<absl::Status> RecoverGroup(storage::RecoveredGroup found,
                                            const storage::StoredGroup* stored);
   runtime::Task<absl::Status> ReadAccepted(storage::RecoveredGroup found, Recovered* recovered);
@@ -143,7 +137,6 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
                                    ReplicaId replica);
   runtime::Task<void> EraseGroup(storage::GroupId group);
   // Removes the stored data of a group that has no replica here.
-  runtime::Task<absl::Status> RemoveStored(storage::GroupId group);
   runtime::Task<void> RemoveStoredInBackground(storage::GroupId group);
   // Removes the stored groups that have no replica here. A reopened store loses its unsynced
   // writes, so a removed group can reappear and keep other groups from claiming its keys.
@@ -199,25 +192,12 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
   void SupportWithdrawn(SupportId id, VoteEnd end) override;
   void SupportReplaced(runtime::NodeId node) override;
 
-  // --- Damage (host_damage.cc) ---
-  ReplicaCensus TakeCensus() const;
-  // Whether a file has been unreadable for too long. The first call starts the clock.
-  bool HasStayedUnreadable();
-  // Examines the closed store after `fault`, and sets it aside if it is damaged. OK means that it
-  // should be opened now. Never returns DATA_LOSS.
-  runtime::Task<absl::Status> Remedy(ReplicaCensus census, absl::Status fault, bool at_opening);
-  runtime::Task<absl::Status> SetStoreAside(ReplicaCensus census, absl::Status damage);
-  // The caller goes on with CloseStore() and UseStoreAgain(), or with ReplaceStore().
-  void StopUsingStore(absl::Status why);
-  runtime::Task<void> CloseStore();
-  // Remedies `fault`, if there is one, and opens the store. Fails only if it is cancelled.
-  runtime::Task<absl::Status> UseStoreAgain(absl::Status fault);
-  runtime::Task<void> ReplaceStore();
-  runtime::Task<void> HandOverAll();
-  // Acts on a store that stays out of use.
-  runtime::Task<void> WatchStore();
-
-  // --- What was set aside (host_set_aside.cc) ---
+  // --- Faults (host_faults.cc) ---
+  ReplicaCensus TakeCensus() const override;
+  void ReleaseViews() override { shelf_.DropAll(); }
+  void StoreChanged() override;
+  runtime::Task<void> HandOverAll() override;
+  void AnnounceFullDisk() override;
   // Returns DATA_LOSS if a group's only voter has lost data. The store must be usable.
   absl::Status CheckLoneReplicas() const;
   // Returns UNAVAILABLE if a voter has no state, and its group has no leader.
@@ -226,29 +206,10 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
   std::optional<Slot> OldestForFallBack(const Group& group) const;
   // Whether every replica has all of its state.
   bool IsRestored() const;
-  runtime::Task<void> FallBackAtStart(ReplicaCensus census);
   runtime::Task<absl::Status> FallBackWhileRunning();
-  // Writes `copies` into the closed store. Fails only if it is cancelled.
-  runtime::Task<absl::Status> WriteBack(SetAsideCopies copies);
-  // Like Store::Groups(), but fails unless the same store is still open on return.
-  runtime::Task<absl::StatusOr<std::vector<storage::StoredGroup>>> ReadStoredGroups();
-  runtime::Task<absl::Status> RemoveOldestSetAside();
   runtime::Task<void> WatchSetAside();
 
-  // --- Space (host_space.cc) ---
-  bool RanOutOfSpace() const;
-  storage::Store::Medium StoreMedium() const;
-  void SetDiskFull(bool full);
-  runtime::Task<absl::Status> TakeReserve();
-  runtime::Task<void> ReleaseReserve();
-  // Announces the full disk to the peers, and waits until the next announcement is due.
-  runtime::Task<absl::Status> AnnounceFullDisk();
-  // Waits until the disk has room again.
-  runtime::Task<absl::Status> OutlastFullDisk();
-  runtime::Task<void> WatchSpace();
-
   // --- Upkeep (host_upkeep.cc) ---
-  void StoreStateChanged();
   runtime::Task<void> CutLogs();
   // Where to truncate the group's log, if anywhere.
   std::optional<Slot> CutPointOf(const Group& group) const;
@@ -265,19 +226,8 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener {
   Instruments instruments_;
   runtime::Executor& executor_;
 
-  std::unique_ptr<storage::LogStore> log_;
-  std::unique_ptr<storage::Store> store_;
-  bool store_usable_ = false;
-  absl::Status out_of_use_;  // Why the store is not usable.
-  std::optional<MonotonicTime> unreadable_since_;
-  // How often the store has reported damage and then read well, and when it last did.
-  int false_alarms_ = 0;
-  MonotonicTime false_alarm_at_;
-  bool may_have_set_aside_ = true;
-  bool disk_full_ = false;
+  Disk disk_;
   std::map<runtime::NodeId, MonotonicTime> full_peers_;  // When each last announced a full disk.
-  // Stores that were closed. They are kept because tasks may still point to them.
-  std::vector<std::unique_ptr<storage::Store>> retired_stores_;
 
   absl::btree_map<storage::GroupId, std::shared_ptr<Group>> groups_;
   std::map<storage::GroupId, Unborn> unborn_;

@@ -48,7 +48,7 @@ Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
   start.founding = std::make_shared<const Founding>(Founding{.configuration = configuration});
   storage::LogWrite write{.group = id, .erase = true};
   write.meta = EncodeGroupMeta(start.recovered.hard_state, start.founding.get());
-  const absl::Status written = co_await log_->Write(std::move(write));
+  const absl::Status written = co_await disk_.log().Write(std::move(write));
   leaving_.erase(id);
   if (!written.ok()) co_return DiskTrouble(written);
   const std::shared_ptr<Group> group = AddGroup(std::move(start));
@@ -118,7 +118,7 @@ Task<absl::Status> Host::Core::Join(NodeId sender, GroupId id, ReplicaId replica
   }
   storage::LogWrite write{.group = id, .erase = true};
   write.meta = EncodeGroupMeta(state, nullptr);
-  const absl::Status written = co_await log_->Write(std::move(write));
+  const absl::Status written = co_await disk_.log().Write(std::move(write));
   leaving_.erase(id);
   CO_RETURN_IF_ERROR(written);
   ended_.erase(id);
@@ -166,11 +166,11 @@ Task<void> Host::Core::EraseGroup(GroupId id) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
   }
   // SH-SPLIT: sync the state of child groups first, since only this group's log could rebuild it.
-  while (!store_usable_ || !(co_await store_->SyncApplied()).ok()) {
+  while (store() == nullptr || !(co_await store()->SyncApplied()).ok()) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
   }
   const bool over = group->state_machine().IsOver() || over_.contains(id);
-  while (!(co_await log_->Write(
+  while (!(co_await disk_.log().Write(
                storage::LogWrite{.group = id, .erase = true, .meta = EncodeEndedMeta(over)}))
               .ok()) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
@@ -184,27 +184,10 @@ Task<void> Host::Core::EraseGroup(GroupId id) {
 }
 
 Task<void> Host::Core::RemoveStoredInBackground(GroupId group) {
-  while (!(co_await RemoveStored(group)).ok()) {
+  while (!(co_await disk_.RemoveStored(group)).ok()) {
     if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
   }
   leaving_.erase(group);
-}
-
-Task<absl::Status> Host::Core::RemoveStored(GroupId group) {
-  if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
-  storage::Store* const store = store_.get();
-  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store->Groups());
-  for (const storage::StoredGroup& one : stored) {
-    if (one.group != group) continue;
-    CO_ASSIGN_OR_RETURN(const storage::KeyRange range, RangeOf(one));
-    std::optional<std::string> resume = "";
-    while (resume) {
-      CO_ASSIGN_OR_RETURN(storage::WorkStep step,
-                          co_await store->RemoveGroup(group, range, *resume));
-      resume = std::move(step.resume);
-    }
-  }
-  co_return absl::OkStatus();
 }
 
 // --- Calls from other members ---
@@ -226,7 +209,7 @@ Task<absl::StatusOr<wire::FetchChosenReply>> Host::Core::ServeFetchChosen(
   if (from > applied) co_return reply;
   const size_t bytes_max = std::min<size_t>(request.bytes_max(), options_.fetch_bytes_max);
   CO_ASSIGN_OR_RETURN(std::vector<storage::LogEntry> entries,
-                      co_await log_->Read(id, from, Next(applied), bytes_max));
+                      co_await disk_.log().Read(id, from, Next(applied), bytes_max));
   Slot next = from;
   for (storage::LogEntry& entry : entries) {
     if (entry.slot != next) break;

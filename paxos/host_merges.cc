@@ -30,11 +30,11 @@ Task<absl::Status> Host::Core::FreeRows(storage::GroupId claimer, storage::KeyRa
     const std::optional<storage::KeyRange> its = group->range();
     const bool in_the_way = group->id() != claimer && its && Overlap(*its, range);
     if (!in_the_way || !group->state_machine().HasRowsOfOthers()) continue;
-    if (!store_usable_) co_return absl::UnavailableError("the store is being replaced");
+    if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
     if (!group->PauseApplying(Slot(0))) co_return absl::UnavailableError("it applies something");
-    storage::ApplyBatch batch(store_->epoch());
+    storage::ApplyBatch batch(store()->epoch());
     batch.SetApplied(group->id(), EncodeAppliedState(WithoutRows(group->applied_state())));
-    const absl::Status written = co_await store_->Write(std::move(batch));
+    const absl::Status written = co_await store()->Write(std::move(batch));
     group->ResumeApplying();
     CO_RETURN_IF_ERROR(written);
   }

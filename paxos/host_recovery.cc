@@ -2,20 +2,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "paxos/calls.h"
 #include "paxos/catch_up.h"
 #include "paxos/host_core.h"
 #include "paxos/records.h"
-#include "runtime/blocking.h"
 #include "runtime/check.h"
-#include "runtime/log.h"
 #include "runtime/random.h"
-#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "storage/store/generation.h"
-#include "storage/store/read_errors.h"
 
 namespace paxos {
 namespace {
@@ -24,53 +18,20 @@ using runtime::Task;
 
 // How much of a group's log is read at a time.
 constexpr size_t kReadBytesMax = 4 << 20;
-// The delay between attempts to open a store with an unreadable file.
-constexpr Duration kUnreadablePause = std::chrono::seconds(1);
-// A damaged store is examined, opened again, set aside, and the next one is opened.
-constexpr int kDamagedOpeningsMax = 3;
 
 }  // namespace
 
-Task<absl::Status> Host::Core::OpenLog() {
-  CO_ASSIGN_OR_RETURN(
-      std::string directory,
-      co_await runtime::RunBlocking(&world_.blocking(),
-                                    [files = &world_.files(), path = options_.log_directory] {
-                                      return storage::NewestGeneration(files, path);
-                                    }));
-  absl::StatusOr<std::unique_ptr<storage::LogStore>> log =
-      co_await storage::LogStore::Open(&world_, std::move(directory), options_.log);
-  if (absl::IsDataLoss(log.status())) {
-    world_.log().Write(
-        runtime::Severity::kError, "paxos.log_damaged",
-        {{"what", log.status().message()},
-         {"remedy", "start the node with an empty directory and --join (docs/recovery.md)"}});
-  }
-  CO_RETURN_IF_ERROR(log.status());
-  log_ = *std::move(log);
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> Host::Core::RecoverLog() {
-  absl::Status opened = co_await OpenLog();
-  if (absl::IsResourceExhausted(opened)) {
-    co_await ReleaseReserve();
-    opened = co_await OpenLog();
-  }
-  if (opened.ok()) SetDiskFull(absl::IsResourceExhausted(co_await TakeReserve()));
-  co_return opened;
-}
-
 Task<absl::Status> Host::Core::Open() {
-  CO_RETURN_IF_ERROR(co_await RecoverLog());
+  CO_RETURN_IF_ERROR(co_await disk_.RecoverLog());
   requests_ = world_.random().Next();
   saves_ = std::make_unique<SaveQueue>(
-      log_.get(), &instruments_, &scope_,
+      &log(), &instruments_, &scope_,
       [this](storage::GroupId group, SaveId save) { SaveIsDurable(group, save); });
-  std::vector<storage::RecoveredGroup> in_log = log_->TakeRecovered();
+  std::vector<storage::RecoveredGroup> in_log = disk_.log().TakeRecovered();
   ReplicaCensus census;
   for (const storage::RecoveredGroup& found : in_log) CO_RETURN_IF_ERROR(census.Add(found));
-  CO_ASSIGN_OR_RETURN(const StoredGroups stored, co_await RecoverStore(std::move(census)));
+  CO_ASSIGN_OR_RETURN(const Disk::StoredGroups stored,
+                      co_await disk_.RecoverStore(std::move(census)));
   // Groups are sorted by id, so kGivenVotes, which applies to all groups, comes first.
   for (storage::RecoveredGroup& found : in_log) {
     if (found.group == kGivenVotes) {
@@ -130,68 +91,8 @@ void Host::Core::StartServing() {
   scope_.Spawn(RenewQuietGroups());
   scope_.Spawn(CutLogs());
   scope_.Spawn(CollectGarbage());
-  scope_.Spawn(WatchSpace());
-  scope_.Spawn(WatchStore());
+  disk_.StartWatching();
   scope_.Spawn(WatchSetAside());
-}
-
-// --- The store ---
-
-Task<absl::Status> Host::Core::OpenStore() {
-  storage::StoreOptions options = options_.store;
-  options.state_changed = [this] { StoreStateChanged(); };
-  CO_ASSIGN_OR_RETURN(store_, co_await storage::Store::Open(&world_, options, StoreMedium()));
-  store_->SetMedium(StoreMedium());  // The disk may have filled or emptied during Open().
-  co_return absl::OkStatus();
-}
-
-Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::OpenStoreAndRead(bool has_lone) {
-  if (has_lone) {
-    CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
-        &world_.blocking(),
-        [files = &world_.files(), directory = options_.store.directory]() -> absl::Status {
-          ASSIGN_OR_RETURN(const std::string newest, storage::NewestGeneration(files, directory));
-          return storage::CheckWriteAheadLogs(files, newest);
-        }));
-  }
-  CO_RETURN_IF_ERROR(co_await OpenStore());
-  absl::StatusOr<std::vector<storage::StoredGroup>> found = co_await store_->Groups();
-  if (!found.ok()) {
-    co_await store_->Close();
-    co_return found.status();
-  }
-  StoredGroups stored;
-  for (storage::StoredGroup& group : *found) stored.emplace(group.group, std::move(group));
-  co_return stored;
-}
-
-// The store is not usable before the end, so ReplaceStore() does not handle the same damage.
-Task<absl::StatusOr<Host::Core::StoredGroups>> Host::Core::RecoverStore(ReplicaCensus census) {
-  // A lone replica without state would refuse its first reads. The others wait for their peers.
-  if (census.HasLone()) co_await FallBackAtStart(census);
-  int damaged_openings = 0;
-  while (true) {
-    absl::StatusOr<StoredGroups> stored = co_await OpenStoreAndRead(census.HasLone());
-    const absl::Status fault = stored.status();
-    if (absl::IsResourceExhausted(fault) && !disk_full_) {
-      SetDiskFull(true);
-      continue;
-    }
-    if (storage::UnreadableFile(fault)) {
-      if (!unreadable_since_) {
-        world_.log().Write(runtime::Severity::kWarning, "paxos.store_unreadable",
-                           {{"why", fault.message()}});
-      }
-      if (options_.waits_for_disk) options_.waits_for_disk(fault);
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kUnreadablePause));
-    } else if (!absl::IsDataLoss(fault)) {
-      store_usable_ = stored.ok();
-      co_return stored;
-    } else if (++damaged_openings == kDamagedOpeningsMax) {
-      co_return absl::UnavailableError(fault.message());
-    }
-    CO_RETURN_IF_ERROR(co_await Remedy(census, fault, /*at_opening=*/true));
-  }
 }
 
 // --- A group ---
@@ -214,7 +115,8 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
     CO_ASSIGN_OR_RETURN(start.applied, DecodeAppliedState(stored->applied));
     if (stored->install) {  // The crash came after the snapshot's last chunk.
       const Slot slot = start.applied.slot;
-      CO_RETURN_IF_ERROR(co_await OpenInstalled(log_.get(), store_.get(), found.group, slot));
+      if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
+      CO_RETURN_IF_ERROR(co_await OpenInstalled(&log(), store(), found.group, slot));
       recovered.truncated_before = std::max(recovered.truncated_before, Next(slot));
     }
   } else if (stored != nullptr && stored->install) {
@@ -240,8 +142,9 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
 Task<absl::Status> Host::Core::ReadAccepted(storage::RecoveredGroup found, Recovered* recovered) {
   Slot from = std::max(Next(recovered->applied), recovered->truncated_before);
   while (from <= found.last) {
-    CO_ASSIGN_OR_RETURN(const std::vector<storage::LogEntry> entries,
-                        co_await log_->Read(found.group, from, Next(found.last), kReadBytesMax));
+    CO_ASSIGN_OR_RETURN(
+        const std::vector<storage::LogEntry> entries,
+        co_await disk_.log().Read(found.group, from, Next(found.last), kReadBytesMax));
     if (entries.empty()) break;
     for (const storage::LogEntry& entry : entries) {
       CO_ASSIGN_OR_RETURN(AcceptedEntry accepted, DecodeLogEntry(entry.slot, entry.bytes));

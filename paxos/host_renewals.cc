@@ -6,7 +6,6 @@
 //              node counts as renewed until then (PX-DURABLE). In any unusual state the acceptor
 //              refuses, and the leader falls back to an ordinary renewal.
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -194,7 +193,7 @@ Task<absl::Status> Host::Core::SaveGiven() {
   ++saving_given_;
   const MonotonicTime begin = executor_.Now();
   const absl::Status saved =
-      co_await log_->Write({.group = kGivenVotes, .meta = EncodeGivenVotes(given_)});
+      co_await disk_.log().Write({.group = kGivenVotes, .meta = EncodeGivenVotes(given_)});
   --saving_given_;
   support_.NoteWrite(executor_.Now() - begin);
   co_return saved;
@@ -204,13 +203,7 @@ Task<absl::Status> Host::Core::SaveGiven() {
 
 Task<void> Host::Core::FindPeers() {
   do {
-    std::set<runtime::NodeId> nodes;
-    for (const auto& [id, group] : groups_) {
-      for (const Member& member : group->replica().configuration().members()) {
-        if (member.node != world_.node()) nodes.insert(member.node);
-      }
-    }
-    support_.SetPeers(nodes);
+    support_.SetPeers(OtherNodes());
   } while ((co_await runtime::SleepFor(kFindPeersEvery)).ok());
 }
 

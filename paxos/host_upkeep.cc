@@ -1,10 +1,9 @@
-// The host's background work: it watches the store, truncates logs and collects garbage.
+// The host's background work: it truncates logs and collects garbage.
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "paxos/host_core.h"
-#include "runtime/log.h"
 #include "runtime/rest.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -16,39 +15,6 @@ namespace {
 using runtime::Task;
 
 }  // namespace
-
-// --- The store ---
-
-void Host::Core::StoreStateChanged() {
-  if (closed_ || !store_usable_) return;
-  const storage::StoreState state = store_->state();
-  world_.log().Write(
-      state == storage::StoreState::kOpen ? runtime::Severity::kInfo : runtime::Severity::kWarning,
-      "paxos.store_state",
-      {{"state", storage::StoreStateName(state)}, {"why", store_->status().message()}});
-  // Outgoing snapshots hold views, which would block the store from reopening.
-  if (state != storage::StoreState::kOpen) shelf_.DropAll();
-  if (state == storage::StoreState::kDamaged) {
-    StopUsingStore(store_->status());
-    scope_.Spawn(ReplaceStore());
-  } else if (state == storage::StoreState::kOpen) {
-    for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
-    scope_.Spawn(DiscardLeftovers());
-  }
-}
-
-Task<void> Host::Core::DiscardLeftovers() {
-  // If the store fails again, its next reopening starts another pass.
-  while (store_usable_ && store_->state() == storage::StoreState::kOpen) {
-    const absl::StatusOr<std::vector<storage::StoredGroup>> stored = co_await store_->Groups();
-    if (closed_) co_return;
-    if (stored.ok()) {
-      for (const storage::StoredGroup& one : *stored) Discard(one.group);
-      co_return;
-    }
-    if (!(co_await runtime::SleepFor(options_.catch_up_pause)).ok()) co_return;
-  }
-}
 
 // --- The log's length ---
 
@@ -79,9 +45,9 @@ std::vector<std::pair<std::shared_ptr<Group>, Slot>> Host::Core::FindCuts() cons
 }
 
 Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts) {
-  if (cuts.empty() || !store_usable_) co_return absl::OkStatus();
+  if (cuts.empty() || store() == nullptr) co_return absl::OkStatus();
   // PX-SNAPSHOT: truncate only entries whose effects are durable in the store.
-  CO_RETURN_IF_ERROR(co_await store_->SyncApplied());
+  CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
   std::vector<storage::LogWrite> writes;
   for (const auto& [group, before] : cuts) {
     // Skip a group whose truncation point moved back during the sync, or that is being erased.
@@ -91,7 +57,7 @@ Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>,
     group->WasCut(before);
   }
   instruments_.cuts.Add(static_cast<double>(writes.size()));
-  co_return co_await log_->Write(std::move(writes));
+  co_return co_await disk_.log().Write(std::move(writes));
 }
 
 // --- Old versions ---

@@ -1,9 +1,10 @@
-// The host's care of the generations that it has set aside. It falls back on them if no other
-// replica has the state (PX-PASSING), and removes them once nothing is missing (PX-LAST-COPY).
+// What the faults of its disk (disk.h) mean for a host's groups.
+//
+// The host falls back on a generation that was set aside if no other replica has the state
+// (PX-PASSING), and removes it once nothing is missing (PX-LAST-COPY).
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -13,13 +14,14 @@
 #include "paxos/fall_back.h"
 #include "paxos/host_core.h"
 #include "runtime/blocking.h"
-#include "runtime/experiments.h"
+#include "runtime/deadline.h"
 #include "runtime/log.h"
+#include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
 #include "storage/store/database.h"
-#include "storage/store/generation.h"
 
 namespace paxos {
 namespace {
@@ -33,9 +35,16 @@ constexpr Duration kSetAsidePause = std::chrono::seconds(1);
 constexpr int kFallBackRest = 10;
 // How long a replica waits for a snapshot from a group that has a leader.
 constexpr Duration kSnapshotWaitMax = std::chrono::seconds(30);
-// Reads that began before the store was closed hold its lock for a moment.
-constexpr int kTakeBackAttempts = 5;
-constexpr Duration kTakeBackPause = std::chrono::milliseconds(200);
+
+// The delay between attempts to read a store that has just been opened.
+constexpr Duration kRereadPause = std::chrono::milliseconds(200);
+constexpr Duration kHandOverWaitMax = std::chrono::seconds(1);
+// How long a peer's disk counts as full after its last announcement.
+constexpr Duration kAnnouncementLife = std::chrono::milliseconds(1500);
+
+Task<absl::Status> HandOver(std::shared_ptr<Group> group, ReplicaId successor) {
+  co_return co_await runtime::WithTimeout(kHandOverWaitMax, group->Abdicate(successor));
+}
 
 // Lets a stopped replica continue from the state that the store has, if the log continues that.
 void Reinstate(Group* group, const std::vector<storage::StoredGroup>& stored) {
@@ -52,26 +61,71 @@ void Reinstate(Group* group, const std::vector<storage::StoredGroup>& stored) {
   group->Installed(*state);
 }
 
-void LogTakenBack(runtime::World* world, const absl::StatusOr<TakenBack>& taken) {
-  if (!taken.ok()) {
-    world->log().Write(runtime::Severity::kWarning, "paxos.not_taken_back",
-                       {{"why", taken.status().message()}});
-    return;
+}  // namespace
+
+// --- Events of the disk ---
+
+ReplicaCensus Host::Core::TakeCensus() const {
+  ReplicaCensus census{.replicas = {}, .has_ended_group = !over_.empty()};
+  for (const auto& [id, group] : groups_) {
+    census.replicas[id] = {IsLone(group->replica().hard_state()), group->founding(),
+                           group->truncated_before()};
   }
-  for (const auto& [id, generation] : *taken) {
-    world->experiments().Probe("paxos.state_taken_back");
-    world->log().Write(runtime::Severity::kWarning, "paxos.state_taken_back",
-                       {{"group", id.value()}, {"from", generation}});
+  // Add() cannot fail: these records were decoded before.
+  for (const auto& [id, unborn] : unborn_) census.Add(unborn.log).IgnoreError();
+  return census;
+}
+
+void Host::Core::StoreChanged() {
+  for (const std::shared_ptr<Group>& group : groups()) group->StoreChanged();
+  if (store() != nullptr) scope_.Spawn(DiscardLeftovers());
+}
+
+Task<void> Host::Core::DiscardLeftovers() {
+  // If the store fails again, its next reopening starts another pass.
+  while (store() != nullptr && store()->state() == storage::StoreState::kOpen) {
+    const absl::StatusOr<std::vector<storage::StoredGroup>> stored = co_await store()->Groups();
+    if (closed_) co_return;
+    if (stored.ok()) {
+      for (const storage::StoredGroup& one : *stored) Discard(one.group);
+      co_return;
+    }
+    if (!(co_await runtime::SleepFor(options_.catch_up_pause)).ok()) co_return;
   }
 }
 
-}  // namespace
+Task<void> Host::Core::HandOverAll() {
+  std::vector<Task<absl::Status>> tasks;
+  for (const auto& [id, group] : groups_) {
+    if (!group->replica().leading_ballot()) continue;
+    std::vector<ReplicaId> others;
+    for (const Member& member : group->replica().configuration().members()) {
+      if (member.voter && member.node != world_.node()) others.push_back(member.replica);
+    }
+    if (others.empty()) continue;
+    // The successor is drawn, because its own store may fail too.
+    tasks.push_back(HandOver(group, others[world_.random().Next() % others.size()]));
+  }
+  co_await runtime::WhenAll(std::move(tasks));
+}
+
+bool Host::Core::HasFullDisk(runtime::NodeId node) const {
+  if (node == world_.node()) return disk_.IsFull();
+  const auto heard = full_peers_.find(node);
+  return heard != full_peers_.end() && executor_.Now() < heard->second + kAnnouncementLife;
+}
+
+void Host::Core::AnnounceFullDisk() {
+  for (const runtime::NodeId peer : OtherNodes()) {
+    world_.network().Send(peer, kDiskFullMessages, "").IgnoreError();
+  }
+}
 
 // --- What is missing ---
 
 absl::Status Host::Core::CheckLoneReplicas() const {
   for (const auto& [id, group] : groups_) RETURN_IF_ERROR(group->CheckOnlyCopy());
-  ASSIGN_OR_RETURN(const std::shared_ptr<storage::Database> database, store_->database());
+  ASSIGN_OR_RETURN(const std::shared_ptr<storage::Database> database, disk_.store()->database());
   if (database->recorded_damage().empty()) return absl::OkStatus();
   // No keys here: this text is shown over HTTP.
   return storage::OnlyCopyDamaged(database->recorded_damage().front().file, "some rows");
@@ -95,8 +149,9 @@ absl::Status Host::Core::CheckLeaderlessReplicas() const {
 }
 
 std::optional<Slot> Host::Core::OldestForFallBack(const Group& group) const {
-  if (!store_usable_ || !store_->status().ok() || !group.range()) return std::nullopt;
-  const storage::Damage& damage = (*store_->database())->recorded_damage();
+  const storage::Store* const store = disk_.store();
+  if (store == nullptr || !store->status().ok() || !group.range()) return std::nullopt;
+  const storage::Damage& damage = (*store->database())->recorded_damage();
   if (storage::CheckRows(damage, *group.range()).ok()) return std::nullopt;
   return Previous(group.truncated_before());
 }
@@ -113,16 +168,6 @@ bool Host::Core::IsRestored() const {
 
 // --- Falling back ---
 
-Task<void> Host::Core::FallBackAtStart(ReplicaCensus census) {
-  const absl::StatusOr<TakenBack> taken = co_await runtime::RunBlocking(
-      &world_.blocking(),
-      [files = &world_.files(), options = options_.store, census = std::move(census)] {
-        return FallBack(files, options, census);
-      });
-  // The opening of the store reports its errors.
-  if (taken.ok()) LogTakenBack(&world_, taken);
-}
-
 Task<absl::Status> Host::Core::FallBackWhileRunning() {
   CO_ASSIGN_OR_RETURN(
       SetAsideCopies copies,
@@ -134,16 +179,16 @@ Task<absl::Status> Host::Core::FallBackWhileRunning() {
   if (copies.empty()) co_return absl::OkStatus();
   // No snapshot and no merge may begin from here on.
   CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await claims_.Take());
-  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await ReadStoredGroups());
+  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored,
+                      co_await disk_.ReadStoredGroups());
   CO_ASSIGN_OR_RETURN(copies, ChooseCopies(std::move(copies), TakeCensus(), stored,
-                                           (*store_->database())->recorded_damage()));
+                                           (*store()->database())->recorded_damage()));
   // A child that is being started has already read what the store has of it.
   std::erase_if(copies, [this](const auto& one) {
     return unborn_.contains(one.first) && unborn_.at(one.first).begins;
   });
-  if (copies.empty() || disk_full_) co_return absl::OkStatus();
-  StopUsingStore(absl::UnavailableError("rows are copied back from the files that were set aside"));
-  co_await CloseStore();
+  if (copies.empty() || disk_.IsFull()) co_return absl::OkStatus();
+  co_await disk_.CloseForTakeBack();
   std::vector<std::shared_ptr<Group>> stopped;
   for (const auto& [id, copy] : copies) {
     if (std::shared_ptr<Group> group = FindGroup(id)) stopped.push_back(std::move(group));
@@ -151,69 +196,19 @@ Task<absl::Status> Host::Core::FallBackWhileRunning() {
   for (const std::shared_ptr<Group>& group : stopped) {
     CO_RETURN_IF_ERROR(co_await group->BeginInstall(0));
   }
-  CO_RETURN_IF_ERROR(co_await WriteBack(std::move(copies)));
-  CO_RETURN_IF_ERROR(co_await UseStoreAgain(absl::OkStatus()));
+  CO_RETURN_IF_ERROR(co_await disk_.TakeBackAndReopen(std::move(copies)));
   // The store decides who continues, since a write that reported a failure may have happened.
   while (true) {
-    const absl::StatusOr<std::vector<storage::StoredGroup>> now = co_await ReadStoredGroups();
+    const absl::StatusOr<std::vector<storage::StoredGroup>> now = co_await disk_.ReadStoredGroups();
     if (now.ok()) {
       for (const std::shared_ptr<Group>& group : stopped) Reinstate(group.get(), *now);
       co_return absl::OkStatus();
     }
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kTakeBackPause));
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRereadPause));
   }
-}
-
-Task<absl::Status> Host::Core::WriteBack(SetAsideCopies copies) {
-  for (int attempt = 1;; ++attempt) {
-    const absl::StatusOr<TakenBack> taken = co_await runtime::RunBlocking(
-        &world_.blocking(),
-        [files = &world_.files(), options = options_.store, census = TakeCensus(), copies] {
-          return TakeBack(files, options, census, copies);
-        });
-    if (!absl::IsUnavailable(taken.status()) || attempt == kTakeBackAttempts) {
-      LogTakenBack(&world_, taken);
-      co_return absl::OkStatus();
-    }
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kTakeBackPause));
-  }
-}
-
-Task<absl::StatusOr<std::vector<storage::StoredGroup>>> Host::Core::ReadStoredGroups() {
-  const absl::Status changed = absl::UnavailableError("the store is being opened again");
-  if (!store_usable_) co_return changed;
-  storage::Store* const store = store_.get();
-  const storage::StoreEpoch epoch = store->epoch();
-  absl::StatusOr<std::vector<storage::StoredGroup>> stored = co_await store->Groups();
-  const bool same = store_usable_ && store == store_.get() && store->epoch() == epoch;
-  if (!same || !store->status().ok()) co_return changed;
-  co_return stored;
 }
 
 // --- The watch ---
-
-Task<absl::Status> Host::Core::RemoveOldestSetAside() {
-  const size_t retired = retired_stores_.size();
-  const auto is_restored = [&] { return retired_stores_.size() == retired && IsRestored(); };
-  CO_ASSIGN_OR_RETURN(
-      const std::vector<std::string> set_aside,
-      co_await runtime::RunBlocking(
-          &world_.blocking(), [files = &world_.files(), directory = options_.store.directory] {
-            return storage::SetAsideGenerations(files, directory);
-          }));
-  if (!store_usable_ || !is_restored()) co_return absl::OkStatus();
-  may_have_set_aside_ = !set_aside.empty();
-  if (set_aside.empty()) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(co_await store_->SyncApplied());
-  if (!store_usable_ || !is_restored()) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
-      &world_.blocking(), [files = &world_.files(), path = set_aside.front()] {
-        return storage::RemoveSetAside(files, path);
-      }));
-  world_.log().Write(runtime::Severity::kInfo, "paxos.store_restored",
-                     {{"removed", set_aside.front()}});
-  co_return absl::OkStatus();
-}
 
 Task<void> Host::Core::WatchSetAside() {
   absl::Status reported;
@@ -223,7 +218,7 @@ Task<void> Host::Core::WatchSetAside() {
   while ((co_await runtime::SleepFor(kSetAsidePause)).ok()) {
     const MonotonicTime begin = executor_.Now();
     const double copied_before = std::exchange(copied, instruments_.snapshot_bytes.value());
-    const bool watches = may_have_set_aside_ && store_usable_ && store_->status().ok();
+    const bool watches = disk_.may_have_set_aside() && store() != nullptr && store()->status().ok();
     if (!watches || copied != copied_before) copied_at = begin;
     if (!watches) continue;
     const absl::Status lone = CheckLoneReplicas();
@@ -236,7 +231,7 @@ Task<void> Host::Core::WatchSetAside() {
         std::ranges::any_of(groups_, [](const auto& one) { return !one.second->installed(); });
     // The next round repeats what fails.
     if (IsRestored()) {
-      (co_await RemoveOldestSetAside()).IgnoreError();
+      (co_await disk_.RemoveOldestSetAside([this] { return IsRestored(); })).IgnoreError();
     } else if (begin >= rests_until &&
                (!lone.ok() || !CheckLeaderlessReplicas().ok() || waits_in_vain)) {
       (co_await FallBackWhileRunning()).IgnoreError();
