@@ -20,6 +20,7 @@ add_floor(
     commands/sim_command.cc
     commands/sql_command.cc
     commands/start_command.cc
+    commands/tpcc_command.cc
     commands/truetime_command.cc
     command.cc
     parse.cc

@@ -43,6 +43,7 @@ std::unique_ptr<Command> MakeShardsCommand();
 std::unique_ptr<Command> MakeSimCommand();
 std::unique_ptr<Command> MakeSqlCommand();
 std::unique_ptr<Command> MakeStartCommand();
+std::unique_ptr<Command> MakeTpccCommand();
 std::unique_ptr<Command> MakeTrueTimeCommand();
 
 // Prints "isochron: <message>" to standard error; returns kExitUsage.

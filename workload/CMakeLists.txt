@@ -31,5 +31,11 @@ add_floor(
     ranges.cc
     sql_editions.cc
     sql_coordination.cc
+    sql_connection.cc
+    tpcc/conditions.cc
+    tpcc/draws.cc
+    tpcc/mix.cc
+    tpcc/population.cc
+    tpcc/terminal.cc
   FLOORS runtime storage txn sql/types workload/checker
-  PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings)
+  PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings absl::str_format)

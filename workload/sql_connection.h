@@ -29,6 +29,10 @@ class SqlConnection {
   // UNAVAILABLE without a SQLSTATE means that the connection is permanently broken, and the
   // statements may or may not have run.
   virtual runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) = 0;
+  // Runs one statement, with `parameters` for $1, $2 and so on. A connection that can prepare
+  // statements does so at their first use. Others put the parameters into the text.
+  virtual runtime::Task<absl::StatusOr<SqlResult>> RunPrepared(std::string statement,
+                                                               std::vector<std::string> parameters);
 };
 
 // Opens connections, in round-robin order if there are several nodes.

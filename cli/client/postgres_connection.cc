@@ -3,6 +3,7 @@
 #include <libpq-fe.h>
 #include <sys/ioctl.h>
 
+#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -67,6 +68,35 @@ class PostgresConnection final : public SqlConnection {
 
   Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
     if (PQsendQuery(connection_.get(), text.c_str()) != 1) co_return Broken(connection_.get());
+    co_return co_await Results();
+  }
+
+  Task<absl::StatusOr<SqlResult>> RunPrepared(std::string statement,
+                                              std::vector<std::string> parameters) override {
+    PGconn* const connection = connection_.get();
+    auto prepared = names_.find(statement);
+    if (prepared == names_.end()) {
+      std::string name = absl::StrCat("s", names_.size());
+      if (PQsendPrepare(connection, name.c_str(), statement.c_str(), 0, nullptr) != 1) {
+        co_return Broken(connection);
+      }
+      CO_RETURN_IF_ERROR((co_await Results()).status());
+      prepared = names_.emplace(std::move(statement), std::move(name)).first;
+    }
+    std::vector<const char*> values;
+    values.reserve(parameters.size());
+    for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+    if (PQsendQueryPrepared(connection, prepared->second.c_str(), static_cast<int>(values.size()),
+                            values.data(), nullptr, nullptr, 0) != 1) {
+      co_return Broken(connection);
+    }
+    CO_ASSIGN_OR_RETURN(std::vector<SqlResult> results, co_await Results());
+    co_return std::move(results.front());
+  }
+
+ private:
+  // Sends the request and waits for all its results.
+  Task<absl::StatusOr<std::vector<SqlResult>>> Results() {
     CO_RETURN_IF_ERROR(co_await Flush());
     std::vector<SqlResult> results;
     absl::Status error;
@@ -86,7 +116,6 @@ class PostgresConnection final : public SqlConnection {
     co_return results;
   }
 
- private:
   Task<absl::Status> Flush() {
     while (true) {
       const int left = PQflush(connection_.get());
@@ -111,7 +140,8 @@ class PostgresConnection final : public SqlConnection {
   }
 
   const Handle connection_;
-  real::SocketWatch watch_;  // Destroyed before the socket is closed.
+  real::SocketWatch watch_;                   // Destroyed before the socket is closed.
+  std::map<std::string, std::string> names_;  // Maps prepared statements to their names.
 };
 
 Handle ConnectNow(const std::string& info) {

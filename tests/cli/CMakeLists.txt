@@ -15,6 +15,7 @@ set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON
 add_node_test(cli.shell_session shell_session_test.py)
 add_node_test(cli.config config_test.py)
 add_node_test(cli.import import_test.py)
+add_node_test(cli.tpcc tpcc_test.py)
 if(NOT ISOCHRON_SANITIZE)
   add_node_test(cli.package package_test.py)
   set_property(TEST cli.package APPEND PROPERTY LABELS long)

@@ -1,0 +1,230 @@
+// isochron tpcc: loads, runs and checks an order-entry workload derived from TPC-C.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "cli/client/client_address.h"
+#include "cli/client/postgres_connection.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "cli/terminal/terminal.h"
+#include "runtime/executor.h"
+#include "runtime/json_text.h"
+#include "runtime/real/real_world.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/task_scope.h"
+#include "sql/types/error.h"
+#include "workload/tpcc/conditions.h"
+#include "workload/tpcc/mix.h"
+#include "workload/tpcc/population.h"
+
+namespace cli {
+namespace {
+
+namespace tpcc = workload::tpcc;
+using runtime::Duration;
+using runtime::Task;
+
+double InSeconds(Duration length) { return std::chrono::duration<double>(length).count(); }
+
+class TpccCommand final : public Command {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* command = app->add_subcommand(
+        "tpcc", "Run an order-entry workload derived from TPC-C, and check its tables");
+    command
+        ->add_option("steps", steps_,
+                     "Any of: load (replaces the tables in the schema tpcc), run, check")
+        ->check(CLI::IsMember({"load", "run", "check"}).description(""))
+        ->capture_default_str();
+    command->add_option("--at", at_, "Addresses: host:port or postgresql://..., comma-separated")
+        ->capture_default_str();
+    command->add_option("--warehouses", size_.warehouses, "Number of warehouses to load")
+        ->capture_default_str();
+    command->add_option("--items", size_.items, "Number of items to load")->capture_default_str();
+    command->add_option("--customers", size_.customers, "Customers to load in each district")
+        ->capture_default_str();
+    command->add_option("--clients", clients_, "Number of clients")->capture_default_str();
+    command->add_option("--duration", duration_, "Length of the run")->capture_default_str();
+    command
+        ->add_option("--isolation", isolation_,
+                     "serializable, repeatable-read or read-committed; without it, the server's"
+                     " default")
+        ->check(
+            CLI::IsMember({"serializable", "repeatable-read", "read-committed"}).description(""));
+    command->add_flag("--json", json_, "Print the result as JSON");
+    return command;
+  }
+
+  int Run() override;
+
+ private:
+  absl::Status CheckFlags() const;
+  bool Wants(const char* step) const { return std::ranges::count(steps_, step) > 0; }
+  Task<absl::Status> RunSteps(runtime::World* world, workload::SqlConnector* connector,
+                              Duration length);
+  Task<absl::Status> RunMix(workload::SqlConnector* connector, Duration length, uint64_t seed);
+  // Prints progress every second, and stops the clients on an interrupt.
+  Task<void> Watch(tpcc::Mix* mix) const;
+  void Report(tpcc::MixFigures figures);
+  void Say(const std::string& line) const;
+
+  std::vector<std::string> steps_ = {"load", "run", "check"};
+  std::string at_ = kDefaultClientAddress;
+  tpcc::Size size_;
+  int clients_ = 4;
+  std::string duration_ = "10s";
+  std::string isolation_;
+  bool json_ = false;
+
+  nlohmann::json result_;
+  std::vector<std::string> evidence_;  // What was wrong.
+};
+
+absl::Status TpccCommand::CheckFlags() const {
+  struct Bounded {
+    const char* flag;
+    int64_t value;
+    int64_t most;
+  };
+  for (const auto& [flag, value, most] : {Bounded{"--warehouses", size_.warehouses, 100'000},
+                                          {"--items", size_.items, 100'000},
+                                          {"--customers", size_.customers, 3000},
+                                          {"--clients", clients_, 1000}}) {
+    if (value >= 1 && value <= most) continue;
+    return absl::InvalidArgumentError(absl::StrFormat("%s is from 1 to %d", flag, most));
+  }
+  return absl::OkStatus();
+}
+
+int TpccCommand::Run() {
+  if (const absl::Status checked = CheckFlags(); !checked.ok()) return Refuse(checked);
+  const absl::StatusOr<Duration> length = ParseDuration(duration_);
+  if (!length.ok()) return Refuse(length.status());
+  const absl::StatusOr<std::vector<std::string>> addresses = ParseNames(at_);
+  if (!addresses.ok()) return Refuse(addresses.status());
+  real::RealWorldOptions options;
+  options.loops = 1;
+  options.log = real::LogDestination::kNowhere;
+  const absl::StatusOr<std::unique_ptr<real::RealWorld>> world = real::RealWorld::Create(options);
+  if (!world.ok()) return Refuse(world.status());
+  PostgresConnector connector(world->get(), *addresses);
+  const absl::Status done = (*world)->RunUntilDone(RunSteps(world->get(), &connector, *length));
+  if (!done.ok()) return Refuse(done);
+
+  for (const std::string& wrong : evidence_) Say("WRONG: " + wrong);
+  result_["ok"] = evidence_.empty();
+  result_["evidence"] = evidence_;
+  if (json_) std::printf("%s\n", runtime::JsonText(result_, 2).c_str());
+  return evidence_.empty() ? kExitOk : kExitFailed;
+}
+
+Task<absl::Status> TpccCommand::RunSteps(runtime::World* world, workload::SqlConnector* connector,
+                                         Duration length) {
+  if (Wants("load")) {
+    Say("Loading the tables.");
+    const runtime::MonotonicTime began = runtime::Now();
+    CO_RETURN_IF_ERROR(co_await tpcc::Load(connector, size_, world->random().Next()));
+    const double seconds = InSeconds(runtime::Now() - began);
+    result_["load_seconds"] = seconds;
+    Say(absl::StrFormat("The load took %.1f s.", seconds));
+  }
+  CO_ASSIGN_OR_RETURN(size_, co_await tpcc::LoadedSize(connector));
+  result_["warehouses"] = size_.warehouses;
+  if (Wants("run")) CO_RETURN_IF_ERROR(co_await RunMix(connector, length, world->random().Next()));
+  if (!Wants("check")) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const std::vector<tpcc::Violation> violations,
+                      co_await tpcc::CheckConditions(connector, size_));
+  nlohmann::json& violated = result_["violated"] = nlohmann::json::array();
+  for (const tpcc::Violation& violation : violations) {
+    violated.push_back(violation.condition);
+    evidence_.push_back(violation.evidence);
+  }
+  if (violations.empty()) Say("All consistency conditions hold.");
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TpccCommand::RunMix(workload::SqlConnector* connector, Duration length,
+                                       uint64_t seed) {
+  tpcc::MixOptions options{.size = size_, .clients = clients_, .settings = ""};
+  if (!isolation_.empty()) {
+    // PostgreSQL accepts any setting with a dot in its name.
+    options.settings = absl::StrFormat(
+        "SET isochron.isolation_levels = on; SET default_transaction_isolation = '%s'",
+        absl::StrReplaceAll(isolation_, {{"-", " "}}));
+  }
+  tpcc::Mix mix(connector, options, seed);
+  WatchForInterrupts();
+  runtime::TaskScope scope(runtime::Executor::Current());
+  scope.Spawn(Watch(&mix));
+  const absl::Status done = co_await mix.Run(length);
+  co_await scope.Close();
+  // The transactions violate no constraint of a consistent database.
+  if (!done.ok()) {
+    if (!absl::IsDataLoss(done) && !sql::ReportOf(done).sqlstate.starts_with("23")) co_return done;
+    evidence_.emplace_back(done.message());
+  }
+  Report(mix.figures());
+  co_return absl::OkStatus();
+}
+
+Task<void> TpccCommand::Watch(tpcc::Mix* mix) const {
+  uint64_t before = 0;
+  for (int tenth = 1; (co_await runtime::SleepFor(std::chrono::milliseconds(100))).ok(); ++tenth) {
+    if (Interrupted()) mix->Stop();
+    if (tenth % 10 != 0) continue;
+    const uint64_t completed = mix->figures().completed();
+    Say(absl::StrFormat("%4d s  %8s transactions  %6s/s  %s retries", tenth / 10,
+                        FormatCount(completed), FormatCount(completed - before),
+                        FormatCount(mix->figures().retries)));
+    before = completed;
+  }
+}
+
+void TpccCommand::Report(tpcc::MixFigures figures) {
+  const double seconds = std::max(InSeconds(figures.elapsed), 1e-9);
+  Say(absl::StrFormat("\n%-12s %10s %10s %10s", "transaction", "count", "median ms", "99 % ms"));
+  for (size_t kind = 0; kind < tpcc::kShares.size(); ++kind) {
+    std::vector<Duration>& times = figures.latencies[kind];
+    std::ranges::sort(times);
+    const auto within = [&times](size_t percent) {
+      return times.empty() ? 0 : 1000 * InSeconds(times[(times.size() - 1) * percent / 100]);
+    };
+    const char* const name = tpcc::kShares[kind].name;
+    result_["kinds"][name] = {
+        {"count", times.size()}, {"p50_ms", within(50)}, {"p99_ms", within(99)}};
+    Say(absl::StrFormat("%-12s %10s %10.1f %10.1f", name, FormatCount(times.size()), within(50),
+                        within(99)));
+  }
+  const double rate = static_cast<double>(figures.completed()) / seconds;
+  const double orders = 60 * static_cast<double>(figures.latencies.front().size()) / seconds;
+  result_.update({{"transactions", figures.completed()},
+                  {"transactions_per_second", rate},
+                  {"new_orders_per_minute", orders},
+                  {"rolled_back", figures.rolled_back},
+                  {"retries", figures.retries},
+                  {"unknown_outcomes", figures.unknown}});
+  Say(absl::StrFormat(
+      "\n%.0f transactions a second, %.0f new orders a minute, %s retries, %s unknown outcomes",
+      rate, orders, FormatCount(figures.retries), FormatCount(figures.unknown)));
+}
+
+void TpccCommand::Say(const std::string& line) const {
+  if (json_) return;
+  std::printf("%s\n", line.c_str());
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+std::unique_ptr<Command> MakeTpccCommand() { return std::make_unique<TpccCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,23 @@
+// The tables of TPC-C and their initial rows. They are in the schema `tpcc`.
+#ifndef WORKLOAD_TPCC_POPULATION_H_
+#define WORKLOAD_TPCC_POPULATION_H_
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "workload/sql_connection.h"
+#include "workload/tpcc/draws.h"
+
+namespace workload::tpcc {
+
+// Replaces the nine tables, fills them, and adds their indexes and foreign keys.
+runtime::Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed);
+
+// Returns the size that was loaded, or FAILED_PRECONDITION if no load has finished.
+runtime::Task<absl::StatusOr<Size>> LoadedSize(SqlConnector* connector);
+
+}  // namespace workload::tpcc
+
+#endif  // WORKLOAD_TPCC_POPULATION_H_
