@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import sys
+from pathlib import Path
 
 sys.path.insert(
     0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster")
@@ -45,8 +46,12 @@ class PostgreSql:
     name = "PostgreSQL"
     user = "postgres"
 
-    def __init__(self, folder: str, standbys: int = 0) -> None:
+    def __init__(self, folder: str, standbys: int = 0, serializable: bool = True) -> None:
         """Starts a primary and `standbys` standbys. A commit waits for one standby's disk."""
+        # Sequential scans are off: PostgreSQL would use them for small tables, and then every
+        # serializable transaction would conflict with every other.
+        strict = ["-c", "default_transaction_isolation=serializable", "-c", "enable_seqscan=off"]
+        self._level = strict if serializable else []
         self._folder = os.path.join(folder, "postgres")
         os.chmod(folder, 0o711)
         os.mkdir(self._folder)
@@ -89,14 +94,11 @@ class PostgreSql:
         )
 
     def _start(self, name: str, port: int, *settings: str) -> subprocess.Popen[bytes]:
-        # Sequential scans are off: PostgreSQL would use them for small tables, and then every
-        # serializable transaction would conflict with every other.
         process = subprocess.Popen(
             [
                 *AS_POSTGRES, f"{self.binaries()}/postgres", "-D", self._data(name),
                 "-p", str(port), "-k", "", "-c", "shared_buffers=512MB", "-c", "max_wal_size=4GB",
-                "-c", "max_connections=200", "-c", "default_transaction_isolation=serializable",
-                "-c", "enable_seqscan=off", *settings,
+                "-c", "max_connections=200", *self._level, *settings,
             ],
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
@@ -127,13 +129,8 @@ class PostgreSql:
 
     def processes(self) -> list[int]:
         parents = [server.pid for server in self._servers]
-        children = subprocess.run(
-            ["pgrep", "-P", ",".join(map(str, parents))],
-            capture_output=True,
-            text=True,
-            check=False,
-        ).stdout.split()
-        return [*parents, *map(int, children)]
+        lists = (Path(f"/proc/{pid}/task/{pid}/children").read_text() for pid in parents)
+        return [*parents, *(int(child) for children in lists for child in children.split())]
 
     def end(self) -> None:
         """Does a fast shutdown, which does not wait for clients."""

@@ -1,165 +1,182 @@
-"""Compares three nodes with PostgreSQL and two synchronous standbys, by alternating pgbench runs.
+"""Compares three nodes with PostgreSQL and two synchronous standbys, on the standard benchmarks.
 
-Usage: standbys_bench.py ISOCHRON [--only NAME,...] [--scale N] [--seconds N] [--rounds N]
-                         [--json FILE]
+Usage: standbys_bench.py ISOCHRON [--only NAME,...] [--seconds N] [--rounds N] [--json FILE] ...
 
-Both give the same guarantee: serializable transactions that are durable on two of three servers.
-All servers and clients share this machine, so only the ratios are meaningful. The benchmark needs
-root and Debian's package postgresql.
+In both systems a commit is durable on two of three servers. PostgreSQL runs at its default level,
+READ COMMITTED. Isochron runs at that level and at its own default, SERIALIZABLE. They take turns,
+and all servers and clients share this machine, so only the ratios are meaningful. The benchmark
+needs root and Debian's packages postgresql and sysbench.
 """
 
 import argparse
+import contextlib
 import json
 import os
-import re
 import shutil
 import statistics
 import sys
 import tempfile
 import time
+from dataclasses import dataclass, replace
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
-from servers import Isochron, PostgreSql, Server, pgbench  # noqa: E402
+from costs import measured  # noqa: E402
+from servers import Isochron, PostgreSql, Server  # noqa: E402
+from workloads import LOADS, WORKLOADS, Client, Sizes  # noqa: E402
 
-ACCOUNTS = 10_000
-CLIENTS = 32
-ONE = f"\\set a random(1, {ACCOUNTS})\n"
-WRITE = f"{ONE}UPDATE accounts SET balance = balance + 1 WHERE id = :a;\n"
-TRANSFER = f"""{ONE}\\set b 1 + (:a - 1 + random(1, {ACCOUNTS} - 1)) % {ACCOUNTS}
-BEGIN;
-UPDATE accounts SET balance = balance - 1 WHERE id = :a;
-UPDATE accounts SET balance = balance + 1 WHERE id = :b;
-COMMIT;
-"""
-READ = f"{ONE}SELECT balance FROM accounts WHERE id = :a;\n"
-# Name: (description, pgbench script, clients, minimum ratio to PostgreSQL).
-RATES = {
-    "write": ("changes of one row, a second", WRITE, CLIENTS, 0.6),
-    "transfer": ("transfers between accounts in three shards, a second", TRANSFER, CLIENTS, 0.5),
-    "read": ("reads of one row, a second", READ, CLIENTS, 0.4),
-    "tpcb": ("pgbench's TPC-B, a second", None, CLIENTS, 0.5),
+LEVELS = {
+    "serializable": "",
+    "read-committed": (
+        r"-c isochron.isolation_levels=on -c default_transaction_isolation=read\ committed"
+    ),
 }
-LATENCY = "latency"
-LATENCY_MAX = 1.2
+# The loads that are timed, each with its key in LOADS.
+TIMED_LOADS = {f"{load}-load": load for load in ("sysbench", "pgbench", "tpcc")}
+# Key, heading and format. The last four figures of a workload are for one transaction.
+COLUMNS = [
+    ("ratio", "ratio", ".2f"), ("seconds", "seconds", ".1f"), ("rate", "a second", ".0f"),
+    ("cpu_ms", "CPU ms", ".3f"), ("messages", "messages", ".1f"), ("switches", "switches", ".1f"),
+    ("retries", "retries", ".2f"),
+]
+Figures = dict[str, float]
 
 
-def run(
-    server: Server, port: int, script: str | None, clients: int, seconds: int
-) -> tuple[float, float]:
-    """Returns (transactions per second, average latency in ms)."""
-    with tempfile.NamedTemporaryFile("w", suffix=".sql") as file:
-        file.write(script or "")
-        file.flush()
-        work = ["-f", file.name] if script else ["-b", "tpcb-like"]
-        said = pgbench(
-            server, "-n", "-M", "prepared", "--max-tries", "0", "-c", str(clients),
-            "-T", str(seconds), *work, port=port,
+@dataclass(frozen=True)
+class Contender:
+    name: str
+    server: Server
+    client: Client
+
+
+class Comparison:
+    def __init__(self, ours: Isochron, theirs: PostgreSql, flags: argparse.Namespace) -> None:
+        sizes = Sizes(flags.scale, flags.rows, flags.warehouses, flags.items)
+        client = Client(flags.isochron, ours.port, ours.user, sizes)
+        self._flags = flags
+        self._theirs = Contender(
+            theirs.name, theirs, Client(flags.isochron, theirs.port, theirs.user, sizes)
         )
-    rate = re.search(r"tps = ([\d.]+)", said)
-    latency = re.search(r"latency average = ([\d.]+)", said)
-    assert rate and latency, said
-    return float(rate[1]), float(latency[1])
+        self._ours = Contender("Isochron", ours, client)
+        self._levels = [
+            Contender(level, ours, replace(client, options=LEVELS[level])) for level in flags.levels
+        ]
+        self.lines: list[dict[str, str | float]] = []
+
+    def run(self) -> None:
+        print(f"{'':30}", *(f"{heading:>10}" for _, heading, _ in COLUMNS))
+        for load in LOADS:
+            names = [
+                name for name in self._flags.only if name in WORKLOADS
+                and WORKLOADS[name].load == load
+            ]
+            if not names and f"{load}-load" not in self._flags.only:
+                continue
+            self._load(load)
+            for name in names:
+                self._compare(name)
+            if "tpcc" in names:
+                self._ours.client.tpcc("check")
+                print("Isochron's tables meet the consistency conditions of TPC-C.")
+
+    def _load(self, load: str) -> None:
+        figures = {}
+        for one in (self._theirs, self._ours):
+            _, costs = measured(one.server, lambda: LOADS[load](one.client))
+            figures[one.name] = {"seconds": costs.seconds, "cpu_ms": 1000 * costs.cpu_seconds}
+            if one is self._theirs:
+                one.server.psql("VACUUM ANALYZE")
+                one.server.psql("CHECKPOINT")
+        if f"{load}-load" in TIMED_LOADS:
+            self._report(f"{load}-load", figures, "seconds")
+        time.sleep(self._flags.rest)
+
+    def _compare(self, name: str) -> None:
+        contenders = [self._theirs, *self._levels]
+        if self._flags.warm_up:
+            for one in (self._theirs, self._levels[0]):
+                self._sample(name, one, self._flags.warm_up)
+        rounds = [
+            [self._sample(name, one, self._flags.seconds) for one in contenders]
+            for _ in range(self._flags.rounds)
+        ]
+        figures = {
+            one.name: {key: statistics.median(some[key] for some in samples) for key in samples[0]}
+            for one, samples in zip(contenders, zip(*rounds))
+        }
+        self._report(name, figures, "rate")
+
+    def _sample(self, name: str, one: Contender, seconds: int) -> Figures:
+        workload = WORKLOADS[name]
+        clients = self._flags.clients or workload.clients
+        sample, costs = measured(one.server, lambda: workload.run(one.client, clients, seconds))
+        totals = {
+            "cpu_ms": 1000 * costs.cpu_seconds, "messages": costs.messages,
+            "switches": costs.switches, "retries": sample.retries,
+        }
+        count = max(sample.transactions, 1)
+        each = {key: total / count for key, total in totals.items() if total is not None}
+        return {"rate": sample.rate, **each}
+
+    def _report(self, name: str, figures: dict[str, Figures], compared: str) -> None:
+        for contender, some in figures.items():
+            some["ratio"] = some[compared] / figures[self._theirs.name][compared]
+            cells = (format(some[key], form) if key in some else "" for key, _, form in COLUMNS)
+            print(f"{name:15}{contender:15}", *(f"{cell:>10}" for cell in cells), flush=True)
+            self.lines.append({"work": name, "server": contender, **some})
 
 
-def compare(
-    ours: Isochron, theirs: PostgreSql, script: str | None, clients: int, flags: argparse.Namespace
-) -> list[list[float]]:
-    """Returns both servers' medians. Isochron's clients use the next node in each round."""
-    samples: list[list[tuple[float, float]]] = [[], []]
-    for number in range(flags.rounds):
-        node = ours.nodes[number % len(ours.nodes)]
-        samples[0].append(run(ours, node.sql_port, script, clients, flags.seconds))
-        samples[1].append(run(theirs, theirs.port, script, clients, flags.seconds))
-    return [[statistics.median(column) for column in zip(*some)] for some in samples]
-
-
-def fill(server: Server, names: list[str], scale: int, options: str) -> None:
-    server.psql(f"CREATE TABLE accounts (id integer PRIMARY KEY, balance bigint) {options}")
-    server.psql(f"INSERT INTO accounts SELECT id, 1000 FROM generate_series(1, {ACCOUNTS}) AS id")
-    if "tpcb" in names:
-        pgbench(server, "-i", "-q", "-s", str(scale))
-
-
-def main() -> int:
+def parse_flags() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    names = [*RATES, LATENCY]
+    lists = {"only": [*WORKLOADS, *TIMED_LOADS], "levels": [*LEVELS]}
     parser.add_argument("isochron")
-    parser.add_argument("--only", default=",".join(names), help="%(default)s")
-    parser.add_argument(
-        "--scale", type=int, default=50, help="TPC-B's scale; loading takes minutes (%(default)s)"
-    )
-    parser.add_argument("--seconds", type=int, default=5, help="seconds per sample (%(default)s)")
-    parser.add_argument("--rounds", type=int, default=3, help="%(default)s")
+    for flag, names in lists.items():
+        parser.add_argument(
+            f"--{flag}", default=names, type=lambda text: text.split(","), help=", ".join(names)
+        )
+    numbers = [  # Flag, default, least value, meaning.
+        ("seconds", 10, 1, "length of a sample"),
+        ("rounds", 3, 1, "samples of each server and level"),
+        ("warm-up", 5, 0, "seconds of each workload that are not measured"),
+        ("rest", 10, 0, "seconds after each load"),
+        ("clients", 0, 0, "clients of every workload, or 0 for its own number"),
+        ("scale", 10, 1, "pgbench's scale"),
+        ("rows", 100_000, 1, "rows in each of sysbench's two tables"),
+        ("warehouses", 1, 1, "TPC-C's warehouses"),
+        ("items", 100_000, 1, "TPC-C's items; its customers are in proportion"),
+    ]
+    for flag, default, _, meaning in numbers:
+        parser.add_argument(f"--{flag}", type=int, default=default, help=f"{meaning} ({default})")
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
-    asked = flags.only.split(",")
-    for name in asked:
-        if name not in names:
-            parser.error(f"there is no figure '{name}'; there are: {', '.join(names)}")
+    flags.isochron = os.path.abspath(flags.isochron)
+    for flag, _, least, _ in numbers:
+        if getattr(flags, flag.replace("-", "_")) < least:
+            parser.error(f"--{flag} is at least {least}")
+    for flag, names in lists.items():
+        for name in set(getattr(flags, flag)) - set(names):
+            parser.error(f"--{flag} has no '{name}'; there are: {', '.join(names)}")
     if not PostgreSql.binaries() or not shutil.which("pgbench"):
-        parser.error(
-            "PostgreSQL cannot be run here: it takes root, and Debian's packages postgresql and"
-            " postgresql-contrib"
-        )
-    servers: list[Server] = []
-    figures = []
-    with tempfile.TemporaryDirectory() as folder:
-        try:
-            ours = Isochron(os.path.abspath(flags.isochron), folder, 3)
-            servers.append(ours)
-            theirs = PostgreSql(folder, standbys=2)
-            servers.append(theirs)
-            fill(
-                ours,
-                asked,
-                flags.scale,
-                f"WITH (split_at = '({ACCOUNTS // 3}), ({2 * ACCOUNTS // 3})')",
-            )
-            fill(theirs, asked, flags.scale, "WITH (fillfactor = 50)")
-            # Without statistics PostgreSQL locks whole pages, so neighbouring rows conflict.
-            for last in ("VACUUM ANALYZE", "CHECKPOINT"):
-                theirs.psql(last)
-            if "tpcb" in asked:
-                time.sleep(60)  # Wait for rebalancing to finish.
-            for name in asked:
-                figures.append(measure(name, ours, theirs, flags))
-        finally:
-            for server in reversed(servers):
-                server.end()
+        parser.error("PostgreSQL cannot be run here: it takes root and Debian's package postgresql")
+    loads = {TIMED_LOADS.get(name) or WORKLOADS[name].load for name in flags.only}
+    if "sysbench" in loads and not shutil.which("sysbench"):
+        parser.error("install Debian's package sysbench, or choose other workloads with --only")
+    return flags
+
+
+def main() -> None:
+    flags = parse_flags()
+    with contextlib.ExitStack() as ends:
+        folder = ends.enter_context(tempfile.TemporaryDirectory())
+        ours = Isochron(flags.isochron, folder, 3)
+        ends.callback(ours.end)
+        theirs = PostgreSql(folder, standbys=2, serializable=False)
+        ends.callback(theirs.end)
+        comparison = Comparison(ours, theirs, flags)
+        comparison.run()
     if flags.json:
         with open(flags.json, "w", encoding="utf-8") as out:
-            json.dump(figures, out, indent=2)
-    return 0 if all(figure["met"] for figure in figures) else 1
-
-
-def measure(
-    name: str, ours: Isochron, theirs: PostgreSql, flags: argparse.Namespace
-) -> dict[str, str | float]:
-    if name == LATENCY:
-        what, bound = "a change of one row by one client, ms", LATENCY_MAX
-        (_, here), (_, there) = compare(ours, theirs, WRITE, 1, flags)
-        met = here / there <= bound
-    else:
-        what, script, clients, bound = RATES[name]
-        (here, _), (there, _) = compare(ours, theirs, script, clients, flags)
-        met = here / there >= bound
-    sign = "at most" if name == LATENCY else "at least"
-    print(
-        (
-            f"{what:55} {here:9.2f}   PostgreSQL {there:9.2f}   {here / there:5.2f}x  "
-            f" {sign} {bound}x{'' if met else '   MISSED'}"
-        ),
-        flush=True,
-    )
-    return {
-        "figure": what,
-        "isochron": here,
-        "postgresql": there,
-        "ratio": here / there,
-        "bound": bound,
-        "met": met,
-    }
+            json.dump(comparison.lines, out, indent=2)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

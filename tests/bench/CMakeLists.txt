@@ -2,7 +2,7 @@
 if(ISOCHRON_SANITIZE)
   return()
 endif()
-foreach(name paxos shards transactions)
+foreach(name paxos shards standbys transactions)
   add_test(NAME ${name}_bench.smoke
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
                    $<TARGET_FILE:isochron>)
