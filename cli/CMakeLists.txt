@@ -98,6 +98,9 @@ function(add_isochron_executable target source)
   target_link_libraries(${target} PRIVATE cli_main isochron_warnings)
   use_exceptions(${target})
   link_hot_floors_first(${target})
+  set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map)
+  target_link_options(${target} PRIVATE -Wl,--version-script=${exports})
+  set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${exports})
   # Use jemalloc, because memory is often freed by another thread. glibc's malloc then fragments
   # across its arenas (twice the memory after a million proposals) and uses a quarter more CPU
   # time. Sanitizers have their own allocator.
