@@ -1,12 +1,16 @@
 #include "sql/syntax/parse.h"
 
+#include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/literal_rows.h"
 #include "sql/syntax/pg_tree.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
@@ -67,6 +71,40 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
                    .current_of = std::move(conversion.current_of)};
 }
 
+// The grammar reads `shown`, which is `text` or has blanks in place of a part of it.
+absl::StatusOr<std::vector<Statement>> ParseAs(absl::string_view text, const std::string& shown,
+                                               const VariableFinder& finder) {
+  RETURN_IF_ERROR(CheckNesting(shown));
+  ASSIGN_OR_RETURN(const PgTree tree, PgTree::Parse(shown));
+  std::vector<Statement> statements;
+  statements.reserve(tree.statements().size());
+  for (const PgQuery__RawStmt* raw : tree.statements()) {
+    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, text, finder));
+    statements.push_back(std::move(statement));
+  }
+  return statements;
+}
+
+// Returns nullopt if the grammar must read the whole text, as it must for any error.
+std::optional<std::vector<Statement>> ParseWithLiteralRows(absl::string_view text,
+                                                           const VariableFinder& finder) {
+  LiteralRows literals = ReadLiteralRows(text);
+  if (literals.rows.size() < 2) return std::nullopt;
+  std::string shown(text);
+  shown.replace(literals.start, literals.end - literals.start, literals.end - literals.start, ' ');
+  absl::StatusOr<std::vector<Statement>> statements = ParseAs(text, shown, finder);
+  if (!statements.ok()) return std::nullopt;
+  auto* const insert = std::get_if<Insert>(&statements->front().node);
+  if (insert == nullptr || insert->source == nullptr) return std::nullopt;
+  std::vector<Expressions>& rows = insert->source->values;
+  if (rows.empty() || rows.front().front()->position != literals.rows.front().front()->position) {
+    return std::nullopt;
+  }
+  rows.insert(rows.begin() + 1, std::make_move_iterator(literals.rows.begin() + 1),
+              std::make_move_iterator(literals.rows.end()));
+  return *std::move(statements);
+}
+
 }  // namespace
 
 absl::Status Conversion::CountExpression() {
@@ -90,16 +128,8 @@ absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text) {
 
 absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text, const VariableFinder& finder) {
   RETURN_IF_ERROR(CheckSource(text));
-  const std::string terminated(text);
-  RETURN_IF_ERROR(CheckNesting(terminated));
-  ASSIGN_OR_RETURN(const PgTree tree, PgTree::Parse(terminated));
-  std::vector<Statement> statements;
-  statements.reserve(tree.statements().size());
-  for (const PgQuery__RawStmt* raw : tree.statements()) {
-    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, terminated, finder));
-    statements.push_back(std::move(statement));
-  }
-  return statements;
+  if (auto statements = ParseWithLiteralRows(text, finder)) return *std::move(statements);
+  return ParseAs(text, std::string(text), finder);
 }
 
 absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text) {

@@ -3,8 +3,11 @@
 
 #include <limits>
 
+#include "absl/strings/str_cat.h"
+#include "sql/syntax/literal_rows.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/schema_statement.h"
+#include "sql/types/error.h"
 #include "tests/sql/syntax/print.h"
 
 namespace sql::syntax {
@@ -237,6 +240,47 @@ TEST(Utility, StatementsHaveTheirOwnSyntaxNodes) {
   EXPECT_EQ(Read<LockTable>("lock t").mode, LockTable::Mode::kAccessExclusive);
   EXPECT_EQ(Read<LockTable>("lock t in share mode").mode, LockTable::Mode::kShare);
   EXPECT_TRUE(Read<LockTable>("lock t nowait").nowait);
+}
+
+// Shows the rows of an INSERT with their kinds and positions, or the error.
+std::string InsertedRows(const std::string& text, int shift) {
+  const absl::StatusOr<std::vector<Statement>> statements = Parse(text);
+  if (!statements.ok()) {
+    return absl::StrCat(statements.status().message(), "@",
+                        ReportOf(statements.status()).position - shift);
+  }
+  std::string shown;
+  for (const Statement& one : *statements) absl::StrAppend(&shown, one.text, one.position - shift);
+  const Select& source = *std::get<Insert>(statements->front().node).source;
+  for (const Expressions& row : source.values) {
+    for (const ExpressionPtr& value : row) {
+      const auto* const literal = std::get_if<Literal>(&value->node);
+      absl::StrAppend(&shown, " ", value->position, ":",
+                      literal != nullptr ? static_cast<int>(literal->kind) : -1);
+    }
+  }
+  return shown + Print(source);
+}
+
+// After a comment, the grammar reads all rows.
+TEST(LiteralRowsTest, AreWhatTheGrammarGives) {
+  for (const char* head : {"insert into t values", " \nINSERT INTO s.\"va\"\"lues\"(a, b)VALUES\n",
+                           "insert into values", "insert into t select 1 union values"}) {
+    for (const char* value :
+         {"0",          "-0",          "007",   "-12",      "- 12",  "--1\n2", "2147483647",
+          "2147483648", "-2147483648", "1.50",  "-1.",      ".5",    "1..2",   "1e5",
+          "1x",         "+1",          "''",    "'it''s'",  "'a\\'", "'é),('", "'a'\n'b'",
+          "'a' 'b'",    "E'\\n'",      "'open", "NULL",     "nulls", "True",   "false",
+          "default",    "$1",          "1 + 1", "'1'::int", "(1)",   "",       "1 /* ) */"}) {
+      for (const char* tail : {"", ", (3, 4)", ",", " on conflict do nothing returning a;table t",
+                               " union values (5, 6)", " order by 1 limit 1", " x"}) {
+        const std::string text = absl::StrCat(head, "(1,'a') , (2, 'b'),(3, ", value, " )", tail);
+        EXPECT_EQ(InsertedRows(text, 0), InsertedRows("/**/" + text, 4)) << text;
+      }
+    }
+  }
+  EXPECT_EQ(ReadLiteralRows("insert into t (a) values (1), ('x'), (null), (a), (2)").rows.size(),
+            3u);
 }
 
 }  // namespace
