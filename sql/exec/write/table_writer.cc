@@ -21,6 +21,22 @@ namespace {
 // A range lock also blocks writers of the keys in between. So it is used only after this number of
 // keys, which is about when their locks would be escalated anyway (TX-ESCALATE).
 constexpr size_t kKeysBeforeRanges = 20'000;
+// Consecutive keys have none in between. Fewer of them share a request with the other indexes.
+constexpr size_t kConsecutiveKeysMin = 256;
+
+// Whether `count` ascending keys, from that of `first` to that of `last`, leave no gap.
+bool AreConsecutive(const Table& table, const Index& index, const Row& first, const Row& last,
+                    size_t count) {
+  for (size_t i = 0; i + 1 < index.columns.size(); ++i) {
+    const size_t column = index.columns[i].column;
+    if (Compare(table.columns[column].type, first[column], last[column]) != 0) return false;
+  }
+  const size_t column = index.columns.back().column;
+  if (const Type& type = table.columns[column].type; type.array || !IsInteger(type.id))
+    return false;
+  const auto [low, high] = std::minmax({first[column].integer(), last[column].integer()});
+  return static_cast<uint64_t>(high) - static_cast<uint64_t>(low) == count - 1;
+}
 
 }  // namespace
 
@@ -253,7 +269,12 @@ Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* ent
     checked.push_back(&entry);
   }
   part->ascending += checked.size();
-  if (checked.empty() || part->ascending < kKeysBeforeRanges) co_return absl::OkStatus();
+  const bool consecutive = part->primary && checked.size() >= kConsecutiveKeysMin &&
+                           AreConsecutive(table_, *part->index, *checked.front()->change->after,
+                                          *checked.back()->change->after, checked.size());
+  if (checked.empty() || (!consecutive && part->ascending < kKeysBeforeRanges)) {
+    co_return absl::OkStatus();
+  }
   const txn::ScanQuery query{
       .range = {checked.front()->added->key, storage::KeyAfter(checked.back()->added->key)},
       .rows_max = 1};
