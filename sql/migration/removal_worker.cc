@@ -1,6 +1,8 @@
 #include "sql/migration/removal_worker.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "runtime/experiments.h"
@@ -14,6 +16,7 @@
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -39,18 +42,36 @@ Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<tx
   co_return absl::OkStatus();
 }
 
+// Returns the keys of the next step, and removes their part from `rest`. A step that exceeds the
+// write buffer is staged (TX-STAGE), so the shards lock ranges instead of each key. That would hold
+// up other tables with rows in the range, so with `only` a step is one page.
+Task<absl::StatusOr<std::vector<txn::Key>>> FindDoomedKeys(txn::Gateway* gateway,
+                                                           std::optional<txn::KeyRange>* rest,
+                                                           const IndexCodec* only) {
+  const txn::GatewayOptions& options = gateway->options();
+  const bool stages = only == nullptr && options.scratch != nullptr;
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
+  std::vector<txn::Key> keys;
+  size_t bytes = 0;
+  do {
+    const txn::ScanQuery query{.range = **rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
+    *rest = std::move(page.rest);
+    for (txn::ScannedRow& row : page.rows) {
+      if (only != nullptr && !only->Decode(row.key, row.value, {}).value_or(std::nullopt)) continue;
+      bytes += txn::WriteBuffer::kWriteOverhead + row.key.size();
+      keys.push_back(std::move(row.key));
+    }
+  } while (*rest && stages && bytes <= options.write_bytes_max);
+  co_return keys;
+}
+
 // Deletes the rows in `range`. If `only` is not null, it keeps those of other indexes.
 Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const IndexCodec* only) {
-  txn::ScanQuery query{.range = std::move(range)};
   for (;;) {
-    const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    std::vector<txn::Key> keys;
-    for (const txn::ScannedRow& row : page.rows) {
-      if (only == nullptr || only->Decode(row.key, row.value, {}).value_or(std::nullopt)) {
-        keys.push_back(row.key);
-      }
-    }
+    std::optional<txn::KeyRange> rest = range;
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::Key> keys,
+                        co_await FindDoomedKeys(gateway, &rest, only));
     const txn::Gateway::Body remove = [&keys](txn::Transaction* transaction) {
       return DeleteAll(transaction, &keys);
     };
@@ -58,8 +79,8 @@ Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const
     if (!keys.empty()) removed = (co_await gateway->Run(remove)).status();
     if (absl::IsNotFound(removed)) continue;
     CO_RETURN_IF_ERROR(removed);
-    if (!page.rest) co_return absl::OkStatus();
-    query.range = *page.rest;
+    if (!rest) co_return absl::OkStatus();
+    range = *std::move(rest);
   }
 }
 
