@@ -1,6 +1,7 @@
 #include "sql/migration/build.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -10,7 +11,6 @@
 #include "sql/migration/sorted_entries.h"
 #include "sql/migration/table_pages.h"
 #include "txn/gateway/first_error.h"
-#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -24,11 +24,29 @@ constexpr size_t kPageEntries = 4000;
 constexpr size_t kSmallStepBytes = 256 << 10;
 constexpr size_t kParallelSteps = 2;
 
-size_t BufferBytes(const RowJob::Entry& entry) {
-  return txn::WriteBuffer::kWriteOverhead + entry.stored.key.size() + entry.stored.value.size();
-}
-
 }  // namespace
+
+struct Build::Backlog {
+  void Add(RowJob::Entries more) {
+    for (RowJob::Entry& entry : more) {
+      bytes += BufferBytes(entry);
+      entries.push_back({.stored = std::move(entry.stored)});  // It needs no further check.
+    }
+  }
+  // Takes entries until they exceed `bytes_min`, or none is left.
+  RowJob::Entries Take(size_t bytes_min) {
+    RowJob::Entries taken;
+    for (const size_t before = bytes; before - bytes <= bytes_min && !entries.empty();) {
+      bytes -= BufferBytes(taken.emplace_back(std::move(entries.front())));
+      entries.pop_front();
+    }
+    return taken;
+  }
+
+  std::deque<RowJob::Entry> entries;
+  size_t bytes = 0;
+  bool complete = false;
+};
 
 Build::Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
              std::set<TableId> roots)
@@ -39,70 +57,81 @@ Build::Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
 Task<absl::Status> Build::Copy() {
   snapshot_ = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   IndexProgress& progress = *job_->context().progress;
-  SortedEntries sorted(job_.get());
-  progress.Enter(IndexProgress::Phase::kScanning, 0);
-  CO_RETURN_IF_ERROR(co_await Scan(&sorted));
-  progress.Enter(IndexProgress::Phase::kSorting, 0);
-  CO_RETURN_IF_ERROR(sorted.Finish());
-  progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
-  co_return co_await Load(&sorted);
-}
-
-Task<absl::Status> Build::Scan(SortedEntries* sorted) {
+  SortedEntries sorted(job_.get(), &gateway_);
   const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kPageEntries);
   txn::ScanQuery query{.range = job_->range(), .rows_max = kPageEntries / indexes};
   query.bytes_max /= indexes;
   TablePages table(snapshot_.get(), gateway_.map(), std::move(query));
-  // The next pages are read while the previous ones are processed.
-  for (std::vector<txn::ScanPage> pages; !table.done() || !pages.empty();) {
-    std::vector<Task<absl::Status>> tasks;
-    if (!table.done()) tasks.push_back(table.Read(&pages));
-    tasks.push_back(Derive(std::exchange(pages, {}), sorted));
-    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
-  }
-  co_return absl::OkStatus();
+  std::vector<txn::ScanPage> pages;
+  progress.Enter(IndexProgress::Phase::kScanning, 0);
+  CO_RETURN_IF_ERROR(
+      co_await Load(std::bind_front(&Build::ScanMore, this, &table, &pages, &sorted)));
+  progress.Enter(IndexProgress::Phase::kSorting, 0);
+  CO_RETURN_IF_ERROR(sorted.Finish());
+  progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
+  co_return co_await Load(std::bind_front(&Build::TakeSorted, &sorted));
 }
 
-Task<absl::Status> Build::Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted) {
+// The next pages are read while the previous ones are processed.
+Task<absl::Status> Build::ScanMore(TablePages* table, std::vector<txn::ScanPage>* pages,
+                                   SortedEntries* sorted, Backlog* backlog) {
+  backlog->complete = table->done();
+  std::vector<Task<absl::Status>> tasks;
+  if (!table->done()) tasks.push_back(table->Read(pages));
+  tasks.push_back(Derive(std::exchange(*pages, {}), sorted, backlog));
+  co_return co_await txn::AllOrFirstError(std::move(tasks));
+}
+
+Task<absl::Status> Build::Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted,
+                                 Backlog* backlog) {
   SnapshotRows source(snapshot_.get());
   for (txn::ScanPage& page : pages) {
     job_->context().progress->done += std::ssize(page.rows);
     CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await job_->Add(&source, std::move(page.rows)));
-    CO_RETURN_IF_ERROR(sorted->Add(std::move(entries)));
+    CO_ASSIGN_OR_RETURN(RowJob::Entries in_order, sorted->Add(std::move(entries)));
+    backlog->Add(std::move(in_order));
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Build::Load(SortedEntries* sorted) {
-  // The next steps are cut while the previous ones are written.
-  for (std::vector<RowJob::Entries> steps; sorted->remaining() > 0 || !steps.empty();) {
+Task<absl::Status> Build::TakeSorted(SortedEntries* sorted, Backlog* backlog) {
+  CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await sorted->Take());
+  backlog->Add(std::move(entries));
+  backlog->complete = sorted->remaining() == 0;
+  co_return absl::OkStatus();
+}
+
+// The next steps are cut while the previous ones are written.
+Task<absl::Status> Build::Load(Supply supply) {
+  IndexProgress& progress = *job_->context().progress;
+  Backlog backlog;
+  std::vector<RowJob::Entries> steps;
+  do {
     std::vector<Task<absl::Status>> tasks;
     int64_t count = 0;
     for (RowJob::Entries& entries : std::exchange(steps, {})) {
       count += std::ssize(entries);
       tasks.push_back(Write({}, std::move(entries)));
     }
-    tasks.push_back(CutSteps(sorted, &steps));
+    tasks.push_back(CutSteps(&supply, &backlog, &steps));
     CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
-    job_->context().progress->done += count;
-  }
+    if (progress.phase == IndexProgress::Phase::kLoading) progress.done += count;
+  } while (!steps.empty());
   co_return absl::OkStatus();
 }
 
 // A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
 // each key. The last entries go in small steps, which hold up other commits only briefly.
-Task<absl::Status> Build::CutSteps(SortedEntries* sorted, std::vector<RowJob::Entries>* steps) {
+Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
+                                   std::vector<RowJob::Entries>* steps) {
   const txn::GatewayOptions& options = gateway_.options();
-  while (sorted->remaining() > 0 && steps->size() < kParallelSteps) {
-    const bool staged =
-        options.scratch != nullptr &&
-        sorted->remaining() * txn::WriteBuffer::kWriteOverhead > options.write_bytes_max;
-    const size_t step_bytes = staged ? options.write_bytes_max : kSmallStepBytes;
-    RowJob::Entries& step = steps->emplace_back();
-    for (size_t bytes = 0; bytes <= step_bytes && sorted->remaining() > 0;) {
-      CO_ASSIGN_OR_RETURN(step.emplace_back(), sorted->Take());
-      bytes += BufferBytes(step.back());
+  while (steps->size() < kParallelSteps) {
+    while (!backlog->complete && backlog->bytes <= options.write_bytes_max) {
+      CO_RETURN_IF_ERROR(co_await (*supply)(backlog));
     }
+    if (backlog->entries.empty()) break;
+    const bool staged = options.scratch != nullptr && backlog->bytes > options.write_bytes_max;
+    steps->push_back(backlog->Take(staged ? options.write_bytes_max : kSmallStepBytes));
   }
   co_return absl::OkStatus();
 }

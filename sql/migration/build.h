@@ -6,6 +6,7 @@
 #ifndef SQL_MIGRATION_BUILD_H_
 #define SQL_MIGRATION_BUILD_H_
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <vector>
@@ -19,6 +20,7 @@
 namespace sql {
 
 class SortedEntries;
+class TablePages;
 
 class Build {
  public:
@@ -29,18 +31,29 @@ class Build {
   const RowJob& job() const { return *job_; }
   const std::set<TableId>& roots() const { return roots_; }
 
-  // Runs the job on a snapshot of the present. It sorts the entries before it writes them, so
-  // that each step covers one narrow range of keys, and uniqueness needs no reads.
+  // Runs the job on a snapshot of the present. It writes entries in key order, so that each step
+  // covers few ranges of keys, and uniqueness needs no lock for each key. Entries that come in that
+  // order are written during the scan, and the others are sorted and written after it.
   runtime::Task<absl::Status> Copy();
   // Moves to a later snapshot, whose change logs must have all rows that were written in between.
   runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later);
 
  private:
-  runtime::Task<absl::Status> Scan(SortedEntries* sorted);
-  runtime::Task<absl::Status> Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted);
-  runtime::Task<absl::Status> Load(SortedEntries* sorted);
+  // The entries that are checked and wait for a step.
+  struct Backlog;
+  // Adds to the backlog, or marks it as complete.
+  using Supply = std::function<runtime::Task<absl::Status>(Backlog*)>;
+
+  // Writes all that `supply` yields.
+  runtime::Task<absl::Status> Load(Supply supply);
   // Takes the entries of the next few steps.
-  runtime::Task<absl::Status> CutSteps(SortedEntries* sorted, std::vector<RowJob::Entries>* steps);
+  runtime::Task<absl::Status> CutSteps(const Supply* supply, Backlog* backlog,
+                                       std::vector<RowJob::Entries>* steps);
+  runtime::Task<absl::Status> ScanMore(TablePages* table, std::vector<txn::ScanPage>* pages,
+                                       SortedEntries* sorted, Backlog* backlog);
+  runtime::Task<absl::Status> Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted,
+                                     Backlog* backlog);
+  static runtime::Task<absl::Status> TakeSorted(SortedEntries* sorted, Backlog* backlog);
   // One step: a transaction that deletes some keys and stores some entries.
   runtime::Task<absl::Status> Write(std::vector<txn::Key> deleted, RowJob::Entries added);
   runtime::Task<absl::Status> TryWrite(const std::vector<txn::Key>* deleted,

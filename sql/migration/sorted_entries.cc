@@ -1,25 +1,56 @@
 #include "sql/migration/sorted_entries.h"
 
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <optional>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "storage/key_encoding.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
+
+using runtime::Task;
 
 namespace {
 
 enum EntrySlot : uint8_t { kKeySlot, kValueSlot, kUniqueBytesSlot, kEntrySlots };
 
+absl::string_view UniquePart(const RowJob::Entry& entry) {
+  return absl::string_view(entry.stored.key).substr(0, entry.unique_bytes);
+}
+
+// The keys of an entry and of its possible duplicates.
+txn::KeyRange KeysLike(const RowJob::Entry& entry) {
+  if (entry.unique_bytes == 0) return txn::PointRange(entry.stored.key);
+  return storage::PrefixRange(txn::Key(UniquePart(entry)));
+}
+
+bool IsOutOfOrder(const RowJob::Entry& first, const RowJob::Entry& second) {
+  return second.stored.key <= first.stored.key ||
+         (first.unique_bytes > 0 && absl::StartsWith(second.stored.key, UniquePart(first)));
+}
+
 }  // namespace
 
-SortedEntries::SortedEntries(const RowJob* job)
+size_t BufferBytes(const RowJob::Entry& entry) {
+  return txn::WriteBuffer::kWriteOverhead + entry.stored.key.size() + entry.stored.value.size();
+}
+
+SortedEntries::SortedEntries(const RowJob* job, txn::Gateway* gateway)
     : job_(*job),
+      gateway_(*gateway),
       memory_(job->context().memory),
       sorter_({{.slot = kKeySlot, .type = Type{TypeId::kBytea}}}, &memory_) {}
 
-absl::Status SortedEntries::Add(RowJob::Entries entries) {
+absl::StatusOr<RowJob::Entries> SortedEntries::Add(RowJob::Entries entries) {
   const runtime::SelfContained self_contained;
+  if (Passes(entries)) return entries;
   for (RowJob::Entry& entry : entries) {
     Row row(kEntrySlots);
     row[kKeySlot] = Datum(std::move(entry.stored.key));
@@ -27,16 +58,59 @@ absl::Status SortedEntries::Add(RowJob::Entries entries) {
     row[kUniqueBytesSlot] = Datum(static_cast<int64_t>(entry.unique_bytes));
     RETURN_IF_ERROR(sorter_.Add(std::move(row)));
   }
-  return absl::OkStatus();
+  return RowJob::Entries();
 }
 
-absl::StatusOr<RowJob::Entry> SortedEntries::Take() {
-  ASSIGN_OR_RETURN(const Row row, sorter_.Take());
-  RowJob::Entry entry{.stored = {row[kKeySlot].text(), row[kValueSlot].text()}};
-  const txn::Key& key = entry.stored.key;
-  if (!taken_prefix_.empty() && key.starts_with(taken_prefix_)) return job_.Duplicate(entry);
-  taken_prefix_.assign(key, 0, static_cast<size_t>(row[kUniqueBytesSlot].integer()));
-  return entry;
+bool SortedEntries::Passes(const RowJob::Entries& entries) {
+  if (entries.empty() || std::ranges::adjacent_find(entries, IsOutOfOrder) != entries.end()) {
+    return false;
+  }
+  txn::KeyRange page{KeysLike(entries.front()).start, KeysLike(entries.back()).end};
+  const auto after = passed_.lower_bound(page.end);
+  if (after != passed_.begin() && std::prev(after)->second > page.start) return false;
+  passed_.emplace_hint(after, std::move(page.start), std::move(page.end));
+  return true;
+}
+
+Task<absl::StatusOr<RowJob::Entries>> SortedEntries::Take() {
+  RowJob::Entries entries;
+  for (size_t bytes = 0; bytes <= gateway_.options().write_bytes_max && remaining() > 0;) {
+    CO_ASSIGN_OR_RETURN(const Row row, sorter_.Take());
+    const RowJob::Entry& entry = entries.emplace_back(
+        RowJob::Entry{.stored = {row[kKeySlot].text(), row[kValueSlot].text()},
+                      .unique_bytes = static_cast<size_t>(row[kUniqueBytesSlot].integer())});
+    if (!taken_prefix_.empty() && entry.stored.key.starts_with(taken_prefix_)) {
+      co_return job_.Duplicate(entry);
+    }
+    taken_prefix_.assign(entry.stored.key, 0, entry.unique_bytes);
+    bytes += BufferBytes(entry);
+  }
+  if (!passed_.empty()) CO_RETURN_IF_ERROR(co_await CheckAgainstWritten(&entries));
+  co_return entries;
+}
+
+// Only this build writes the index, so a snapshot serves. The ranges of successive calls do not
+// overlap, so each written entry is read at most once.
+Task<absl::Status> SortedEntries::CheckAgainstWritten(const RowJob::Entries* entries) const {
+  std::vector<const RowJob::Entry*> unique;
+  for (const RowJob::Entry& entry : *entries) {
+    if (entry.unique_bytes > 0) unique.push_back(&entry);
+  }
+  if (unique.empty()) co_return absl::OkStatus();
+  const std::unique_ptr<txn::ReadOnly> written = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  std::optional<txn::KeyRange> rest =
+      txn::KeyRange{KeysLike(*unique.front()).start, KeysLike(*unique.back()).end};
+  for (auto next = unique.begin(); rest;) {
+    const txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await written->Scan(query));
+    rest = std::move(page.rest);
+    for (const txn::ScannedRow& row : page.rows) {
+      for (; next != unique.end() && UniquePart(**next) <= row.key; ++next) {
+        if (absl::StartsWith(row.key, UniquePart(**next))) co_return job_.Duplicate(**next);
+      }
+    }
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace sql

@@ -1,36 +1,52 @@
 // SortedEntries: sorts the entries of a RowJob by key, and finds the duplicates among them.
 //
 // Add all entries, call Finish(), then take them. Entries beyond work_mem go to a temporary file.
+// A page of entries that is already in order passes through, so it can be written at once.
 #ifndef SQL_MIGRATION_SORTED_ENTRIES_H_
 #define SQL_MIGRATION_SORTED_ENTRIES_H_
 
 #include <cstddef>
+#include <map>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/migration/row_job.h"
+#include "txn/gateway/gateway.h"
 
 namespace sql {
 
 class SortedEntries {
  public:
-  // `job` must outlive this object.
-  explicit SortedEntries(const RowJob* job);
+  // The arguments must outlive this object.
+  SortedEntries(const RowJob* job, txn::Gateway* gateway);
 
-  absl::Status Add(RowJob::Entries entries);
+  // Returns the entries if they pass through, and otherwise none. They then ascend, have no
+  // duplicates, and lie apart from all that passed before.
+  absl::StatusOr<RowJob::Entries> Add(RowJob::Entries entries);
   absl::Status Finish() { return sorter_.Finish(); }
   size_t remaining() const { return sorter_.remaining(); }
-  // Fails with 23505 if the entry duplicates the previous one. The result needs no further check.
-  absl::StatusOr<RowJob::Entry> Take();
+  // Returns the next entries, about a write buffer of them, or 23505 for a duplicate. All entries
+  // that passed through must have been written by then.
+  runtime::Task<absl::StatusOr<RowJob::Entries>> Take();
 
  private:
+  bool Passes(const RowJob::Entries& entries);
+  // Compares sorted entries with the written ones in their range (SC-UNIQUE).
+  runtime::Task<absl::Status> CheckAgainstWritten(const RowJob::Entries* entries) const;
+
   const RowJob& job_;
+  txn::Gateway& gateway_;
   MemoryBudget memory_;
   RowSorter sorter_;
-  std::string taken_prefix_;  // The unique part of the previous key, if it has one.
+  std::map<txn::Key, txn::Key> passed_;  // The start and end of each page that passed through.
+  std::string taken_prefix_;             // The unique part of the previous key, if it has one.
 };
+
+// The room that an entry takes in a transaction's buffer.
+size_t BufferBytes(const RowJob::Entry& entry);
 
 }  // namespace sql
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
@@ -145,6 +146,33 @@ TEST_P(ChangeDuringBuildTest, LeavesIndexAndTableConsistent) {
     EXPECT_EQ(sql_.StoredRows(), 2 * kRows + std::stoul(rows) * std::stoul(indexes));
     sql_.Run(1, "drop table u");
   }
+}
+
+// SC-UNIQUE. A scan's page has 4000 rows. Those of the first are in order, so their entries are
+// written at once. The last rows are in order too, or not, and repeat a value, or not.
+TEST(BuildInOrderTest, FindsDuplicatesOfTheEntriesThatAreAlreadyWritten) {
+  SchemaCluster sql(1);
+  sql.Run(1,
+          "create table t (id int primary key, a int);"
+          "insert into t select i, 2 * i from generate_series(1, 4000) i");
+  const auto end_with = [&sql](const char* values) {
+    sql.Run(1, absl::StrCat("delete from t where id > 4000; insert into t select 4000 + n, a from"
+                            " unnest(array[",
+                            values, "]) with ordinality as u (a, n)"));
+  };
+  for (const auto& [values, change] :
+       {std::pair("8000, 8001", "alter table t add unique (a) deferrable"),
+        {"1, 2", "create unique index on t (a)"},
+        {"9000, 4444, 3", "alter table t drop constraint t_pkey, add primary key (a)"},
+        {"9000, 9000", "create unique index on t (a)"}}) {
+    end_with(values);
+    EXPECT_THAT(sql.Run(1, change), testing::StartsWith("23505")) << values;
+  }
+  end_with("9000, null, 4443, null, 1");
+  EXPECT_EQ(sql.Run(1, "create unique index on t (a)"), "CREATE INDEX");
+  EXPECT_EQ(sql.Run(1, "select count(*) from t where a between 4440 and 4444"), "4");
+  sql.cluster().RunFor(3s);
+  EXPECT_EQ(sql.StoredRows(), 2 * 4005u);
 }
 
 INSTANTIATE_TEST_SUITE_P(Changes, ChangeDuringBuildTest,
