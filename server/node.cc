@@ -142,7 +142,9 @@ Task<absl::Status> Node::Open() {
   enrolment_.Start();
   level_keeper_.Start();
   shard_agent_.Start(host_.get(), &shards_, &truetime_);
-  master_.Start(host_.get(), [this] { return front_.database().NewestCatalog(); });
+  master_.Start(
+      host_.get(), [this] { return front_.database().NewestCatalog(); },
+      front_.session_databases());
   new_shards_.Start(host_.get());
   row_counts_.Start(host_.get());
   co_return absl::OkStatus();
@@ -198,7 +200,7 @@ Task<absl::Status> Node::WaitUntilServing() {
 // --- Shutdown ---
 
 Task<void> Node::Close(Leaving leaving) {
-  // The master closes first because it reads the catalog, which `front_` owns.
+  // The master closes first because it uses the databases, which `front_` owns.
   co_await master_.Close();
   co_await front_.Close(leaving == Leaving::kHandsOver ? options_.grace : Duration(0));
   front_.SetHost(nullptr);

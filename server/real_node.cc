@@ -447,6 +447,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
+  options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.console = node->options_.console;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;

@@ -6,6 +6,7 @@ add_floor(
     gauge.cc
     kernel/by_hand.cc
     kernel/decide.cc
+    kernel/demand.cc
     kernel/failure_detector.cc
     kernel/known_loads.cc
     kernel/leads.cc
@@ -13,13 +14,17 @@ add_floor(
     kernel/members.cc
     kernel/order.cc
     kernel/placements.cc
+    kernel/relief.cc
     kernel/sizes.cc
     master.cc
     master_records.cc
     master_rows.cc
     new_shards.cc
+    node_gauge.cc
+    node_meter.cc
     reshape.cc
     wants.cc
     keys_in_use.cc
-  FLOORS runtime storage paxos txn sql/catalog sql/define sql/migration sql/session cluster
-  PACKAGES absl::status absl::statusor absl::strings absl::span)
+  FLOORS runtime storage paxos txn sql/catalog sql/define sql/migration sql/frame sql/session
+         cluster
+  PACKAGES absl::flat_hash_map absl::status absl::statusor absl::strings absl::span)

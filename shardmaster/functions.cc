@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "runtime/deadline.h"
 #include "runtime/executor.h"
 #include "runtime/format.h"
 #include "runtime/sleep.h"
@@ -31,6 +32,7 @@ namespace {
 // How long to wait for a leader. A shard is normally leaderless for at most one lease.
 constexpr runtime::Duration kLeaderMax = std::chrono::seconds(10);
 constexpr runtime::Duration kLookAgain = std::chrono::milliseconds(100);
+constexpr runtime::Duration kHoldMax = std::chrono::seconds(2);
 // The minimum must exceed the few seconds that a restart takes.
 constexpr runtime::Duration kReplaceAfterMin = std::chrono::seconds(10);
 constexpr runtime::Duration kReplaceAfterMax = std::chrono::days(30);
@@ -191,6 +193,8 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
         RETURN_IF_ERROR(CheckKnown(group));
         return shardmaster::TransferLeader(picture, group, node);
       }));
+  // The hand-over does not need the first shard, and may be what that shard needs.
+  (co_await runtime::WithTimeout(kHoldMax, master_.Hold(group))).IgnoreError();
   CO_RETURN_IF_ERROR(co_await Give(planned));
   co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
 }

@@ -20,6 +20,7 @@
 #include "runtime/world.h"
 #include "shardmaster/kernel/decide.h"
 #include "shardmaster/master_records.h"
+#include "shardmaster/node_gauge.h"
 #include "shardmaster/wants.h"
 #include "sql/catalog/key_space.h"
 
@@ -55,6 +56,19 @@ bool IsSuperseded(NodeId silent, const Picture& picture, const cluster::Director
   });
 }
 
+// A node of release 0.1.0 reports only the requests of its leaders. Two hot shards count as all of
+// its CPU.
+NodeLoad EstimateLoad(const Picture& picture, NodeId node) {
+  double requests = 0;
+  for (const Picture::Shard& shard : picture.shards) {
+    if (shard.leader == node) requests += shard.load.requests;
+  }
+  const double cpu = std::min(requests / (2 * picture.requests_max), 1.0);
+  return {.cpu = cpu,
+          .spare = 1 - cpu,
+          .strain = cpu >= kCpuBusy ? NodeLoad::Strain::kBusy : NodeLoad::Strain::kRoom};
+}
+
 }  // namespace
 
 ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directory,
@@ -67,12 +81,14 @@ ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directo
       replace_after_(options_.replace_after),
       scope_(runtime::Executor::Current()) {}
 
-void ShardMaster::Start(paxos::Host* host, CatalogSource catalog) {
+void ShardMaster::Start(paxos::Host* host, CatalogSource catalog,
+                        std::vector<sql::Database*> sessions) {
   host_ = host;
   catalog_ = std::move(catalog);
   answering_ = runtime::Serve<wire::HealthRequest, wire::HealthReply>(
       &world_.network(), cluster::kHealth, &runtime::Executor::Current(),
-      [this](NodeId, const wire::HealthRequest&) { return Answer(); });
+      [this](NodeId, const wire::HealthRequest& request) { return Answer(request.with_load()); });
+  scope_.Spawn(GaugeNode(&meter_, std::move(sessions), options_.processor_time));
   scope_.Spawn(Work());
   scope_.Spawn(Beat());
 }
@@ -116,12 +132,12 @@ Task<absl::Status> ShardMaster::Rest(runtime::Duration pause, runtime::Duration 
   constexpr int kTimesAsLong = 4;
   const runtime::Duration least =
       std::min(pause, std::max(options_.look_soon, kTimesAsLong * looked));
-  const auto stepped = [](runtime::Event* event) -> Task<absl::Status> {
+  const auto awaited = [](runtime::Event* event) -> Task<absl::Status> {
     co_return co_await event->Wait();
   };
-  (co_await runtime::WithTimeout(pause - least, stepped(&stepped_))).IgnoreError();
+  (co_await runtime::WithTimeout(pause - least, awaited(&news_))).IgnoreError();
   const absl::Status rested = co_await runtime::SleepFor(least);
-  stepped_.Reset();
+  news_.Reset();
   co_return rested;
 }
 
@@ -176,7 +192,7 @@ Task<void> ShardMaster::CarryOut(Order order, NodeId leader) {
   if (done.ok()) {
     under_way_.erase(found);
     if (order.kind == Order::Kind::kAddLearner || order.kind == Order::Kind::kPromote) {
-      stepped_.Set();
+      news_.Set();
     }
     co_return;
   }
@@ -202,7 +218,9 @@ Task<void> ShardMaster::EndMoves(std::vector<Picture::Move> done) {
       return one.group.value() == move.group() && one.from.value() == move.from();
     });
   };
-  const absl::Status changed = co_await rows_.ChangeWishes([&is_done](wire::ShardWishes* wishes) {
+  const runtime::Timestamp now = world_.clocks().Realtime();
+  const absl::Status changed = co_await rows_.ChangeWishes([&](wire::ShardWishes* wishes) {
+    for (const Picture::Move& move : done) AddHold(move.group, now, wishes);
     auto* const moves = wishes->mutable_moves();
     moves->erase(std::remove_if(moves->begin(), moves->end(), is_done), moves->end());
     return absl::OkStatus();
@@ -278,6 +296,13 @@ Task<absl::Status> ShardMaster::Give(Order order, NodeId leader) {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> ShardMaster::Hold(GroupId group) {
+  co_return co_await rows_.ChangeWishes([this, group](wire::ShardWishes* wishes) {
+    AddHold(group, world_.clocks().Realtime(), wishes);
+    return absl::OkStatus();
+  });
+}
+
 bool ShardMaster::Knows(GroupId group) const {
   const auto& shards = directory_.known().shards();
   const auto found = shards.find(group);
@@ -345,6 +370,33 @@ Task<Picture> ShardMaster::TakePicture() {
   co_return picture;
 }
 
+Task<absl::StatusOr<wire::HealthReply>> ShardMaster::AskLoad(NodeId node) {
+  wire::HealthRequest request;
+  request.set_with_load(true);
+  co_return co_await runtime::Call(&world_.network(), cluster::kHealth, node, std::move(request),
+                                   options_.call_timeout);
+}
+
+Task<void> ShardMaster::AddNodeLoads(Picture* picture) {
+  std::vector<Picture::Node*> nodes;
+  std::vector<Task<absl::StatusOr<wire::HealthReply>>> asking;
+  for (Picture::Node& node : picture->nodes) {
+    if (node.standing != Picture::Standing::kAlive) continue;
+    nodes.push_back(&node);
+    asking.push_back(AskLoad(node.node));
+  }
+  const std::vector<absl::StatusOr<wire::HealthReply>> replies =
+      co_await runtime::WhenAll(std::move(asking));
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    const absl::StatusOr<wire::HealthReply>& reply = replies[i];
+    // A node that shuts down stops answering this call before it hands over its leaders.
+    if (!reply.ok() || reply->disk_failing()) nodes[i]->can_lead = false;
+    if (!reply.ok()) continue;
+    nodes[i]->load =
+        reply->has_load() ? Decode(reply->load()) : EstimateLoad(*picture, nodes[i]->node);
+  }
+}
+
 Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes wishes, co_await rows_.ReadWishes());
   // The catalog is read second, so a cut whose table it lacks belongs to a dropped table.
@@ -362,7 +414,8 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
                                                : runtime::Duration(wishes.replace_after());
   for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
   Picture picture = co_await TakePicture();
-  AddWants(wishes, *catalog, &picture);
+  co_await AddNodeLoads(&picture);
+  AddWants(wishes, *catalog, world_.clocks().Realtime(), &picture);
   co_return picture;
 }
 
@@ -374,6 +427,7 @@ Task<void> ShardMaster::Beat() {
       health_.clear();
       continue;
     }
+    if (meter_.rising()) news_.Set();
     for (const auto& [node, record] : directory_.known().nodes()) {
       if (node == world_.node()) continue;
       Health& health =
@@ -386,14 +440,14 @@ Task<void> ShardMaster::Beat() {
 
 Task<void> ShardMaster::AskHealth(NodeId node) {
   // The long timeout lets the detector learn a slow node's response times.
-  const bool answered =
-      (co_await runtime::Call(&world_.network(), cluster::kHealth, node, wire::HealthRequest(),
-                              10 * options_.beat_every, runtime::Lane::kShared))
-          .ok();
+  const absl::StatusOr<wire::HealthReply> reply =
+      co_await runtime::Call(&world_.network(), cluster::kHealth, node, wire::HealthRequest(),
+                             10 * options_.beat_every, runtime::Lane::kShared);
   const auto health = health_.find(node);
   if (health == health_.end()) co_return;
   health->second.asking = false;
-  if (!answered) co_return;
+  if (!reply.ok()) co_return;
+  if (reply->rising()) news_.Set();
   health->second.detector.Heard(Now());
   health->second.heard = true;
 }
@@ -413,8 +467,13 @@ void ShardMaster::JudgeNodes(Picture* picture) const {
   }
 }
 
-Task<absl::StatusOr<wire::HealthReply>> ShardMaster::Answer() {
+Task<absl::StatusOr<wire::HealthReply>> ShardMaster::Answer(bool with_load) {
   wire::HealthReply reply;
+  reply.set_rising(meter_.rising());
+  if (with_load) {
+    Encode(meter_.Load(), reply.mutable_load());
+    reply.set_disk_failing(host_->store() == nullptr || absl::IsResourceExhausted(host_->status()));
+  }
   for (const auto& [node, health] : health_) {
     wire::HealthReply::Suspicion* const suspicion = reply.add_suspicions();
     suspicion->set_node(node.value());

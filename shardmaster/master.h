@@ -7,6 +7,8 @@
 //              Two masters may safely be active at once (SH-FENCE).
 // Health:      the active master sends every node a heartbeat each second and feeds an accrual
 //              failure detector (shardmaster/kernel/failure_detector.h).
+// Load:        each node's ShardMaster measures that node (node_meter.h). If a reply to a heartbeat
+//              says that a load has begun, the next round starts at once.
 // Concurrency: one loop.
 #ifndef SHARDMASTER_MASTER_H_
 #define SHARDMASTER_MASTER_H_
@@ -25,6 +27,7 @@
 #include "paxos/host.h"
 #include "runtime/event.h"
 #include "runtime/network.h"
+#include "runtime/processor_time.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "shardmaster/kernel/failure_detector.h"
@@ -32,12 +35,16 @@
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
 #include "shardmaster/master_rows.h"
+#include "shardmaster/node_meter.h"
 #include "sql/catalog/catalog.h"
 
 namespace isochron::server {
 class HealthReply;
 class LeadsReply;
 }  // namespace isochron::server
+namespace sql {
+class Database;
+}
 
 namespace shardmaster {
 
@@ -58,6 +65,8 @@ struct ShardMasterOptions {
   runtime::Duration change_timeout = std::chrono::seconds(10);
   // The delay before a refused order is retried.
   runtime::Duration refused_pause = std::chrono::seconds(5);
+  // Reads this node's processor time from its world. With the default, the node is never busy.
+  std::function<runtime::ProcessorTime()> processor_time = [] { return runtime::ProcessorTime(); };
 };
 
 class ShardMaster {
@@ -71,17 +80,20 @@ class ShardMaster {
   ShardMaster(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
               ShardMasterOptions options);
 
-  // Starts the background work and serves requests. `host` must stay alive until Close() completes.
-  void Start(paxos::Host* host, CatalogSource catalog);
+  // Starts the background work and serves requests. `host` and the databases of the
+  // node's sessions must stay alive until Close() completes.
+  void Start(paxos::Host* host, CatalogSource catalog, std::vector<sql::Database*> sessions);
   runtime::Task<void> Close();
 
   // Asks all nodes in parallel for the shards that they lead.
   runtime::Task<Picture> TakePicture();
-  // Like TakePicture(), but adds the operators' settings and requests.
+  // Like TakePicture(), but adds the nodes' loads, and the operators' settings and requests.
   runtime::Task<absl::StatusOr<Picture>> TakeWholePicture();
   // Sends the order to the shard's leader and records its completion, or returns the leader's
   // error.
   runtime::Task<absl::Status> Give(Order order, runtime::NodeId leader);
+  // Keeps the shard's load from undoing a manual change for a minute.
+  runtime::Task<absl::Status> Hold(storage::GroupId group);
   // Whether the local directory lists this shard with a non-empty range.
   bool Knows(storage::GroupId group) const;
   // Removes the node permanently. Its replicas are then rebuilt on other nodes.
@@ -104,8 +116,8 @@ class ShardMaster {
 
   bool AtWork() const;
   runtime::Task<void> Work();
-  // Sleeps for `pause`, or until shortly after a replica is ready for its next step. `looked` is
-  // the duration of the last round.
+  // Sleeps for `pause`, or until shortly after `news_` is set. `looked` is the duration of the
+  // last round.
   runtime::Task<absl::Status> Rest(runtime::Duration pause, runtime::Duration looked);
   // Runs one round. Returns true if it produced orders.
   runtime::Task<bool> LookAfterAll();
@@ -124,7 +136,9 @@ class ShardMaster {
   void JudgeNodes(Picture* picture) const;
 
   runtime::Task<absl::StatusOr<isochron::server::LeadsReply>> AskLeads(runtime::NodeId node);
-  runtime::Task<absl::StatusOr<isochron::server::HealthReply>> Answer();
+  runtime::Task<absl::StatusOr<isochron::server::HealthReply>> Answer(bool with_load);
+  runtime::Task<absl::StatusOr<isochron::server::HealthReply>> AskLoad(runtime::NodeId node);
+  runtime::Task<void> AddNodeLoads(Picture* picture);
 
   runtime::World& world_;
   cluster::ShardDirectory& directory_;
@@ -135,7 +149,8 @@ class ShardMaster {
   CatalogSource catalog_;
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;
-  runtime::Event stepped_;                    // Set when a replica is added or promoted.
+  NodeMeter meter_;
+  runtime::Event news_;  // Set when a replica is added or promoted, and when a load begins.
   std::map<runtime::NodeId, Health> health_;  // Collected since this master became active.
   runtime::Duration replace_after_;           // The operator's setting, or the default.
   runtime::Network::Registration answering_;

@@ -48,6 +48,40 @@ ShardLoad Decode(const wire::Load& in) {
           .why_whole = in.why_whole()};
 }
 
+void Encode(const NodeLoad& load, wire::NodeLoad* out) {
+  out->set_cpu(load.cpu);
+  out->set_spare(load.spare);
+  if (load.strain == NodeLoad::Strain::kFull) out->set_strain(wire::NodeLoad::FULL);
+  if (load.strain == NodeLoad::Strain::kBusy) out->set_strain(wire::NodeLoad::BUSY);
+  for (const NodeLoad::Use& use : load.uses) {
+    wire::NodeLoad::Use* const one = out->add_uses();
+    one->set_group(use.group.value());
+    one->set_recent(use.recent);
+    one->set_minute(use.minute);
+    one->set_seconds(use.seconds);
+  }
+  for (const NodeLoad::Pair& pair : load.pairs) {
+    wire::NodeLoad::Pair* const one = out->add_pairs();
+    one->set_first(pair.first.value());
+    one->set_second(pair.second.value());
+    one->set_minute(pair.minute);
+  }
+}
+
+NodeLoad Decode(const wire::NodeLoad& in) {
+  using storage::GroupId;
+  NodeLoad load{.cpu = in.cpu(), .spare = in.spare(), .counted = true};
+  if (in.strain() == wire::NodeLoad::FULL) load.strain = NodeLoad::Strain::kFull;
+  if (in.strain() == wire::NodeLoad::BUSY) load.strain = NodeLoad::Strain::kBusy;
+  for (const wire::NodeLoad::Use& use : in.uses()) {
+    load.uses.push_back({GroupId(use.group()), use.recent(), use.minute(), use.seconds()});
+  }
+  for (const wire::NodeLoad::Pair& pair : in.pairs()) {
+    load.pairs.push_back({GroupId(pair.first()), GroupId(pair.second()), pair.minute()});
+  }
+  return load;
+}
+
 wire::ChangeRequest ToRequest(const Order& order) {
   wire::ChangeRequest request;
   request.set_kind(Encode(order.kind));

@@ -5,6 +5,7 @@
 #include "cluster/master.pb.h"
 #include "cluster/service.pb.h"
 #include "runtime/time.h"
+#include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/shard_load.h"
 
@@ -14,6 +15,8 @@ namespace wire = ::isochron::server;
 
 void Encode(const ShardLoad& load, wire::Load* out);
 ShardLoad Decode(const wire::Load& in);
+void Encode(const NodeLoad& load, wire::NodeLoad* out);
+NodeLoad Decode(const wire::NodeLoad& in);
 
 // Builds the request for the leader of the order's shard (SH-FENCE).
 wire::ChangeRequest ToRequest(const Order& order);

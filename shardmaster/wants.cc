@@ -1,6 +1,8 @@
 #include "shardmaster/wants.h"
 
 #include <algorithm>
+#include <chrono>
+#include <set>
 #include <vector>
 
 #include "shardmaster/keys_in_use.h"
@@ -56,6 +58,20 @@ void MarkUnused(const KeysInUse& used, Picture::Shard* shard) {
   load.why_whole = "half of it is dropped data that awaits garbage collection";
 }
 
+// The hold was stamped by another node's clock, so it may lie in the future.
+bool IsInForce(const wire::ShardWishes::Hold& hold, runtime::Timestamp now) {
+  return std::chrono::abs(now - runtime::Timestamp(hold.at())) < std::chrono::minutes(1);
+}
+
+void MarkHeld(const wire::ShardWishes& wishes, runtime::Timestamp now, Picture* picture) {
+  std::set<uint64_t> held;
+  for (const auto& move : wishes.moves()) held.insert(move.group());
+  for (const auto& hold : wishes.holds()) {
+    if (IsInForce(hold, now)) held.insert(hold.group());
+  }
+  for (Picture::Shard& shard : picture->shards) shard.held = held.contains(shard.group.value());
+}
+
 }  // namespace
 
 Rules RulesOf(const wire::ShardWishes::Table& wish, Rules all) {
@@ -87,8 +103,20 @@ wire::ShardWishes::Table ChangeTable(sql::TableId table, const sql::TablePlaceme
   return *wish;
 }
 
+void AddHold(GroupId group, runtime::Timestamp now, wire::ShardWishes* wishes) {
+  const auto goes = [group, now](const wire::ShardWishes::Hold& hold) {
+    return hold.group() == group.value() || !IsInForce(hold, now);
+  };
+  auto* const holds = wishes->mutable_holds();
+  holds->erase(std::remove_if(holds->begin(), holds->end(), goes), holds->end());
+  wire::ShardWishes::Hold* const hold = holds->Add();
+  hold->set_group(group.value());
+  hold->set_at(now.nanoseconds());
+}
+
 void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& catalog,
-              Picture* picture) {
+              runtime::Timestamp now, Picture* picture) {
+  MarkHeld(wishes, now, picture);
   if (wishes.replicas() != 0) picture->rules.replicas = wishes.replicas();
   for (const uint32_t node : wishes.drained()) {
     const auto found = std::ranges::find(picture->nodes, NodeId(node), &Picture::Node::node);

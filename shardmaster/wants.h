@@ -4,6 +4,7 @@
 #define SHARDMASTER_WANTS_H_
 
 #include "cluster/master.pb.h"
+#include "runtime/time.h"
 #include "shardmaster/kernel/picture.h"
 #include "sql/catalog/catalog.h"
 #include "sql/migration/table_shards.h"
@@ -17,8 +18,12 @@ isochron::server::ShardWishes::Table ChangeTable(sql::TableId table,
                                                  const sql::TablePlacement& placement,
                                                  isochron::server::ShardWishes* wishes);
 
+// Records that an operator has moved the shard's leader or a replica. For the next minute, the
+// shard's load does not undo that.
+void AddHold(storage::GroupId group, runtime::Timestamp now, isochron::server::ShardWishes* wishes);
+
 void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& catalog,
-              Picture* picture);
+              runtime::Timestamp now, Picture* picture);
 
 }  // namespace shardmaster
 

@@ -1,7 +1,6 @@
-"""Runs the bank workload, starting with one shard, while nodes join, drain and fail permanently."""
+"""Runs the bank workload, on six shards, while nodes join, drain and fail permanently."""
 
 import signal
-import statistics
 import time
 from typing import Callable
 
@@ -37,21 +36,12 @@ def replicas(at: Node, node: Node) -> int:
     )
 
 
-def unlevel(node: Node) -> float:
-    """Returns the fraction by which the busiest node's request load exceeds the mean."""
-    loads = [
-        float(load) for load in node.sql("SELECT requests FROM isochron.nodes WHERE replicas > 0")
-    ]
-    return max(loads) / statistics.mean(loads) - 1
-
-
 class Story:
     def __init__(self, isochron: str, folder: str, say: Say) -> None:
         self._folder, self._say = folder, say
         self._isochron = isochron
         self.nodes = [Node(isochron, folder, number) for number in (1, 2, 3)]
         self.phases: list[tuple[str, float, float]] = []  # (name, begin, end)
-        self.unlevel = 0.0
 
     def _add(self, number: int, zone: str) -> Node:
         node = Node(self._isochron, self._folder, number, zone=zone)
@@ -97,9 +87,8 @@ class Story:
 
     def run(self) -> None:
         third = self.nodes[2]
-        self._phase("from one shard to rest", lambda: at_rest(third))
+        self._phase("from the start to rest", lambda: at_rest(third))
         self._phase("quiet", lambda: time.sleep(QUIET))
-        self.unlevel = unlevel(third)
         self._phase("a fourth node joins", self._join)
         self._phase("a node is drained and removed", self._drain)
         self._phase("a fifth node joins", lambda: (self._add(5, "zone2"), at_rest(third)))
@@ -124,7 +113,7 @@ def measure(
     bank = None
     try:
         start_cluster(story.nodes, "--shards", "1")
-        bank = Bank(story.nodes, folder, accounts, clients, shards=1, auditors=1)
+        bank = Bank(story.nodes, folder, accounts, clients, shards=6, auditors=1)
         until("accounts", bank.has_begun)
         story.run()
         result, transfers = bank.stop()
@@ -139,9 +128,6 @@ def measure(
         + ("" if result["ok"] else f": {result['evidence']}")
     )
     record("money that was lost, or transfers that failed", 0 if result["ok"] else 1, "", at_most=0)
-    record(
-        "requests at the node that leads most, above the mean", 100 * story.unlevel, "%", at_most=20
-    )
     quiet = None
     for name, begin, end in story.phases:
         latencies = [latency for when, latency in transfers if begin <= when < end]

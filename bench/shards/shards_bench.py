@@ -2,8 +2,8 @@
 
 Usage: shards_bench.py ISOCHRON [--only NAME,...] [--short] [--json FILE]
 
-  growth  `isochron bank` with a million accounts, initially in one shard, while nodes join, are
-          drained and fail permanently
+  growth  `isochron bank` with a million accounts in six shards, while nodes join, are drained
+          and fail permanently
   leads   the latency of bank transfers during a leader transfer
   hot     the throughput of a hot range before and after the shard master splits it
   idle    the CPU time and memory of ten thousand idle shards

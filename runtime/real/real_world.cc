@@ -2,7 +2,12 @@
 
 #include <leveldb/env.h>
 #include <pthread.h>
+#include <time.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <array>
+#include <fstream>
 #include <random>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +20,7 @@
 #include "runtime/real/process/text_log.h"
 #include "runtime/real/sockets/local_datagrams.h"
 #include "runtime/real/threads/chosen_experiments.h"
+#include "runtime/real/threads/container_limits.h"
 #include "runtime/real/threads/cores.h"
 #include "runtime/real/threads/helper_threads.h"
 #include "runtime/real/threads/loop.h"
@@ -27,6 +33,23 @@ namespace {
 
 int LoopCount(const RealWorldOptions& options) {
   return options.loops > 0 ? options.loops : CoreCount();
+}
+
+runtime::Duration ReadCpuClock(clockid_t clock) {
+  timespec time{};
+  clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+// Returns the sum over all cores. Some sandboxes hide the file, or fill it with zeros.
+std::optional<runtime::Duration> ReadIdleTime() {
+  std::ifstream file("/proc/stat");
+  std::string name;
+  std::array<int64_t, 5> ticks{};  // User, nice, system, idle, and idle with I/O in progress.
+  file >> name;
+  for (int64_t& one : ticks) file >> one;
+  if (!file || ticks[3] == 0) return std::nullopt;
+  return runtime::Duration(std::chrono::seconds(1)) / sysconf(_SC_CLK_TCK) * (ticks[3] + ticks[4]);
 }
 
 }  // namespace
@@ -56,6 +79,8 @@ struct RealWorld::Parts {
   std::unique_ptr<TextLog> log;
   std::unique_ptr<ChosenExperiments> experiments;
   Cores cores{CoreCount()};
+  uint64_t millicores = 0;  // The CPU quota, as last read.
+  runtime::MonotonicTime quota_expires = runtime::MonotonicTime::Min();
   std::vector<std::unique_ptr<Loop>> loops;
   std::unique_ptr<HelperThreads> helpers;
   std::unique_ptr<RealNetwork> network;
@@ -174,6 +199,23 @@ void RealWorld::RunToEnd(runtime::Task<void> task) {
 
 runtime::Task<absl::StatusOr<uint32_t>> RealWorld::AskEdition(std::string address) {
   return parts_->network->AskEdition(std::move(address));
+}
+
+runtime::ProcessorTime RealWorld::ReadProcessorTime() {
+  // The quota of a running container can be changed.
+  if (const runtime::MonotonicTime now = parts_->clocks.Raw(); now >= parts_->quota_expires) {
+    parts_->quota_expires = now + std::chrono::seconds(10);
+    parts_->millicores = ReadContainerLimits().millicores.value_or(UINT64_MAX);
+  }
+  runtime::ProcessorTime time{
+      .cores = std::min<double>(CoreCount(), static_cast<double>(parts_->millicores) / 1000),
+      .used = ReadCpuClock(CLOCK_PROCESS_CPUTIME_ID),
+      .idle = ReadIdleTime()};
+  for (const std::unique_ptr<Loop>& loop : parts_->loops) {
+    const std::optional<clockid_t> clock = loop->ThreadClock();
+    if (clock) time.loops.push_back(ReadCpuClock(*clock));
+  }
+  return time;
 }
 
 Keyring& RealWorld::keyring() { return parts_->network->keyring(); }

@@ -24,6 +24,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/log.h"
+#include "runtime/processor_time.h"
 #include "runtime/real/tls/tls_options.h"
 #include "runtime/task.h"
 #include "runtime/when.h"
@@ -84,6 +85,8 @@ class RealWorld final : public runtime::World {
   // The port this node listens on; 0 if it does not.
   int port() const;
   Keyring& keyring();
+  // Call it from one loop only.
+  runtime::ProcessorTime ReadProcessorTime();
   // Completes a handshake with the node at `address`, and returns its edition. The errors are those
   // of PeerStream::Call(). The caller sets a deadline.
   runtime::Task<absl::StatusOr<uint32_t>> AskEdition(std::string address);

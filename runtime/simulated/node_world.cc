@@ -104,6 +104,11 @@ runtime::Random& NodeWorld::random() {
   return static_cast<SimulatedExecutor&>(runtime::Executor::Current()).random();
 }
 
+runtime::ProcessorTime NodeWorld::ReadProcessorTime() {
+  for (const auto& loop : alive().loops) processor_time_ += loop->TakeItemCount() * item_cost_;
+  return {.used = processor_time_};
+}
+
 void NodeWorld::Crash() {
   universe_.BetweenEvents([this] { CrashNow(); });
 }

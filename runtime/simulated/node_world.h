@@ -21,6 +21,7 @@
 #include <memory>
 #include <vector>
 
+#include "runtime/processor_time.h"
 #include "runtime/simulated/clock_model.h"
 #include "runtime/simulated/recorder.h"
 #include "runtime/simulated/simulated_datagrams.h"
@@ -76,6 +77,11 @@ class NodeWorld final : public runtime::World {
   runtime::ClusterLevel& level() override;
   runtime::Random& random() override;
 
+  // The machine has one core, and each item that a loop runs is charged the same cost. The charge
+  // delays nothing, so a high cost makes a node look busy without slowing it.
+  runtime::ProcessorTime ReadProcessorTime();
+  void SetItemCost(Duration cost) { item_cost_ = cost; }
+
   // Fault injection.
   void Crash();
   // Starts a new incarnation. Crashes the node first if it is running.
@@ -121,6 +127,8 @@ class NodeWorld final : public runtime::World {
   SimulatedTimeDaemon time_daemon_;
   SimulatedDisk disk_;
   DatagramHost datagram_host_;
+  Duration item_cost_ = std::chrono::microseconds(1);
+  Duration processor_time_{};
   uint64_t incarnations_ = 0;
   bool paused_ = false;
   std::unique_ptr<Incarnation> incarnation_;  // Null while the node is down.

@@ -105,6 +105,7 @@ MonotonicTime SimulatedExecutor::NextDue() const {
 
 void SimulatedExecutor::RunNext() {
   const RunningHere here(this);
+  ++items_;
   RunOne();
 }
 

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -37,6 +38,8 @@ class SimulatedExecutor final : public runtime::Executor {
   NodeId node() const { return node_; }
   uint64_t id() const { return id_; }
   runtime::Random& random() { return random_; }
+  // Returns the number of items that have run since the last call.
+  int64_t TakeItemCount() { return std::exchange(items_, 0); }
 
   // Calls `work` as if this executor ran it.
   template <typename Work>
@@ -81,6 +84,7 @@ class SimulatedExecutor final : public runtime::Executor {
   runtime::Random random_;
   // Breaks timer ties. A separate stream, so that timers do not change the program's random draws.
   runtime::Random ties_;
+  int64_t items_ = 0;
   bool paused_ = false;
   std::optional<MonotonicTime> suspended_since_;  // In virtual time.
   size_t ready_position_ = kNotReady;             // The index in the scheduler's ready list.

@@ -10,6 +10,7 @@
 #include "shardmaster/kernel/leads.h"
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/members.h"
+#include "shardmaster/kernel/relief.h"
 #include "shardmaster/kernel/sizes.h"
 
 namespace shardmaster {
@@ -55,6 +56,11 @@ class Round {
     }
   }
 
+  // Asks for orders that concern several shards.
+  void ForAll(std::vector<Order> (*ask)(Ledger*)) {
+    for (Order& order : ask(&ledger_)) orders_.push_back(std::move(order));
+  }
+
   // Returns the orders, each stamped with the shard state that it was computed from (SH-FENCE).
   std::vector<Order> Take(const Picture& picture) {
     std::map<GroupId, const Picture::Shard*> ordered;
@@ -93,8 +99,12 @@ std::vector<Order> Decide(const Picture& picture) {
   round.ForEachIdle(MergeWithNext);
   round.ForEachIdle(RepairMembers);
   round.ForEachIdle(SplitShard);
+  round.ForEachIdle(PlaceLead);
+  round.ForEachIdle(FollowClients);
+  round.ForAll(GatherTeams);
+  round.ForAll(RelieveBusyNodes);
   round.ForEachIdle(LevelLead);
-  round.ForEachIdle(SplitToLevel);
+  round.ForEachIdle(CopyToClients);
   round.ForEachIdle(LevelReplicas);
   return round.Take(picture);
 }

@@ -7,12 +7,13 @@
 //
 // Manual:      move replicas as an operator requested.
 // Members:     keep every shard fully replicated, spread over zones, and off dead or drained nodes.
-// Sizes:       split large or busy shards; merge small, idle neighbours.
-// Leaders:     balance leaders by load; split a shard if all are too heavy to move.
-// Replicas:    balance replicas by load.
+// Sizes:       split large shards; merge small, idle neighbours.
+// Leaders:     bring leaders to their clients and to each other; spread and split those of a busy
+//              node; balance the idle ones by number.
+// Replicas:    bring replicas to their clients; balance the others by load.
 //
-// A step must improve the balance by more than a margin, so the orders stop under a steady load.
-// tests/shardmaster/decide_test.cc checks this on random pictures.
+// A step must gain more than a margin, so the orders stop under a steady load.
+// tests/shardmaster/rest_test.cc checks this on random clusters.
 #ifndef SHARDMASTER_KERNEL_DECIDE_H_
 #define SHARDMASTER_KERNEL_DECIDE_H_
 

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <tuple>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -11,118 +14,187 @@ using Seat = Ledger::Seat;
 
 namespace {
 
-// Balancing margins, like those for replicas (members.cc). The minimum is lower because leadership
-// is cheap to move and clients notice an imbalance.
+// A leader follows clients that use its shard this many times as much as those of its own node.
+constexpr double kFollowRatio = 2;
+// The last ten seconds alone must show a larger ratio, because clients may take turns.
+constexpr double kQuickRatio = 3;
+// It joins its team only at a node within this ratio of the best one. The gap between the two
+// ratios keeps it from going back and forth between its team and its clients.
+constexpr double kSuitsRatio = 1.5;
+// A shorter burst moves no leader. This also gives all nodes time to report a new load.
+constexpr double kLastingSeconds = 2;
+// Margins for balancing idle leaders, like those for replicas (members.cc).
 constexpr double kLeadMarginMin = 0.5;
 constexpr double kLeadMarginShare = 0.05;
 
-// A shard is split for balance only if its request rate reaches this fraction of requests_max.
-constexpr double kSplitShare = 0.05;
-// A split for balance chooses its key among this number of equally loaded parts.
-constexpr size_t kParts = 8;
-// Nodes count as balanced if their leader loads differ by less than this fraction of the mean.
-constexpr double kUnlevelShare = 0.2;
-
-double Margin(const Ledger& ledger) {
-  return std::max(kLeadMarginMin, kLeadMarginShare * ledger.mean_leads());
-}
-
-bool InPlace(const Ledger& ledger, size_t shard, const Ledger::Node& node) {
+bool InPlace(const Ledger& ledger, size_t shard, size_t node) {
   const std::optional<size_t>& zone = ledger.wants(shard).leader_zone;
-  return !zone || node.zone == *zone;
+  return !zone || ledger.node(node).zone == *zone;
 }
 
-// Returns the best alternative leader, or null. Prefers the requested zone, then the lowest leader
-// load.
-const Seat* FindLeader(const Ledger& ledger, size_t shard) {
+bool CanTakeOver(const Ledger& ledger, size_t shard, const Seat& seat) {
+  const Ledger::Node& node = ledger.node(seat.node);
+  return seat.member->voter && node.takes() && node.can_lead && seat.node != ledger.leader(shard);
+}
+
+bool MayHandOverMore(const Ledger& ledger) {
+  return ledger.leads_moved() < ledger.picture().leads_max;
+}
+
+// Whether the shard's use may move its leader in this round.
+bool FollowsUse(const Ledger& ledger, size_t shard) {
+  return ledger.demand().complete() && !ledger.busy(shard) && !ledger.shard(shard).held &&
+         MayHandOverMore(ledger);
+}
+
+bool Attracts(const Ledger& ledger, size_t shard, const Seat& seat) {
+  const Ledger::Node& node = ledger.node(seat.node);
+  return MayLead(ledger, shard, seat) && node.has_room() && node.cpu < kCpuBusy;
+}
+
+Demand::Use UseNear(const Ledger& ledger, size_t shard, size_t node) {
+  const Ledger::Node& at = ledger.node(node);
+  return ledger.demand().Near(shard, at.id, ledger.zone_name(at.zone));
+}
+
+// Returns the member with the highest `rank` among those that `qualifies` accepts, or null.
+template <typename Qualifies, typename Rank>
+const Seat* FindBest(const Ledger& ledger, size_t shard, Qualifies qualifies, Rank rank) {
   const Seat* best = nullptr;
   for (const Seat& seat : ledger.seats(shard)) {
-    const Ledger::Node& node = ledger.node(seat.node);
-    if (!seat.member->voter || !node.takes() || node.id == ledger.shard(shard).leader) continue;
-    if (!node.can_lead) continue;
-    if (best != nullptr) {
-      const Ledger::Node& other = ledger.node(best->node);
-      const bool in_place = InPlace(ledger, shard, node);
-      if (InPlace(ledger, shard, other) != in_place ? !in_place : other.leads <= node.leads) {
-        continue;
-      }
-    }
-    best = &seat;
+    if (qualifies(seat) && (best == nullptr || rank(seat) > rank(*best))) best = &seat;
   }
   return best;
 }
 
-std::string Compare(const Ledger::Node& from, const Ledger::Node& to) {
-  return absl::StrCat("node ", from.id.value(), " has a leader load of ", FormatWeight(from.leads),
-                      ", and node ", to.id.value(), " only ", FormatWeight(to.leads));
+// Whether no other possible leader would be much better for the shard's clients than `node`.
+bool Suits(const Ledger& ledger, size_t shard, size_t node) {
+  const Demand::Use here = UseNear(ledger, shard, node);
+  return std::ranges::all_of(ledger.seats(shard), [&](const Seat& seat) {
+    if (seat.node != ledger.leader(shard) && !MayLead(ledger, shard, seat)) return true;
+    const Demand::Use there = UseNear(ledger, shard, seat.node);
+    return there.recent <= kSuitsRatio * here.recent && there.minute <= kSuitsRatio * here.minute;
+  });
+}
+
+void GatherTeam(Ledger* ledger, const std::vector<size_t>& team, std::vector<Order>* orders) {
+  std::map<size_t, size_t> led;  // The number of the team's shards, by leader.
+  for (const size_t shard : team) {
+    // A team that has made a node busy stays apart, or it would make the next node busy.
+    if (!ledger->node(ledger->leader(shard)).has_room()) return;
+    ++led[ledger->leader(shard)];
+  }
+  for (const size_t shard : team) {
+    const Demand::Use total = ledger->demand().Total(shard);
+    if (!FollowsUse(*ledger, shard) || total.recent == 0 || total.seconds < kLastingSeconds) {
+      continue;
+    }
+    const size_t from = ledger->leader(shard);
+    const auto qualifies = [&](const Seat& seat) {
+      return led[seat.node] >= led[from] && Attracts(*ledger, shard, seat) &&
+             Suits(*ledger, shard, seat.node);
+    };
+    const Seat* const best =
+        FindBest(*ledger, shard, qualifies, [&led](const Seat& seat) { return led[seat.node]; });
+    if (best == nullptr) continue;
+    orders->push_back(HandOver(
+        ledger, shard, *best,
+        absl::StrCat("it is one of ", team.size(), " shards that commit together, and node ",
+                     ledger->node(best->node).id.value(), " leads ", led[best->node], " of them")));
+    --led[from];
+    ++led[best->node];
+  }
 }
 
 }  // namespace
 
-std::optional<Order> LevelLead(Ledger* ledger, size_t shard) {
-  if (ledger->leads_moved() >= ledger->picture().leads_max) return std::nullopt;
-  const Picture::Shard& led = ledger->shard(shard);
-  const Ledger::Node* const from = ledger->FindNode(led.leader);
-  const Seat* const best = FindLeader(*ledger, shard);
-  if (from == nullptr || best == nullptr) return std::nullopt;
-  const Ledger::Node& to = ledger->node(best->node);
-  const double weight = LeadWeight(led.load);
-  const bool was_in_place = InPlace(*ledger, shard, *from);
-  const bool in_place = InPlace(*ledger, shard, to);
-  std::string reason;
-  if (from->drained) {
-    reason = absl::StrCat("node ", from->id.value(), " is drained");
-  } else if (!was_in_place && in_place) {
-    reason = absl::StrCat("its leader is wanted in zone ", ledger->zone_name(to.zone));
-  } else if (was_in_place == in_place && led.load.settled &&
-             to.leads + weight + Margin(*ledger) <= from->leads) {
-    reason = Compare(*from, to);
-  } else {
-    return std::nullopt;
-  }
-  ledger->SetBusy(shard);
-  ledger->MoveLead(ledger->IndexOf(from->id), best->node, weight);
-  return Order{.kind = Order::Kind::kLead,
-               .group = led.group,
-               .node = to.id,
-               .replica = best->member->replica,
-               .reason = std::move(reason)};
+bool MayLead(const Ledger& ledger, size_t shard, const Seat& seat) {
+  return CanTakeOver(ledger, shard, seat) &&
+         (InPlace(ledger, shard, seat.node) || !InPlace(ledger, shard, ledger.leader(shard)));
 }
 
-std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard) {
-  // Split at most one shard per round, and only if no hand-over was ordered.
-  if (ledger->leads_moved() > 0) return std::nullopt;
-  const Picture::Shard& whole = ledger->shard(shard);
-  const ShardLoad& load = whole.load;
-  const Ledger::Node* const from = ledger->FindNode(whole.leader);
-  const Seat* const best = FindLeader(*ledger, shard);
-  if (!load.settled || load.requests < kSplitShare * ledger->picture().requests_max ||
-      load.eighths.size() != kParts - 1 || from == nullptr || best == nullptr) {
-    return std::nullopt;
-  }
-  const Ledger::Node& to = ledger->node(best->node);
-  const double difference = from->leads - to.leads;
-  if (InPlace(*ledger, shard, *from) != InPlace(*ledger, shard, to) ||
-      difference <= kUnlevelShare * ledger->mean_leads()) {
-    return std::nullopt;
-  }
-  // Split off enough of the upper parts to equalize the two nodes, but keep at least one.
-  const double part = LeadWeight(load) / kParts;
-  const size_t parts =
-      static_cast<size_t>(std::clamp<double>(std::round(difference / 2 / part), 1, kParts - 1));
-  const double weight = part * static_cast<double>(parts);
-  const storage::Key& at = load.eighths[kParts - 1 - parts];
-  if (to.leads + weight + Margin(*ledger) > from->leads || at <= whole.range.start ||
-      !whole.range.Contains(at)) {
-    return std::nullopt;
-  }
-  std::string reason = absl::StrCat(Compare(*from, to), "; ", parts, " of ", kParts,
-                                    " parts of this shard level that");
+Order HandOver(Ledger* ledger, size_t shard, const Seat& to, std::string reason) {
   ledger->SetBusy(shard);
-  // Account for the hand-over that will follow the split.
-  ledger->MoveLead(ledger->IndexOf(from->id), best->node, weight);
-  return Order{
-      .kind = Order::Kind::kSplit, .group = whole.group, .at = at, .reason = std::move(reason)};
+  ledger->MoveLead(shard, to.node);
+  return {.kind = Order::Kind::kLead,
+          .group = ledger->shard(shard).group,
+          .node = to.member->node,
+          .replica = to.member->replica,
+          .reason = std::move(reason)};
+}
+
+std::optional<Order> PlaceLead(Ledger* ledger, size_t shard) {
+  const Ledger::Node& from = ledger->node(ledger->leader(shard));
+  if (!from.drained && InPlace(*ledger, shard, ledger->leader(shard))) return std::nullopt;
+  const auto qualifies = [&](const Seat& seat) {
+    return CanTakeOver(*ledger, shard, seat) &&
+           (from.drained || InPlace(*ledger, shard, seat.node));
+  };
+  const Seat* const best = FindBest(*ledger, shard, qualifies, [&](const Seat& seat) {
+    const Ledger::Node& node = ledger->node(seat.node);
+    return std::tuple(InPlace(*ledger, shard, seat.node), node.has_room(),
+                      UseNear(*ledger, shard, seat.node).recent, -node.leads);
+  });
+  if (best == nullptr || !MayHandOverMore(*ledger)) return std::nullopt;
+  return HandOver(ledger, shard, *best,
+                  from.drained ? absl::StrCat("node ", from.id.value(), " is drained")
+                               : absl::StrCat("its leader is wanted in zone ",
+                                              ledger->wants(shard).rules->leader_zone));
+}
+
+std::optional<Order> FollowClients(Ledger* ledger, size_t shard) {
+  if (ledger->demand().Total(shard).recent == 0 || !FollowsUse(*ledger, shard)) return std::nullopt;
+  const Demand::Use here = UseNear(*ledger, shard, ledger->leader(shard));
+  const auto qualifies = [&](const Seat& seat) {
+    const Demand::Use there = UseNear(*ledger, shard, seat.node);
+    const double evidence = std::max(there.recent - kQuickRatio * here.recent,
+                                     there.minute - kFollowRatio * here.minute);
+    return there.recent > kFollowRatio * here.recent && evidence >= kEvidenceMin &&
+           there.seconds >= kLastingSeconds && Attracts(*ledger, shard, seat);
+  };
+  const Seat* const best = FindBest(*ledger, shard, qualifies, [&](const Seat& seat) {
+    return UseNear(*ledger, shard, seat.node).recent;
+  });
+  if (best == nullptr) return std::nullopt;
+  const auto from = [&](runtime::NodeId node) {
+    return absl::StrCat(std::lround(ledger->demand().From(shard, node).recent), " at node ",
+                        node.value());
+  };
+  return HandOver(ledger, shard, *best,
+                  absl::StrCat("its clients are nearer there: of ",
+                               std::lround(ledger->demand().Total(shard).recent),
+                               " recent transactions, they ran ", from(best->member->node), " and ",
+                               from(ledger->shard(shard).leader)));
+}
+
+std::vector<Order> GatherTeams(Ledger* ledger) {
+  std::vector<Order> orders;
+  for (const std::vector<size_t>& team : ledger->demand().FindTeams()) {
+    GatherTeam(ledger, team, &orders);
+  }
+  return orders;
+}
+
+std::optional<Order> LevelLead(Ledger* ledger, size_t shard) {
+  if (!MayHandOverMore(*ledger) || !ledger->shard(shard).load.settled ||
+      ledger->demand().InUse(shard)) {
+    return std::nullopt;
+  }
+  const Ledger::Node& from = ledger->node(ledger->leader(shard));
+  const double margin = std::max(kLeadMarginMin, kLeadMarginShare * ledger->mean_leads());
+  const auto qualifies = [&](const Seat& seat) {
+    const Ledger::Node& node = ledger->node(seat.node);
+    return MayLead(*ledger, shard, seat) && node.has_room() &&
+           node.leads + 1 + margin <= from.leads;
+  };
+  const Seat* const best = FindBest(*ledger, shard, qualifies, [ledger](const Seat& seat) {
+    return -ledger->node(seat.node).leads;
+  });
+  if (best == nullptr) return std::nullopt;
+  const Ledger::Node& to = ledger->node(best->node);
+  return HandOver(ledger, shard, *best,
+                  absl::StrCat("it is idle; node ", from.id.value(), " leads ", from.leads,
+                               " shards, and node ", to.id.value(), " only ", to.leads));
 }
 
 }  // namespace shardmaster

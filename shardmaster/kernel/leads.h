@@ -1,21 +1,31 @@
-// Decides which replica should lead each shard.
+// Decides which replica should lead each shard while no node is busy (SH-LEAD). For busy nodes, see
+// relief.h. The functions that return an order are listed by priority.
 #ifndef SHARDMASTER_KERNEL_LEADS_H_
 #define SHARDMASTER_KERNEL_LEADS_H_
 
 #include <cstddef>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/order.h"
 
 namespace shardmaster {
 
-// Moves leadership off a drained node, into the preferred zone, or to a less loaded node. Returns
-// nullopt if the current leader is good enough.
+// Moves the leader off a drained node, or into the zone that an operator prefers.
+std::optional<Order> PlaceLead(Ledger* ledger, size_t shard);
+// Moves the leader to a node whose clients use the shard far more than those of its leader.
+std::optional<Order> FollowClients(Ledger* ledger, size_t shard);
+// Moves the leaders of shards that commit together to one node, where that suits their clients.
+std::vector<Order> GatherTeams(Ledger* ledger);
+// Moves the leader of an idle shard to a node that leads fewer shards.
 std::optional<Order> LevelLead(Ledger* ledger, size_t shard);
-// Splits the shard so that a part can move, when every whole shard is too heavy to improve the
-// balance of leaders. Returns nullopt if that would not help or the shard has too few requests.
-std::optional<Order> SplitToLevel(Ledger* ledger, size_t shard);
+
+// Whether the member could take over now, without taking the leader out of its preferred zone.
+bool MayLead(const Ledger& ledger, size_t shard, const Ledger::Seat& seat);
+// Enters a hand-over in the ledger, and returns its order.
+Order HandOver(Ledger* ledger, size_t shard, const Ledger::Seat& to, std::string reason);
 
 }  // namespace shardmaster
 

@@ -6,11 +6,12 @@ namespace shardmaster {
 
 using runtime::NodeId;
 
-Ledger::Ledger(const Picture* picture) : picture_(*picture) {
+Ledger::Ledger(const Picture* picture) : picture_(*picture), demand_(picture) {
   AddNodes();
   wants_.push_back(MakeWants(picture_.rules));
   for (const Picture::Place& place : picture_.places) wants_.push_back(MakeWants(place.rules));
   AddShards();
+  AddLeaders();
   for (size_t i = 0; i < nodes_.size(); ++i) {
     const Node& node = nodes_[i];
     if (node.takes()) {
@@ -36,11 +37,15 @@ void Ledger::AddNodes() {
                       .zone = static_cast<size_t>(zone - zones_.begin()),
                       .standing = node.standing,
                       .drained = node.drained,
-                      .can_lead = node.can_lead});
+                      .can_lead = node.can_lead,
+                      .cpu = node.load.cpu,
+                      .spare = node.load.spare,
+                      .strain = node.load.strain});
   }
   // A member's node counts as dead if the picture has no record of it.
   std::vector<NodeId> members;
   for (const Shard& shard : picture_.shards) {
+    if (shard.configuration.FindNode(shard.leader) == nullptr) members.push_back(shard.leader);
     for (const paxos::Member& member : shard.configuration.members()) {
       if (members.empty() || members.back() != member.node) members.push_back(member.node);
     }
@@ -68,9 +73,6 @@ void Ledger::AddShards() {
       nodes_[seats_.back().node].replicas += weight;
       copies_ += member.voter ? 0 : 1;
     }
-    if (FindNode(shard.leader) != nullptr) {
-      nodes_[IndexOf(shard.leader)].leads += LeadWeight(shard.load);
-    }
     while (place < places.size() && !places[place].range.end.empty() &&
            places[place].range.end <= shard.range.start) {
       ++place;
@@ -82,6 +84,19 @@ void Ledger::AddShards() {
   first_seat_.push_back(seats_.size());
   busy_.resize(picture_.shards.size());
   spares_.resize(picture_.shards.size());
+}
+
+void Ledger::AddLeaders() {
+  std::vector<double> requests(nodes_.size());
+  for (const Shard& shard : picture_.shards) {
+    leaders_.push_back(IndexOf(shard.leader));
+    ++nodes_[leaders_.back()].leads;
+    requests[leaders_.back()] += shard.load.requests;
+  }
+  for (size_t i = 0; i < leaders_.size(); ++i) {
+    const double share = shard(i).load.requests / std::max(requests[leaders_[i]], 1.0);
+    lead_costs_.push_back(share * nodes_[leaders_[i]].cpu);
+  }
 }
 
 Ledger::Wants Ledger::MakeWants(const Rules& rules) const {
@@ -150,10 +165,15 @@ void Ledger::SetSpare(size_t shard, const Seat* seat) {
   RemoveReplica(seat->node, ReplicaWeight(picture_.shards[shard].load));
 }
 
-void Ledger::MoveLead(size_t from, size_t to, double weight) {
+void Ledger::MoveLead(size_t shard, size_t to) {
   ++leads_moved_;
-  nodes_[from].leads -= weight;
-  nodes_[to].leads += weight;
+  const auto shift = [cost = LeadCost(shard)](Node* node, double sign) {
+    node->leads += sign;
+    node->cpu += sign * cost;
+    node->spare -= sign * cost;
+  };
+  shift(&nodes_[std::exchange(leaders_[shard], to)], -1);
+  shift(&nodes_[to], 1);
 }
 
 }  // namespace shardmaster

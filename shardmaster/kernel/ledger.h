@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "shardmaster/kernel/demand.h"
 #include "shardmaster/kernel/picture.h"
 
 namespace shardmaster {
@@ -28,14 +29,18 @@ class Ledger {
     Picture::Standing standing = Picture::Standing::kAlive;
     bool drained = false;
     bool can_lead = true;
-    // The total weights of the node's replicas and leaders; see shard_load.h.
-    double replicas = 0;
-    double leads = 0;
+    double replicas = 0;  // The total weight of its replicas; see shard_load.h.
+    double leads = 0;     // The number of shards that it leads.
+    // See NodeLoad. A hand-over shifts the first two by its estimated cost.
+    double cpu = 0;
+    double spare = 0;
+    NodeLoad::Strain strain = NodeLoad::Strain::kRoom;
 
     bool alive() const { return standing == Picture::Standing::kAlive; }
     bool gone() const { return standing == Picture::Standing::kGone; }
     // Whether the node may receive more replicas or leaders.
     bool takes() const { return alive() && !drained; }
+    bool has_room() const { return strain == NodeLoad::Strain::kRoom; }
   };
   // A member of a shard.
   struct Seat {
@@ -54,6 +59,8 @@ class Ledger {
   explicit Ledger(const Picture* picture);
 
   const Picture& picture() const { return picture_; }
+  const Demand& demand() const { return demand_; }
+  size_t nodes() const { return nodes_.size(); }
   const Node& node(size_t index) const { return nodes_[index]; }
   size_t zones() const { return zones_.size(); }
   const std::string& zone_name(size_t zone) const { return zones_[zone]; }
@@ -92,15 +99,22 @@ class Ledger {
   const Seat* spare(size_t shard) const { return spares_[shard]; }
   void SetSpare(size_t shard, const Seat* seat);
   size_t leads_moved() const { return leads_moved_; }
-  void MoveLead(size_t from, size_t to, double weight);
+  // The index of the node that leads the shard after the orders so far.
+  size_t leader(size_t shard) const { return leaders_[shard]; }
+  // The share of its leader's CPU that the shard takes, at most: all of that CPU is divided among
+  // the node's leaders by their requests.
+  double LeadCost(size_t shard) const { return lead_costs_[shard]; }
+  void MoveLead(size_t shard, size_t to);
 
  private:
   void AddNodes();
   void AddShards();
+  void AddLeaders();
   Wants MakeWants(const Rules& rules) const;
   void Weigh(size_t node, double change);
 
   const Picture& picture_;
+  const Demand demand_;
   std::vector<std::string> zones_;  // Sorted by name.
   std::vector<Node> nodes_;         // Sorted by id.
   // For each zone, the nodes that accept replicas, ordered by load.
@@ -110,6 +124,8 @@ class Ledger {
   std::vector<Wants> wants_;  // The default rules, then one entry per Picture::Place.
   std::vector<size_t> wants_of_;
   std::vector<bool> busy_;
+  std::vector<size_t> leaders_;
+  std::vector<double> lead_costs_;
   std::vector<const Seat*> spares_;
   size_t taking_ = 0;
   double mean_replicas_ = 0;

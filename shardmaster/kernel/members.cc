@@ -18,6 +18,14 @@ namespace {
 constexpr double kMarginMin = 1;
 constexpr double kMarginShare = 0.05;
 
+// A copy is costly. So a replica follows its clients only if one node has had this share of the
+// transactions, at this rate a minute, for this many seconds.
+constexpr double kCopyShare = 0.75;
+constexpr double kCopyMinuteMin = 300;
+constexpr double kCopySeconds = 30;
+// It brings that node to at most this multiple of the mean weight.
+constexpr double kCopyWeightMax = 2;
+
 Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& seat,
            std::string reason) {
   return {.kind = kind,
@@ -91,16 +99,17 @@ std::optional<Spot> FindSpot(const Ledger& ledger, size_t shard) {
 }
 
 // Picks the voter to remove: a leaving one first, then one in the most crowded zone, then the most
-// loaded. On a tie the leader stays.
+// loaded that is not at the shard's main client. On a tie the leader stays.
 const Seat& FindSpare(const Ledger& ledger, size_t shard) {
   const Seat* spare = nullptr;
-  std::tuple<bool, bool, size_t, double, bool, NodeId> most;
+  std::tuple<bool, bool, size_t, bool, double, bool, NodeId> most;
   for (const Seat& seat : ledger.seats(shard)) {
     if (!seat.member->voter) continue;
     const Ledger::Node& node = ledger.node(seat.node);
     const bool leaving = ledger.Leaving(shard, seat);
     const std::tuple rank(node.gone(), leaving, leaving ? 0 : ledger.CountInZone(shard, node.zone),
-                          node.replicas, node.id != ledger.shard(shard).leader, node.id);
+                          !ledger.demand().IsMainClient(shard, node.id), node.replicas,
+                          node.id != ledger.shard(shard).leader, node.id);
     if (spare == nullptr || rank > most) {
       spare = &seat;
       most = rank;
@@ -212,6 +221,36 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const std::vector
   return std::nullopt;
 }
 
+std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
+  const Demand& demand = ledger->demand();
+  const Picture::Shard& used = ledger->shard(shard);
+  const Ledger::Wants& wants = ledger->wants(shard);
+  const Demand::Use total = demand.Total(shard);
+  if (!demand.complete() || used.held || !used.load.settled || total.minute < kCopyMinuteMin ||
+      ledger->copies() >= ledger->picture().copies_max) {
+    return std::nullopt;
+  }
+  for (size_t index = 0; index < ledger->nodes(); ++index) {
+    const Ledger::Node& node = ledger->node(index);
+    const Demand::Use use = demand.From(shard, node.id);
+    if (use.minute < kCopyShare * total.minute || use.recent <= kCopyShare * total.recent ||
+        use.seconds < kCopySeconds || used.configuration.FindNode(node.id) != nullptr) {
+      continue;
+    }
+    if (!node.takes() || !node.can_lead || !node.has_room() || !wants.zones[node.zone] ||
+        wants.leader_zone.value_or(node.zone) != node.zone ||
+        node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * ledger->mean_replicas()) {
+      continue;
+    }
+    ledger->SetBusy(shard);
+    return Add(
+        ledger, shard, index,
+        absl::StrCat("the clients of node ", node.id.value(), " run ",
+                     std::lround(100 * use.minute / total.minute), " % of its transactions"));
+  }
+  return std::nullopt;
+}
+
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   // Skip balancing while there are too few nodes for full replication; more will probably join.
   const Ledger::Wants& wants = ledger->wants(shard);
@@ -231,6 +270,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
     const size_t dense = ledger->CountInZone(shard, node.zone);
     // Fast path: most replicas are neither in a crowded zone nor on an overloaded node.
     if (dense < 2 && node.replicas < ledger->mean_replicas()) continue;
+    if (ledger->demand().IsMainClient(shard, node.id)) continue;
     for (size_t zone = 0; zone < ledger->zones(); ++zone) {
       if (!wants.zones[zone]) continue;
       const std::optional<size_t> other = ledger->LightestIn(zone, ledger->seats(shard));

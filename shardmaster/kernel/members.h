@@ -28,6 +28,10 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard,
                                  const std::vector<runtime::NodeId>& nodes,
                                  const std::string& reason);
 
+// Adds a replica on the node that has run nearly all of the shard's transactions for a while, so
+// that the leader can follow. RepairMembers() later removes the surplus one.
+std::optional<Order> CopyToClients(Ledger* ledger, size_t shard);
+
 // Adds a replica on a less loaded node or in a zone that the shard lacks. RepairMembers() later
 // removes the surplus one. Returns nullopt if the gain would be within the margin.
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard);

@@ -13,6 +13,7 @@
 
 #include "paxos/kernel/configuration.h"
 #include "runtime/strong_id.h"
+#include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
@@ -46,8 +47,9 @@ struct Picture {
     Standing standing = Standing::kAlive;
     // All replicas must move off this node.
     bool drained = false;
-    // False if the node did not answer in this round, or if its clock is not time-safe.
+    // False if the node did not answer in this round, or has trouble with its clock or disk.
     bool can_lead = true;
+    NodeLoad load = {};
   };
   struct Shard {
     storage::GroupId group;
@@ -61,6 +63,8 @@ struct Picture {
     std::vector<runtime::NodeId> absent = {};
     // None of its keys belongs to an existing table or index.
     bool unused = false;
+    // An operator has just moved its leader or a replica, so its load does not move it.
+    bool held = false;
   };
   // A key range with its own rules, which therefore gets its own shards.
   struct Place {
@@ -91,8 +95,8 @@ struct Picture {
   size_t leads_max = 16;
   // Whether merges are enabled (SH-MERGE).
   bool merges = true;
-  // A shard above this rate (requests per second) is split if it is a large part of a node's leader
-  // load and other nodes can take a share.
+  // The rate (requests per second) of a hot shard. Lower limits for splits and merges are
+  // fractions of it.
   double requests_max = 5000;
 };
 

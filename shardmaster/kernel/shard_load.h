@@ -29,16 +29,12 @@ struct ShardLoad {
   friend bool operator==(const ShardLoad&, const ShardLoad&) = default;
 };
 
-// The load that a replica puts on its node, and the extra load of leading. An idle shard weighs 1,
-// so idle nodes are balanced by shard count and busy ones by their work.
+// The load that a replica puts on its node. An idle shard weighs 1, so idle nodes are balanced by
+// shard count and busy ones by their work.
 inline double ReplicaWeight(const ShardLoad& load) {
   constexpr double kBytes = 64 << 20;
   constexpr double kWrites = 100;
   return 1 + static_cast<double>(load.bytes) / kBytes + load.writes / kWrites;
-}
-inline double LeadWeight(const ShardLoad& load) {
-  constexpr double kRequests = 100;
-  return 1 + load.requests / kRequests;
 }
 
 }  // namespace shardmaster

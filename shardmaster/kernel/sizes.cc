@@ -14,18 +14,11 @@ using storage::KeyRange;
 
 namespace {
 
-// A shard below this fraction of the mean leader load per node can be balanced without a split.
-constexpr double kLevelShare = 0.25;
 // Neighbours are merged only if their combined request rate is below this fraction of requests_max.
-// It is half of kSplitShare in leads.cc.
+// It is half of kSplitShare in relief.cc.
 constexpr double kIdleShare = 0.025;
 
 std::string Megabytes(uint64_t bytes) { return absl::StrCat((bytes + (1 << 19)) >> 20, " MB"); }
-
-// Whether `key` is a valid split key for `range`.
-bool Cuts(const KeyRange& range, const Key& key) {
-  return !key.empty() && key > range.start && range.Contains(key);
-}
 
 bool IsTooBusy(const Picture& picture, const ShardLoad& load) {
   return load.settled && load.requests > picture.requests_max;
@@ -69,6 +62,10 @@ std::vector<runtime::NodeId> NodesOf(const Ledger& ledger, size_t shard) {
 
 }  // namespace
 
+bool Cuts(const KeyRange& range, const Key& key) {
+  return !key.empty() && key > range.start && range.Contains(key);
+}
+
 std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
   const Picture& picture = ledger->picture();
   const Picture::Shard& whole = ledger->shard(shard);
@@ -81,12 +78,6 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
     order.at = load.middle;
     order.reason = absl::StrCat("it has ", Megabytes(load.bytes), ", and the limit is ",
                                 Megabytes(rules.bytes_max));
-  } else if (IsTooBusy(picture, load) && Cuts(whole.range, load.half) && ledger->taking() > 1 &&
-             LeadWeight(load) > kLevelShare * ledger->mean_leads()) {
-    order.at = load.half;
-    order.reason = absl::StrCat("it has ", std::lround(load.requests), " requests a second, and ",
-                                std::lround(picture.requests_max),
-                                " are the limit; the split is at the middle");
   } else {
     return std::nullopt;
   }

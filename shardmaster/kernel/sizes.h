@@ -1,7 +1,6 @@
 // Decides which shards to split and which neighbours to merge.
 //
-// Load:        a split makes some transactions commit in two shards. A shard is therefore split for
-//              load only if it exceeds a quarter of a node's leader load and so hinders balancing.
+// Load:        only a busy node has shards split for their load (relief.h).
 // Hysteresis:  the thresholds for merging are far below those for splitting, so a split is not soon
 //              undone.
 #ifndef SHARDMASTER_KERNEL_SIZES_H_
@@ -16,7 +15,10 @@
 
 namespace shardmaster {
 
-// Splits a shard that crosses a boundary in Picture::places, is too large, or is too busy.
+// Whether `key` is a valid split key for `range`.
+bool Cuts(const storage::KeyRange& range, const storage::Key& key);
+
+// Splits a shard that crosses a boundary in Picture::places, or is too large.
 std::optional<Order> SplitShard(Ledger* ledger, size_t shard);
 // Explains why a shard that is too large or too busy cannot be split. Otherwise returns "".
 std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load);

@@ -105,6 +105,7 @@ Task<absl::Status> ServerNode::Open() {
   server::NodeOptions options = options_;
   options.self.address = absl::StrCat("node ", machine.value());
   options.self.zone = absl::StrCat("zone ", machine.value() % 3);
+  options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
                                          std::move(data), std::move(options));
   co_return co_await node_->Open();

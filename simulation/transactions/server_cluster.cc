@@ -71,6 +71,8 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
     node_options_.host.log_retained_bytes = paxos::HostOptions().log_retained_bytes;
   }
   for (const NodeId id : founding_.plan.nodes) AddNode(id);
+  // Any work makes this node busy, so that its leaders are spread and split.
+  if (master != Master::kUsual) universe_.node(founding_.plan.nodes.front()).SetItemCost(5ms);
   const simulated::LinkFaults usual;
   frame_.SetDistance(asked.delay.value_or(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms})));
 }

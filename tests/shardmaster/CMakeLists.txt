@@ -6,5 +6,7 @@ add_isochron_test(
     failure_detector_test.cc
     followed_picture.cc
     known_loads_test.cc
+    leads_test.cc
+    loaded_cluster.cc
     rest_test.cc
   LINK shardmaster)

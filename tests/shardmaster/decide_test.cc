@@ -34,6 +34,10 @@ std::set<std::string> ZonesOf(const Picture& picture, const Picture::Shard& shar
   return zones;
 }
 
+void MakeBusy(Picture::Node* node) {
+  node->load = {.cpu = 1, .strain = NodeLoad::Strain::kBusy, .counted = true};
+}
+
 // --- Members ---
 
 TEST(DecideTest, ASingleNodeKeepsItsShards) {
@@ -52,7 +56,7 @@ TEST(DecideTest, ShardsGetThreeReplicasWhenThereAreThreeNodes) {
   for (const Picture::Shard& shard : picture.shards) {
     EXPECT_EQ(shard.configuration.voters(), 3u) << shard.configuration;
   }
-  EXPECT_THAT(LeadWeights(picture), Each(Pair(testing::_, 2)));
+  EXPECT_THAT(LeadCounts(picture), Each(Pair(testing::_, 2)));
 }
 
 TEST(DecideTest, ReplicasOfAShardAreInAllZones) {
@@ -69,7 +73,7 @@ TEST(DecideTest, NewNodesTakeTheirShareOfReplicasAndLeads) {
   for (uint32_t node = 1; node <= 5; ++node) picture.nodes.push_back(On(node, "a"));
   FollowAll(&picture);
   EXPECT_LE(Spread(ReplicaWeights(picture)), 1);
-  EXPECT_LE(Spread(LeadWeights(picture)), 1);
+  EXPECT_LE(Spread(LeadCounts(picture)), 1);
 }
 
 TEST(DecideTest, ANodeThatCannotLeadKeepsItsReplicasAndGetsNoLeaders) {
@@ -78,8 +82,8 @@ TEST(DecideTest, ANodeThatCannotLeadKeepsItsReplicasAndGetsNoLeaders) {
   picture.nodes[2].can_lead = false;
   for (Picture::Shard& shard : picture.shards) shard.leader = NodeId(1);
   FollowAll(&picture);
-  EXPECT_EQ(LeadWeights(picture)[NodeId(2)], 3);
-  EXPECT_EQ(LeadWeights(picture)[NodeId(3)], 0);
+  EXPECT_EQ(LeadCounts(picture)[NodeId(2)], 3);
+  EXPECT_EQ(LeadCounts(picture)[NodeId(3)], 0);
   EXPECT_EQ(ReplicaWeights(picture)[NodeId(3)], 6);
 }
 
@@ -172,7 +176,7 @@ TEST(DecideTest, LeadersAndReplicasLeaveADrainedNode) {
   };
   EXPECT_EQ(FollowToRest(&picture, judge), "");
   EXPECT_EQ(ReplicaWeights(picture)[NodeId(1)], 0);
-  EXPECT_EQ(LeadWeights(picture)[NodeId(1)], 0);
+  EXPECT_EQ(LeadCounts(picture)[NodeId(1)], 0);
 }
 
 TEST(DecideTest, AReplicaMovesToTheRequestedNode) {
@@ -203,15 +207,19 @@ TEST(DecideTest, AnOrderRecordsTheStateItIsBasedOn) {
 
 // --- Load ---
 
-TEST(DecideTest, BalancesLoadRatherThanShardCounts) {
+TEST(DecideTest, ABusyNodeGivesAwayLoadRatherThanShardCounts) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 13);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   // One shard is as busy as the twelve others.
   for (Picture::Shard& shard : picture.shards) shard.load.requests = 100;
   picture.shards[0].load.requests = 1200;
-  FollowAll(&picture);
-  const std::map<NodeId, double> leads = LeadWeights(picture);
-  EXPECT_LE(Spread(leads), 0.2 * leads.begin()->second + 2);
+  EXPECT_THAT(Decide(picture), IsEmpty());
+  MakeBusy(&picture.nodes[0]);
+  for (const Order& order : Decide(picture)) Follow(order, &picture);
+  // Nine light shards are 37.5 % of the load, and the node keeps at least 60 %.
+  EXPECT_EQ(picture.shards[0].leader, NodeId(1));
+  EXPECT_EQ(LeadCounts(picture)[NodeId(1)], 4);
+  EXPECT_LE(Spread(LeadCounts(picture)), 1);
 }
 
 TEST(DecideTest, ShardsWithUnsettledLoadAreLeftAlone) {
@@ -220,23 +228,27 @@ TEST(DecideTest, ShardsWithUnsettledLoadAreLeftAlone) {
   picture.cuts.clear();
   for (Picture::Shard& shard : picture.shards) shard.load.settled = false;
   picture.shards[0].load.requests = 7000;
-  picture.shards[0].load.half = "0";
+  picture.shards[0].load.eighths.assign(7, "0");
+  MakeBusy(&picture.nodes[0]);
   EXPECT_THAT(Decide(picture), IsEmpty());
 }
 
-TEST(DecideTest, AShardTooBusyToMoveIsSplitToBalanceLoad) {
+TEST(DecideTest, AShardTooBusyToMoveIsSplitToRelieveItsNode) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   picture.shards[0].load = {
-      .requests = 2000, .half = "4", .eighths = {"1", "2", "3", "4", "5", "6", "7"}};
+      .requests = 20000, .half = "4", .eighths = {"1", "2", "3", "4", "5", "6", "7"}};
+  EXPECT_THAT(Decide(picture), IsEmpty()) << "its node is not busy";
+  MakeBusy(&picture.nodes[0]);
   const std::vector<Order> orders = Decide(picture);
   ASSERT_THAT(orders, SizeIs(1));
-  EXPECT_EQ(orders[0].at, "4");
-  EXPECT_THAT(orders[0].reason, HasSubstr("4 of 8 parts of this shard level that"));
-  FollowAll(&picture);
-  EXPECT_EQ(picture.shards[0].leader, NodeId(2));
+  EXPECT_EQ(orders[0].at, "6");
+  EXPECT_THAT(orders[0].reason, HasSubstr("2 of its 8 parts can then move"));
+  // Nodes on the same machine cannot help each other.
+  Picture crowded = picture;
+  for (Picture::Node& node : crowded.nodes) node.load.spare = 0;
+  EXPECT_THAT(Decide(crowded), IsEmpty());
   // A load this low is not worth balancing.
-  picture.shards.resize(1);
   picture.shards[0].load.requests = 200;
   EXPECT_THAT(Decide(picture), IsEmpty());
 }
@@ -253,29 +265,35 @@ TEST(DecideTest, AnOversizedShardIsSplitUntilItsPartsFit) {
   EXPECT_EQ(picture.shards[1].range.start, "m");
 }
 
-TEST(DecideTest, ABusyShardIsSplitAtItsMedianRequestKey) {
+TEST(DecideTest, AHotShardIsSplitAtItsMedianRequestKeyIfAllItsNodesAreBusy) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 1);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
+  for (Picture::Node& node : picture.nodes) MakeBusy(&node);
+  picture.nodes.push_back(On(4, "a"));
   ShardLoad& load = picture.shards[0].load;
   load = {.requests = 7000, .middle = "m"};
   load.why_whole = "99 % of its requests are for one key, which no split can part";
   EXPECT_THAT(Decide(picture), IsEmpty());
   EXPECT_EQ(WhyNotSplit(picture, picture.rules, load), load.why_whole);
   load.half = "k";
+  load.eighths = {"h", "i", "j", "k", "l", "m", "n"};
   const std::vector<Order> orders = Decide(picture);
   ASSERT_THAT(orders, SizeIs(1));
   EXPECT_EQ(orders[0].at, "k");
   EXPECT_THAT(orders[0].reason, HasSubstr("7000 requests a second"));
 }
 
-TEST(DecideTest, BusyShardsThatCanBeBalancedAreNotSplit) {
+TEST(DecideTest, BusyShardsThatCanBeMovedAreNotSplit) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 30);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   for (Picture::Shard& shard : picture.shards) {
     shard.load = {.requests = 7000, .half = shard.range.start + "5"};
+    shard.load.eighths.assign(7, shard.load.half);
   }
-  FollowAll(&picture);
-  EXPECT_THAT(picture.shards, SizeIs(30));
+  MakeBusy(&picture.nodes[0]);
+  const std::vector<Order> orders = Decide(picture);
+  EXPECT_THAT(orders, testing::Not(IsEmpty()));
+  EXPECT_THAT(orders, Each(testing::Field(&Order::kind, Order::Kind::kLead)));
 }
 
 TEST(DecideTest, IdleNeighboursMergeButManualSplitsStay) {

@@ -60,7 +60,7 @@ void Merge(const Order& order, Picture* picture) {
 }  // namespace
 
 Picture::Node On(uint32_t node, std::string zone) {
-  return {.node = NodeId(node), .zone = std::move(zone)};
+  return {.node = NodeId(node), .zone = std::move(zone), .load = {.spare = 1, .counted = true}};
 }
 
 storage::Key KeyOf(uint64_t shard) { return shard == 0 ? "" : absl::StrFormat("%08d", shard); }
@@ -124,11 +124,11 @@ std::map<NodeId, double> ReplicaWeights(const Picture& picture) {
   return weights;
 }
 
-std::map<NodeId, double> LeadWeights(const Picture& picture) {
+std::map<NodeId, double> LeadCounts(const Picture& picture) {
   std::map<NodeId, double> weights;
   for (const Picture::Node& node : picture.nodes) weights[node.node] = 0;
   for (const Picture::Shard& shard : picture.shards) {
-    weights[shard.leader] += LeadWeight(shard.load);
+    ++weights[shard.leader];
   }
   return weights;
 }

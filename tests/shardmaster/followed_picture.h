@@ -12,6 +12,7 @@
 
 namespace shardmaster {
 
+// An idle node.
 Picture::Node On(uint32_t node, std::string zone);
 
 // Builds adjacent shards with pinned boundaries and replicas on `nodes`. The first node leads all.
@@ -28,9 +29,9 @@ std::string FollowToRest(Picture* picture,
 // Like FollowToRest(), but fails the test on an error.
 void FollowAll(Picture* picture);
 
-// The total weight per node, including empty nodes.
+// The total weight of the replicas, and the number of leaders, per node, including empty nodes.
 std::map<runtime::NodeId, double> ReplicaWeights(const Picture& picture);
-std::map<runtime::NodeId, double> LeadWeights(const Picture& picture);
+std::map<runtime::NodeId, double> LeadCounts(const Picture& picture);
 // Returns the largest weight minus the smallest.
 double Spread(const std::map<runtime::NodeId, double>& weights);
 

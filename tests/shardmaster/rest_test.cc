@@ -1,11 +1,13 @@
 // Tests that random clusters converge after random events: no shard loses its majority on the way,
-// and the load ends up balanced. ISOCHRON_WALK_SEEDS=FROM-TO runs more seeds.
+// and a steady load brings the master to rest.
+// ISOCHRON_WALK_SEEDS=FROM-TO runs more seeds.
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
 #include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
+#include "tests/shardmaster/loaded_cluster.h"
 #include "tests/walk_seeds.h"
 
 namespace shardmaster {
@@ -97,15 +99,51 @@ TEST(RestWalkTest, TheOrdersEndAndKeepAllMajorities) {
   });
 }
 
-TEST(RestTest, LeadersAreBalancedWithinAFifth) {
+std::vector<LoadedCluster::Flow> DrawFlows(Random* random, int64_t nodes, int64_t tables) {
+  std::vector<LoadedCluster::Flow> flows;
+  for (int64_t kinds = random->Uniform(1, 3); kinds > 0; --kinds) {
+    const int64_t first = random->Uniform(0, tables - 1);
+    const int64_t end = random->Uniform(first + 1, tables);
+    const double rate = LoadedCluster::kCapacity * random->Fraction() * random->Fraction();
+    const bool everywhere = random->Chance(0.5);
+    const int64_t only = random->Uniform(1, nodes);
+    for (int64_t node = 1; node <= nodes; ++node) {
+      if (!everywhere && node != only) continue;
+      flows.push_back({static_cast<uint32_t>(node), static_cast<uint64_t>(first),
+                       static_cast<uint64_t>(end), rate / static_cast<double>(end - first)});
+    }
+  }
+  return flows;
+}
+
+TEST(RestWalkTest, ASteadyLoadBringsTheMasterToRest) {
+  tests::WalkSeeds(30, [](uint64_t seed) -> std::string {
+    Random random(seed);
+    const int64_t nodes = random.Uniform(3, 5);
+    const int64_t tables = random.Uniform(1, 6);
+    LoadedCluster cluster(static_cast<uint32_t>(nodes), static_cast<uint64_t>(tables), seed);
+    for (int load = 0; load < 2; ++load) {
+      cluster.flows = DrawFlows(&random, nodes, tables);
+      cluster.Run(360);
+      const std::vector<Order> late = cluster.Run(180);
+      for (const Order& o : late) std::cout << seed << " " << o << " " << o.reason << "\n";//DEBUG
+      if (late.empty()) continue;
+      return absl::StrCat("SH-LEAD: the master does not come to rest: ", ToText(late.back()),
+                          ", because ", late.back().reason);
+    }
+    return "";
+  });
+}
+
+TEST(RestTest, IdleLeadersAreBalancedWithinAFifth) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     Random random(seed);
     Picture picture = FoundedBy({NodeId(1)}, 120);
     for (uint32_t node = 1; node <= 4; ++node) picture.nodes.push_back(On(node, "a"));
-    for (Picture::Shard& shard : picture.shards) shard.load = DrawLoad(&random);
+    for (Picture::Shard& shard : picture.shards) shard.load.bytes = DrawLoad(&random).bytes;
     FollowAll(&picture);
     double mean = 0;
-    const std::map<NodeId, double> leads = LeadWeights(picture);
+    const std::map<NodeId, double> leads = LeadCounts(picture);
     for (const auto& [node, weight] : leads) mean += weight / 4;
     EXPECT_LE(Spread(leads), 0.2 * mean) << "seed " << seed;
   }

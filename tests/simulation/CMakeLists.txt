@@ -6,6 +6,7 @@ add_isochron_test(
     campaign_test.cc
     clock_exchange_test.cc
     group_truth_test.cc
+    leaders_test.cc
     replica_contents_test.cc
     round_trips_test.cc
     sent_messages_test.cc

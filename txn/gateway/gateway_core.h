@@ -23,6 +23,7 @@
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/replica_caller.h"
 #include "txn/gateway/unlocked_reads.h"
+#include "txn/kernel/shard_uses.h"
 #include "txn/leader/locked_read.h"
 
 namespace txn {
@@ -45,6 +46,8 @@ class GatewayCore {
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
   ContendedKeys& contended_keys() { return contended_keys_; }
+  // Statistics, which their reader resets. They affect no transaction.
+  ShardUses& uses() const { return uses_; }
   const GatewayOptions& options() const { return options_; }
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
@@ -103,6 +106,7 @@ class GatewayCore {
   GroupCaller caller_;
   ReplicaCaller replicas_;
   ContendedKeys contended_keys_;
+  mutable ShardUses uses_;
 
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;

@@ -59,7 +59,11 @@ absl::Status ReadWrite::Fail(const absl::Status& error) {
 }
 
 void ReadWrite::End(State state, absl::Status end) {
-  if (state == State::kEnded && state_ != State::kEnded) core_.Remove(this);
+  if (state == State::kEnded && state_ != State::kEnded) {
+    core_.Remove(this);
+    const auto& groups = ledger_.groups();
+    for (const auto& [group, known] : groups) core_.uses().Count(group, groups.begin()->first);
+  }
   state_ = state;
   end_ = std::move(end);
 }

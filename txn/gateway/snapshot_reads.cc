@@ -38,7 +38,19 @@ absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, bool alone) {
   return read;
 }
 
+void SnapshotReads::CountUse(GroupId group) {
+  if (std::ranges::find(counted_, group) != counted_.end()) return;
+  counted_.push_back(group);
+  // The followers of an idle shard learn its safe time about this late.
+  constexpr Duration kFollowerLag = std::chrono::seconds(1);
+  const bool recent =
+      bound_.kind == ReadBound::Kind::kAt &&
+      bound_.timestamp > core_.NowLatest().value_or(Timestamp::Max()) - kFollowerLag;
+  if (recent || bound_.kind == ReadBound::Kind::kStrong) core_.uses().Count(group);
+}
+
 Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
+  CountUse(read.group);
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
   if (!timestamp_) timestamp_ = rows.timestamp;
   co_return rows;

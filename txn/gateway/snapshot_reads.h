@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -64,6 +65,8 @@ class SnapshotReads final : public ReadOnly {
                                         std::set<Key>* missing);
   // Reads at a replica, and adopts the reply's timestamp if none is chosen yet.
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
+  // Counts the snapshot once for each group, unless followers can serve it without their leader.
+  void CountUse(storage::GroupId group);
   // Builds a request with the right timestamp bound. `alone` means that it is the only read.
   absl::StatusOr<ReplicaRead> ReadOf(storage::GroupId group, bool alone);
 
@@ -71,6 +74,7 @@ class SnapshotReads final : public ReadOnly {
   const ReadBound bound_;
   const WriteBuffer* const writes_;
   std::optional<runtime::Timestamp> timestamp_;
+  absl::InlinedVector<storage::GroupId, 4> counted_;
 };
 
 }  // namespace txn

@@ -39,19 +39,20 @@ void Tighten(std::optional<uint64_t> found, std::optional<uint64_t>* limit) {
   if (found) *limit = std::min(*found, limit->value_or(*found));
 }
 
-std::optional<uint64_t> CoresOfQuota(absl::string_view quota, absl::string_view period) {
+std::optional<uint64_t> MillicoresOfQuota(absl::string_view quota, absl::string_view period) {
   const std::optional<uint64_t> time = ParseLimit(quota);
   const std::optional<uint64_t> per = ParseLimit(period);
   if (!time || !per) return {};
-  return (*time + *per - 1) / *per;
+  return (1000 * *time + *per - 1) / *per;
 }
 
 // A group has only the files of its version and its controllers.
 void ReadGroup(const std::string& folder, ContainerLimits* limits) {
   const auto read = [&folder](const char* name) { return FirstLineOfFile(folder + "/" + name); };
   const std::vector<std::string> cpu = absl::StrSplit(read("cpu.max"), ' ');
-  if (cpu.size() == 2) Tighten(CoresOfQuota(cpu[0], cpu[1]), &limits->cores);
-  Tighten(CoresOfQuota(read("cpu.cfs_quota_us"), read("cpu.cfs_period_us")), &limits->cores);
+  if (cpu.size() == 2) Tighten(MillicoresOfQuota(cpu[0], cpu[1]), &limits->millicores);
+  Tighten(MillicoresOfQuota(read("cpu.cfs_quota_us"), read("cpu.cfs_period_us")),
+          &limits->millicores);
   for (const char* const name : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
     Tighten(ParseLimit(read(name)), &limits->memory_bytes);
   }
@@ -122,6 +123,7 @@ ContainerLimits ReadContainerLimits(const std::string& root) {
     }
     ReadGroup(root + mount->folder, &limits);
   }
+  if (limits.millicores) limits.cores = (*limits.millicores + 999) / 1000;
   return limits;
 }
 

@@ -15,6 +15,7 @@ namespace real {
 struct ContainerLimits {
   std::optional<uint64_t> cores;  // The CPU quota, rounded up.
   std::optional<uint64_t> memory_bytes;
+  std::optional<uint64_t> millicores;  // The CPU quota, in thousandths of a core.
 };
 
 // `root` precedes every path; tests give a folder.

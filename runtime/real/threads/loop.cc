@@ -149,6 +149,14 @@ MonotonicTime Loop::Now() {
   return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
+std::optional<clockid_t> Loop::ThreadClock() {
+  MutexLock lock(&mutex_);
+  clockid_t clock{};
+  if (cores_ != nullptr || threads_.empty()) return std::nullopt;
+  if (pthread_getcpuclockid(threads_.front(), &clock) != 0) return std::nullopt;
+  return clock;
+}
+
 absl::Status Loop::ReplaceResident() {
   MutexLock lock(&mutex_);
   if (spare_threads_ == 0 && !stopping_) {

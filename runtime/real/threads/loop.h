@@ -23,6 +23,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -78,6 +79,10 @@ class Loop final : public runtime::Executor {
 
   // The loop's own stream of random numbers; for its owner only.
   runtime::Random& random() { return random_; }
+
+  // The clock of the CPU time of the loop's own thread, which does nearly all work of a busy loop.
+  // Absent for a session loop, and after Stop().
+  std::optional<clockid_t> ThreadClock();
 
  private:
   friend class SessionThread;

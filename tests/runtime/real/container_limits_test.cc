@@ -40,6 +40,7 @@ TEST_F(ContainerLimitsTest, TheTightestGroupAboveCountsInVersion2) {
   Write("/my groups/pod/memory.max", "4000");
   Write("/my groups/pod/a:b/memory.max", "5000");
   Expect(3, 4000);
+  EXPECT_EQ(ReadContainerLimits(root_).millicores, 2500u);
   Write("/my groups/cpu.max", "1000 100000");
   Write("/my groups/pod/a:b/memory.high", "3000");
   Expect(1, 3000);

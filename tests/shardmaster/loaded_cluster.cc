@@ -1,0 +1,112 @@
+#include "tests/shardmaster/loaded_cluster.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "shardmaster/kernel/decide.h"
+#include "tests/shardmaster/followed_picture.h"
+
+namespace shardmaster {
+
+using runtime::NodeId;
+
+namespace {
+
+constexpr uint64_t kTableRows = 1 << 18;
+constexpr int kSettleSeconds = 10;
+
+// The first row of the shard, and the one after its last.
+std::pair<uint64_t, uint64_t> RowsOf(const Picture::Shard& shard, uint64_t tables) {
+  const storage::KeyRange& range = shard.range;
+  return {range.start.empty() ? 0 : std::stoull(range.start),
+          range.end.empty() ? tables * kTableRows : std::stoull(range.end)};
+}
+
+}  // namespace
+
+LoadedCluster::LoadedCluster(uint32_t nodes, uint64_t tables, uint64_t seed)
+    : picture(FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, tables)),
+      tables_(tables),
+      random_(seed),
+      meters_(nodes) {
+  for (uint32_t node = 1; node <= nodes; ++node) {
+    picture.nodes.push_back(On(node, absl::StrCat("zone ", node)));
+  }
+  for (uint64_t i = 0; i < tables; ++i) {
+    picture.cuts[i] = KeyOf(i * kTableRows);
+    picture.shards[i].range = {picture.cuts[i], i + 1 == tables ? "" : KeyOf((i + 1) * kTableRows)};
+    picture.shards[i].leader = NodeId(static_cast<uint32_t>(i % 3 + 1));
+  }
+}
+
+void LoadedCluster::Serve(const Flow& flow, std::vector<double>* cpu) {
+  std::vector<std::pair<Picture::Shard*, double>> used;
+  double speed = 1;
+  for (Picture::Shard& shard : picture.shards) {
+    const auto [begin, end] = RowsOf(shard, tables_);
+    if (begin < flow.first * kTableRows || begin >= flow.end * kTableRows) continue;
+    used.emplace_back(&shard, static_cast<double>(end - begin) / kTableRows);
+    if (shard.leader != NodeId(flow.node)) speed = remote_speed;
+  }
+  txn::ShardUses uses;
+  for (const auto& [shard, share] : used) {
+    const double rate = flow.rate * speed * share;
+    shard->load.requests += rate;
+    (*cpu)[shard->leader.value() - 1] += rate / kCapacity;
+    (*cpu)[flow.node - 1] += rate / kCapacity / 5;
+    const double count = rate / NodeMeter::kTicksPerSecond * (0.5 + random_.Fraction());
+    const auto whole = static_cast<uint32_t>(count + random_.Fraction());
+    if (whole == 0) continue;
+    uses.transactions[shard->group] = whole;
+    const storage::GroupId first = used.front().first->group;
+    if (flow.end - flow.first > 1 && shard->group != first) {
+      uses.together[{first, shard->group}] = whole;
+    }
+  }
+  meters_[flow.node - 1].Add(uses);
+}
+
+void LoadedCluster::Tick() {
+  for (Picture::Shard& shard : picture.shards) shard.load.requests = 0;
+  std::vector<double> cpu(meters_.size());
+  for (const Flow& flow : flows) Serve(flow, &cpu);
+  for (size_t i = 0; i < meters_.size(); ++i) {
+    const double noisy = std::min(cpu[i] * (0.97 + 0.06 * random_.Fraction()), 1.0);
+    meters_[i].EndTick(noisy, 1 - noisy);
+  }
+}
+
+std::vector<Order> LoadedCluster::Run(int seconds) {
+  std::vector<Order> all;
+  for (const int until = now_ + seconds; now_ < until; ++now_) {
+    for (int tick = 0; tick < NodeMeter::kTicksPerSecond; ++tick) Tick();
+    for (size_t i = 0; i < meters_.size(); ++i) picture.nodes[i].load = meters_[i].Load();
+    for (Picture::Shard& shard : picture.shards) {
+      const int changed_at = changed_at_.try_emplace(shard.group, now_).first->second;
+      shard.load.settled = now_ - changed_at >= kSettleSeconds;
+      const auto [begin, end] = RowsOf(shard, tables_);
+      shard.load.eighths.clear();
+      for (uint64_t part = 1; part < 8; ++part) {
+        shard.load.eighths.push_back(KeyOf(begin + (end - begin) * part / 8));
+      }
+    }
+    for (Order& order : Decide(picture)) {
+      Follow(order, &picture);
+      changed_at_[order.group] = now_;
+      all.push_back(std::move(order));
+    }
+  }
+  return all;
+}
+
+std::vector<uint32_t> LoadedCluster::Leaders() const {
+  std::vector<uint32_t> leaders;
+  leaders.reserve(picture.shards.size());
+  for (const Picture::Shard& shard : picture.shards) leaders.push_back(shard.leader.value());
+  return leaders;
+}
+
+}  // namespace shardmaster
