@@ -60,7 +60,7 @@ action:
   | ADD ATTRIBUTE name type | DROP ATTRIBUTE name | RENAME TO new_name)"},
     {"ALTER VIEW", "renames a view or its column",
      "ALTER [MATERIALIZED] VIEW name RENAME [COLUMN column] TO new_name"},
-    {"ANALYZE,VACUUM", "estimates the sizes of tables for the planner", "ANALYZE [table, ...]"},
+    {"ANALYZE,VACUUM", "gathers statistics for the planner", "ANALYZE [table, ...]"},
     {"BEGIN,START TRANSACTION", "starts a transaction; every level is strictly serializable",
      "BEGIN [ISOLATION LEVEL level] [READ ONLY | READ WRITE]"},
     {"CLOSE", "closes a cursor", "CLOSE {cursor | ALL}"},

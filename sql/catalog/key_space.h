@@ -47,6 +47,7 @@ enum class SystemRows : uint8_t {
   kCatalogChanges = 12,  // The objects that each catalog version changed.
   kNotifications = 13,   // The recent messages of NOTIFY.
   kSchemaLeases = 14,    // The ends of the nodes' schema leases.
+  kStatistics = 15,      // The statistics of tables, for the planner.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.

@@ -1,5 +1,6 @@
 #include "sql/commands/explain.h"
 
+#include <algorithm>
 #include <cmath>
 #include <functional>
 #include <memory>
@@ -40,24 +41,58 @@ std::string InMilliseconds(runtime::Duration duration) {
 
 std::string Milliseconds(runtime::Duration duration) { return InMilliseconds(duration) + " ms"; }
 
-// `figures` are those of a run that took `execution`. They are null without ANALYZE.
-std::string PlanAsJson(const syntax::Explain& explain, const PlannedStatement& plan,
-                       const std::vector<StepFigures>* figures, runtime::Duration execution,
-                       const Evaluation& in) {
-  const StepMembers of_step = [&](const Plan& step) {
-    JsonMembers members;
-    if (explain.costs)
-      members.emplace_back("Plan Rows", absl::StrFormat("%.0f", std::floor(step.rows)));
-    if (figures == nullptr) return members;
-    const StepFigures& actual = figures->at(step.step);
-    if (explain.timing) members.emplace_back("Actual Total Time", InMilliseconds(actual.time));
-    members.emplace_back("Actual Rows", absl::StrCat(actual.rows));
-    return members;
+// Adds what a step has done. As in PostgreSQL, rows and times are averages over its loops.
+void AddActualNumbers(const syntax::Explain& explain, const ExplainedStep& step,
+                      const std::vector<StepFigures>& all, StepNumbers* numbers) {
+  const StepFigures& figures = all.at(step.number);
+  const auto loops = static_cast<int64_t>(std::max<uint64_t>(1, figures.loops));
+  const auto per_loop = [loops](uint64_t total) {
+    return absl::StrCat((static_cast<int64_t>(total) + loops / 2) / loops);
   };
+  numbers->has_run = figures.loops > 0;
+  absl::StrAppend(&numbers->note, " (actual rows=", per_loop(figures.rows));
+  if (explain.timing) {
+    absl::StrAppend(&numbers->note, " time=", Milliseconds(figures.time / loops));
+    numbers->members.emplace_back("Actual Total Time", InMilliseconds(figures.time / loops));
+  }
+  absl::StrAppend(&numbers->note, " loops=", figures.loops, ")");
+  numbers->members.emplace_back("Actual Rows", per_loop(figures.rows));
+  numbers->members.emplace_back("Actual Loops", absl::StrCat(figures.loops));
+  uint64_t removed = figures.removed;
+  if (step.plan != nullptr && std::holds_alternative<FilterPlan>(step.plan->node))
+    removed = all.at(step.inputs.front().number).rows - figures.rows;
+  const bool joins = std::ranges::any_of(step.details, [](const ExplainedStep::Detail& detail) {
+    return detail.name == "Join Filter";
+  });
+  if (removed > 0)
+    numbers->counts.emplace_back(joins ? "Rows Removed by Join Filter" : "Rows Removed by Filter",
+                                 per_loop(removed));
+  if (figures.read > 0) numbers->counts.emplace_back("Rows Read", absl::StrCat(figures.read));
+  if (figures.round_trips == 0) return;
+  numbers->counts.emplace_back("Shards", absl::StrCat(figures.shards.size()));
+  numbers->counts.emplace_back("Round Trips", absl::StrCat(figures.round_trips));
+}
+
+// `figures` are those of a run that took `execution`. They are null without ANALYZE.
+std::vector<std::string> ExplainedLines(const syntax::Explain& explain,
+                                        const PlannedStatement& plan,
+                                        const std::vector<StepFigures>* figures,
+                                        runtime::Duration execution, const Evaluation& in) {
+  const StepNote note = [&](const ExplainedStep& step) {
+    StepNumbers numbers;
+    if (explain.costs && (step.plan != nullptr || figures != nullptr)) {
+      numbers.note = EstimateNote(step);
+      numbers.members.emplace_back("Plan Rows",
+                                   absl::StrFormat("%.0f", std::floor(step.rows + 1e-6)));
+    }
+    if (figures != nullptr) AddActualNumbers(explain, step, *figures, &numbers);
+    return numbers;
+  };
+  if (!ExplainsAsJson(explain)) return Explain(plan, note, in);
   JsonMembers summary;
   if (figures != nullptr && explain.summary)
     summary.emplace_back("Execution Time", InMilliseconds(execution));
-  return ExplainAsJson(plan, of_step, std::move(summary), in);
+  return {ExplainAsJson(plan, note, std::move(summary), in)};
 }
 
 // The plan's lines and the execution time that EXPLAIN ANALYZE measured.
@@ -71,17 +106,17 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
   const BoundStatement query = frame->statement().Within(*explain.statement);
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
   CO_RETURN_IF_ERROR(co_await UseRightsInForce(frame));
-  CO_ASSIGN_OR_RETURN(const PlannedPtr plan,
-                      query.Plan(frame->visible_catalog(), &frame->session().database.sizes(),
-                                 frame->transaction()->isolation()));
-  CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
-  const StepNote no_estimate = [](const Plan&) { return std::string(); };
-  const Evaluation in{.parameters = &query.parameters, .session = frame};
-  if (ExplainsAsJson(explain)) {
-    result->lines.assign(1, PlanAsJson(explain, *plan, nullptr, {}, in));
-  } else {
-    result->lines = Explain(*plan, explain.costs ? nullptr : no_estimate, in);
+  CountedTables& sizes = frame->session().database.sizes();
+  const Isolation isolation = frame->transaction()->isolation();
+  CO_ASSIGN_OR_RETURN(PlannedPtr plan,
+                      query.Plan(frame->visible_catalog(), &sizes, isolation, frame));
+  if (!sizes.AreSettled(plan->decisive_tables)) {
+    CO_RETURN_IF_ERROR(co_await sizes.Settle(plan->decisive_tables));
+    CO_ASSIGN_OR_RETURN(plan, query.Plan(frame->visible_catalog(), &sizes, isolation, frame));
   }
+  CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
+  result->lines = ExplainedLines(explain, *plan, nullptr, {},
+                                 {.parameters = &query.parameters, .session = frame});
   co_return absl::OkStatus();
 }
 
@@ -97,18 +132,8 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
   }
   CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
   result->execution = runtime::Now() - begun;
-  const StepNote actual = [&](const Plan& step) {
-    const StepFigures& figures = run->figures().at(step.step);
-    if (!explain.timing) return absl::StrCat(" (actual rows=", figures.rows, ")");
-    return absl::StrCat(" (actual rows=", figures.rows, " time=", Milliseconds(figures.time), ")");
-  };
-  const Evaluation in{.parameters = &query.parameters, .session = frame};
-  if (ExplainsAsJson(explain)) {
-    result->lines.assign(1,
-                         PlanAsJson(explain, run->plan(), &run->figures(), result->execution, in));
-  } else {
-    result->lines = Explain(run->plan(), actual, in);
-  }
+  result->lines = ExplainedLines(explain, run->plan(), &run->figures(), result->execution,
+                                 {.parameters = &query.parameters, .session = frame});
   co_return absl::OkStatus();
 }
 

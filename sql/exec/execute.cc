@@ -18,7 +18,6 @@
 
 namespace sql {
 
-using runtime::MonotonicTime;
 using runtime::Task;
 
 namespace {
@@ -26,14 +25,14 @@ namespace {
 // Counts the rows of another step, and the time that it takes.
 class MeasuredCursor final : public Cursor {
  public:
-  MeasuredCursor(CursorPtr step, StepFigures* figures)
-      : step_(std::move(step)), figures_(*figures) {}
+  MeasuredCursor(CursorPtr step, size_t number, ExecutionContext* context)
+      : step_(std::move(step)), number_(number), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    const MonotonicTime begun = runtime::Executor::Current().Now();
+    const MeasuredWork work(&context_, number_);
+    if (!std::exchange(begun_, true)) CountFigure(context_, &StepFigures::loops);
     absl::StatusOr<Batch> batch = co_await step_->Next();
-    figures_.time += runtime::Executor::Current().Now() - begun;
-    if (batch.ok()) figures_.rows += batch->size();
+    if (batch.ok()) CountFigure(context_, &StepFigures::rows, batch->size());
     co_return batch;
   }
   void Expect(size_t rows) override { step_->Expect(rows); }
@@ -44,7 +43,9 @@ class MeasuredCursor final : public Cursor {
 
  private:
   const CursorPtr step_;
-  StepFigures& figures_;
+  const size_t number_;
+  ExecutionContext& context_;
+  bool begun_ = false;
 };
 
 // The top cursor of a statement. It owns what the steps share, and checks the result's types.
@@ -139,6 +140,19 @@ CursorPtr OpenOn(const Plan& plan, CursorPtr source, ExecutionContext* context) 
 
 }  // namespace
 
+MeasuredWork::MeasuredWork(ExecutionContext* context, size_t step)
+    : context_(*context), outer_(context->running) {
+  if (context->figures == nullptr) return;
+  context->running = &(*context->figures)[step];
+  begun_ = runtime::Executor::Current().Now();
+}
+
+MeasuredWork::~MeasuredWork() {
+  if (context_.figures == nullptr) return;
+  context_.running->time += runtime::Executor::Current().Now() - begun_;
+  context_.running = outer_;
+}
+
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
   if (context->rehearsal != nullptr && !Rehearsal::CanRun(plan))
     return std::make_unique<FailedCursor>(Rehearsal::Stop());
@@ -150,7 +164,7 @@ CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context) {
   });
   if (!opened.ok()) return std::make_unique<FailedCursor>(std::move(opened));
   if (context->figures == nullptr) return step;
-  return std::make_unique<MeasuredCursor>(std::move(step), &(*context->figures)[plan.step]);
+  return std::make_unique<MeasuredCursor>(std::move(step), plan.step, context);
 }
 
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -62,6 +63,12 @@ class Cursor {
 struct StepFigures {
   uint64_t rows = 0;
   runtime::Duration time{};  // Includes the time of the step's inputs.
+  uint64_t loops = 0;
+  // The rest leaves out the step's inputs.
+  uint64_t read = 0;     // Rows and index entries, at the shards too.
+  uint64_t removed = 0;  // Rows that failed the step's condition.
+  uint64_t round_trips = 0;
+  std::set<uint64_t> shards = {};
 };
 
 // The state shared by all cursors of a running statement. It must outlive them.
@@ -79,6 +86,7 @@ struct ExecutionContext {
   uint64_t rows_changed = 0;
   // Statistics indexed by Plan::step and sized by Open(). If null, nothing is measured.
   std::vector<StepFigures>* figures = nullptr;
+  StepFigures* running = nullptr;  // Those of the step that is at work.
   // For writes and their checks. Its reads see all writes, whereas those of `rows` may be at a read
   // point. If it is null, Open() sets it to `rows`.
   RowAccess* writes = nullptr;

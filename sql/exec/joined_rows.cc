@@ -26,6 +26,7 @@ absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
     both_.insert(both_.end(), right.begin(), right.end());
   }
   ASSIGN_OR_RETURN(const bool matches, Matches());
+  if (!matches && !waits_) CountFigure(context_, &StepFigures::removed);
   if (!matches) return false;
   matched_ = true;
   if (gives_both()) rows->push_back(std::exchange(both_, Row()));

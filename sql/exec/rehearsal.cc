@@ -72,6 +72,7 @@ Rehearsal::Rehearsal(const ExecutionContext* real, ReadAhead::Request* request)
   context_.writes = stand_in_.get();
   context_.session = stand_in_.get();
   context_.figures = nullptr;
+  context_.running = nullptr;
   context_.constraints = nullptr;
   context_.subqueries = &subqueries_;
   context_.arrays = nullptr;

@@ -21,6 +21,26 @@ namespace sql {
 
 using CursorPtr = std::unique_ptr<Cursor>;
 
+// For EXPLAIN ANALYZE: charges the work during its life to a step, and restores the former one.
+class MeasuredWork {
+ public:
+  MeasuredWork(ExecutionContext* context, size_t step);
+  ~MeasuredWork();
+  MeasuredWork(const MeasuredWork&) = delete;
+  MeasuredWork& operator=(const MeasuredWork&) = delete;
+
+ private:
+  ExecutionContext& context_;
+  StepFigures* const outer_;
+  runtime::MonotonicTime begun_;
+};
+
+// Adds to a figure of the step that is at work, if the statement is measured.
+inline void CountFigure(const ExecutionContext& context, uint64_t StepFigures::* figure,
+                        uint64_t amount = 1) {
+  if (context.running != nullptr) context.running->*figure += amount;
+}
+
 // Builds the cursor tree for `plan`. Both arguments must outlive the cursor.
 CursorPtr OpenPlan(const Plan& plan, ExecutionContext* context);
 

@@ -29,6 +29,9 @@ add_floor(
     shared/loop_shared.cc
     shared/node_shared.cc
     shared/statement_cache.cc
+    shared/statistics_keeper.cc
+    shared/stored_statistics.cc
+    shared/table_sampler.cc
     shared/temporary_schemas.cc
     transaction/block_log.cc
     transaction/channels.cc

@@ -39,12 +39,15 @@ bool BoundStatement::IsPlainSelect() const {
 }
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
-                                                TableSizes* sizes, Isolation isolation) const {
+                                                TableSizes* sizes, Isolation isolation,
+                                                const SessionFacts* session) const {
+  const Evaluation run{.parameters = &parameters, .session = session};
   const auto plan_exactly = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
     if (statement == &parsed->statement() && !of_cursor)
-      return parsed->Plan(catalog, given, sizes, isolation);
+      return parsed->Plan(catalog, given, sizes, isolation, run);
     const auto plan = of_cursor ? PlanCursor : PlanStatement;
-    ASSIGN_OR_RETURN(PlannedStatement planned, plan(*statement, catalog, given, sizes, isolation));
+    ASSIGN_OR_RETURN(PlannedStatement planned,
+                     plan(*statement, catalog, given, sizes, isolation, run));
     return std::make_shared<const PlannedStatement>(std::move(planned));
   };
   const auto plan_with = [&](const std::vector<Type>& given) {

@@ -44,9 +44,9 @@ struct BoundStatement {
   // Whether the statement is a SELECT without a locking clause. Only its plan says if it writes.
   bool IsPlainSelect() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
-  // happened to the schema since. Where no such plan exists, this fails.
+  // happened to the schema since. Where no such plan exists, this fails. `session` helps estimates.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
-                                  Isolation isolation) const;
+                                  Isolation isolation, const SessionFacts* session = nullptr) const;
   // Fails with 0A000 if the statement was described with other names or types than `columns`.
   absl::Status CheckColumns(const std::vector<OutputColumn>& columns) const;
 };

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "runtime/interrupt.h"
+#include "runtime/pacer.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/step.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
@@ -21,6 +23,46 @@ Task<T> LoopRows::Read(Task<T> read) {
   co_return result;
 }
 
+void LoopRows::CountKeys(const std::vector<txn::Key>& keys) const {
+  if (measured_ == nullptr || measured_->running == nullptr || keys.empty()) return;
+  ++measured_->running->round_trips;
+  for (const txn::Key& key : keys) {
+    if (const auto shard = map_->Find(key)) measured_->running->shards.insert(shard->group.value());
+  }
+}
+
+void LoopRows::CountPage(const txn::ScanQuery& query, const txn::ScanPage& page) const {
+  if (measured_->running == nullptr) return;
+  txn::KeyRange read = query.range;
+  if (page.rest && query.backward) read.start = page.rest->end;
+  if (page.rest && !query.backward) read.end = page.rest->start;
+  while (const std::optional<txn::ShardLocation> shard = map_->Find(read.start)) {
+    measured_->running->shards.insert(shard->group.value());
+    read.start = shard->range.end;
+    if (read.start.empty() || read.empty()) break;
+  }
+}
+
+Task<absl::StatusOr<txn::ScanPage>> LoopRows::MeasuredScan(txn::ScanQuery query, RowLock lock) {
+  runtime::ReturnToLoop();
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Read(rows_->Scan(query, lock)));
+  const runtime::OnLoop on_loop;
+  CountFigure(*measured_, &StepFigures::round_trips);
+  CountPage(query, page);
+  co_return page;
+}
+
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::MeasuredScanEach(
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  runtime::ReturnToLoop();
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
+                      co_await Read(rows_->ScanEach(queries, lock, std::move(program))));
+  const runtime::OnLoop on_loop;
+  CountFigure(*measured_, &StepFigures::round_trips);
+  for (size_t i = 0; i < pages.size(); ++i) CountPage(queries[i], pages[i]);
+  co_return pages;
+}
+
 absl::StatusOr<bool> LoopRows::IsWrittenAfterReadPoint(const txn::Key& key) const {
   const runtime::OnLoop on_loop;
   if (!has_read_point() || rows_->writes() == nullptr) return false;
@@ -34,17 +76,21 @@ void LoopRows::DropReadPoint() {
 
 Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
+  CountKeys(keys);
   return Read(rows_->Get(std::move(keys), lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
   const runtime::OnLoop on_loop;
+  if (measured_ != nullptr) return MeasuredScan(std::move(query), lock);
   return Read(rows_->Scan(std::move(query), lock));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   const runtime::OnLoop on_loop;
+  if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
+  if (measured_ != nullptr) return MeasuredScanEach(std::move(queries), lock, std::move(program));
   return Read(rows_->ScanEach(std::move(queries), lock, std::move(program)));
 }
 
@@ -55,17 +101,20 @@ std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> rang
 
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
   const runtime::OnLoop on_loop;
+  CountKeys(keys);
   return Read(rows_->LockExistence(std::move(keys)));
 }
 
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
                                                           RowLock lock) {
   const runtime::OnLoop on_loop;
+  CountKeys(keys);
   return Read(rows_->TryLock(std::move(keys), lock));
 }
 
 Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
+  CountKeys(keys);
   return Read(rows_->LockUnchanged(std::move(keys), lock));
 }
 

@@ -16,6 +16,7 @@
 #include "sql/exec/execute.h"
 #include "sql/exec/row_access.h"
 #include "sql/frame/transaction/sql_transaction.h"
+#include "txn/calls/shard_map.h"
 
 namespace sql {
 
@@ -31,6 +32,14 @@ class LoopRows final : public RowAccess {
   // Reads see the transaction's writes before `*read_point`, or all if either pointer is null.
   LoopRows(SqlTransaction* transaction, txn::ReadPoint* read_point)
       : rows_(transaction), read_point_(read_point) {}
+
+  // Charges round trips and shards to `context->running`. Without `send_programs`, scan
+  // programs run at the gateway. The pointers must outlive this object.
+  void Measure(const ExecutionContext* context, const txn::ShardMap* map, bool send_programs) {
+    measured_ = context;
+    map_ = map;
+    send_programs_ = send_programs;
+  }
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
@@ -55,6 +64,15 @@ class LoopRows final : public RowAccess {
   template <typename T>
   runtime::Task<T> Read(runtime::Task<T> read);
 
+  void CountKeys(const std::vector<txn::Key>& keys) const;
+  void CountPage(const txn::ScanQuery& query, const txn::ScanPage& page) const;
+  runtime::Task<absl::StatusOr<txn::ScanPage>> MeasuredScan(txn::ScanQuery query, RowLock lock);
+  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> MeasuredScanEach(
+      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program);
+
+  const ExecutionContext* measured_ = nullptr;
+  const txn::ShardMap* map_ = nullptr;
+  bool send_programs_ = true;
   SqlTransaction* const rows_;
   txn::ReadPoint* const read_point_;
 };

@@ -132,6 +132,12 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   CO_RETURN_IF_ERROR(transaction.has_old_catalog() ? co_await UseRightsInForce(&run->frame_)
                                                    : CheckIdentity(run->frame_));
   CO_RETURN_IF_ERROR(run->MakePlan(options));
+  CountedTables& sizes = session.database.sizes();
+  if (!options.planner && !sizes.AreSettled(run->plan().decisive_tables) &&
+      !session.ReadOptions().time.is_past()) {
+    CO_RETURN_IF_ERROR(co_await sizes.Settle(run->plan().decisive_tables));
+    CO_RETURN_IF_ERROR(run->MakePlan(options));
+  }
 
   const PlannedStatement& plan = run->plan();
   if (plan.writes && caller->in_stable_routine())
@@ -158,10 +164,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   }
   session.replayer.NotePlan(plan);
 
-  if (options.measure) {
-    run->figures_.resize(plan.steps);
-    run->context_.figures = &run->figures_;
-  }
+  if (options.measure) run->Measure();
   CO_ASSIGN_OR_RETURN(run->cursor_,
                       options.source != nullptr
                           ? OpenCopyFrom(plan, std::move(options.source), &run->context_)
@@ -180,7 +183,7 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
     RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
     ASSIGN_OR_RETURN(plan_,
                      query->Plan(frame_.visible_catalog(), &frame_.session().database.sizes(),
-                                 transaction_.isolation()));
+                                 transaction_.isolation(), &frame_));
   }
   frame_.set_plan(plan_.get());
   if (!plan_->transition_tables.empty()) {
@@ -189,6 +192,23 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   }
   // A type may have been altered since the parameters were read.
   return UpdateValues(plan_->parameters, &context_.parameters);
+}
+
+void QueryRun::Measure() {
+  figures_.resize(plan_->steps);
+  context_.figures = &figures_;
+  LoopShared& database = frame_.session().database;
+  const bool shards_tally = database.world().level().Allows(runtime::Level::k2);
+  for (LoopRows* const rows : {&rows_, &newest_rows_})
+    rows->Measure(&context_, &database.gateway().map(), shards_tally);
+}
+
+void QueryRun::NoteChanges() {
+  const auto rows = static_cast<double>(rows_changed());
+  const double sign = plan_->kind == PlannedStatement::Kind::kInsert   ? 1
+                      : plan_->kind == PlannedStatement::Kind::kDelete ? -1
+                                                                       : 0;
+  for (const TableId table : plan_->targets) transaction_.changes().Add(table, {rows, sign * rows});
 }
 
 void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
@@ -204,7 +224,7 @@ void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
 }
 
 runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
-  started_ = true;
+  const bool first = !std::exchange(started_, true);
   if (context_.transition_tables != nullptr && transition_tables_.expired()) {
     co_return SqlError(sqlstate::kNotInPrerequisiteState,
                        "the cursor reads a transition table of a statement that has ended");
@@ -221,6 +241,7 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   // Interrupted code may have stopped early without an error.
   if (!batch.ok()) co_return WithoutHiddenValues(batch.status(), *plan_, frame_);
   CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (first && rows_changed() > 0) NoteChanges();
   co_return batch;
 }
 

@@ -69,6 +69,8 @@ class QueryRun {
 
  private:
   absl::Status MakePlan(const QueryOptions& options);
+  void Measure();
+  void NoteChanges();
 
   Frame frame_;
   SqlTransaction& transaction_;

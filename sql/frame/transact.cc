@@ -28,12 +28,14 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }
   if (transaction.id().has_value()) session.last_transaction = transaction.id();
+  const TableChanges changes = transaction.changes();
   CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp,
                       co_await (session.block.open() ? session.block.Commit(&session.format)
                                                      : transaction.Commit(&session.format)));
   if (timestamp.has_value()) {
     session.last_commit = timestamp;
     session.request.lasting = true;
+    session.database.sizes().NoteCommit(changes);
   }
   co_return absl::OkStatus();
 }
@@ -152,8 +154,8 @@ Task<absl::StatusOr<bool>> NeedsToWrite(Frame* frame, const BoundStatement* quer
   if (!query->IsPlainSelect()) co_return true;
   CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, query));
   SessionState& session = frame->session();
-  const absl::StatusOr<PlannedPtr> plan =
-      query->Plan(frame->visible_catalog(), &session.database.sizes(), Served(session.isolation()));
+  const absl::StatusOr<PlannedPtr> plan = query->Plan(
+      frame->visible_catalog(), &session.database.sizes(), Served(session.isolation()), frame);
   co_return plan.ok() && (*plan)->may_write();
 }
 

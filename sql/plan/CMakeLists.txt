@@ -1,6 +1,7 @@
 add_floor(
   sql/plan
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
+          column_shares.cc statistics.cc
           estimates.cc explain.cc explain_format.cc key_tests.cc
           term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
@@ -19,12 +20,13 @@ add_floor(
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
-          optimize/join_keys.cc optimize/join_planner.cc
+          optimize/carried_constants.cc optimize/index_probes.cc optimize/join_keys.cc
+          optimize/join_order.cc optimize/join_planner.cc optimize/join_way.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
           optimize/partition_scan.cc
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/merge_planner.cc
           write/reference_planner.cc
-  FLOORS runtime sql/types sql/syntax sql/catalog sql/expression
+  FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

@@ -18,9 +18,9 @@
 namespace sql {
 
 Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes,
-                 Isolation isolation)
+                 Isolation isolation, const Evaluation& run)
     : catalog_(catalog),
-      sizes_(sizes),
+      estimator_(std::make_unique<Estimator>(sizes, run)),
       isolation_(isolation),
       parameters_{std::move(parameter_types)},
       resolver_(&parameters_, &catalog) {
@@ -55,19 +55,17 @@ Attribute Binding::AddTable(const Table& table) {
 }
 
 TableColumns Binding::ColumnsOf(const Table& table, Attribute first, bool only) const {
-  TableColumns columns{.table = &table, .first = first, .rows = EstimateRows(table, sizes_)};
+  TableColumns columns{.table = &table, .first = first};
   if (std::ranges::any_of(table.indexes, &Index::partial) ||
       std::ranges::any_of(table.columns, &Column::is_index_expression)) {
     columns.rules = RulesOf(catalog_, table).value_or(nullptr);
   }
-  if (!table.partitioning || only) return columns;
-  const absl::StatusOr<const PartitionTree*> tree = PartitionTreeOf(catalog_, table);
-  if (!tree.ok()) {
-    if (!runtime::Interrupted()) BrokenInvariant("the key of a partitioned table does not bind");
-    return columns;
+  if (table.partitioning && !only) {
+    columns.partitions = PartitionTreeOf(catalog_, table).value_or(nullptr);
+    if (columns.partitions == nullptr && !runtime::Interrupted())
+      BrokenInvariant("the key of a partitioned table does not bind");
   }
-  columns.partitions = *tree;
-  columns.rows = EstimateRows(**tree, sizes_);
+  estimator_->AddTable(&columns);
   return columns;
 }
 

@@ -18,6 +18,7 @@
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
 #include "sql/plan/bind/scope.h"
+#include "sql/plan/estimates.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
 #include "sql/plan/needs.h"
@@ -44,14 +45,15 @@ struct AttributeInfo {
 
 class Binding {
  public:
-  // `sizes` supplies row counts and may be null.
+  // `sizes` and `run` are those of the Estimator.
   Binding(const Catalog& catalog, std::vector<Type> parameter_types, TableSizes* sizes = nullptr,
-          Isolation isolation = Isolation::kSerializable);
+          Isolation isolation = Isolation::kSerializable, const Evaluation& run = {});
   Binding(const Binding&) = delete;
   Binding& operator=(const Binding&) = delete;
 
   const Catalog& catalog() const { return catalog_; }
   Isolation isolation() const { return isolation_; }
+  Estimator& estimator() const { return *estimator_; }
   Resolver& resolver() { return resolver_; }
   ParameterTypes& parameters() { return parameters_; }
 
@@ -174,7 +176,7 @@ class Binding {
 
  private:
   const Catalog& catalog_;
-  TableSizes* const sizes_;
+  const std::unique_ptr<Estimator> estimator_;
   const Isolation isolation_;
   ParameterTypes parameters_;
   Resolver resolver_;

@@ -1,26 +1,109 @@
-// The planner's row estimates and cost constants, in one place so that they are easy to replace.
+// Estimator: the planner's estimates of row counts, and its cost constants.
+//
+// Estimates come from the statistics of the statement's tables (statistics.h). Conditions on
+// different columns count as independent, unless the columns lead an index. Where statistics are
+// missing, each kind of condition keeps a fixed share of the rows.
+//
+// Owner: the Binding of one statement.
 #ifndef SQL_PLAN_ESTIMATES_H_
 #define SQL_PLAN_ESTIMATES_H_
 
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
 #include "sql/catalog/table.h"
+#include "sql/expression/evaluate.h"
 #include "sql/expression/expression.h"
+#include "sql/plan/column_shares.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
 #include "sql/plan/table_sizes.h"
 
 namespace sql {
 
-// Estimates a table's rows; `sizes` may be null. An uncounted table is assumed to be large. No
-// table is assumed to be tiny, because it may grow and a full scan in a transaction locks all of
-// it.
-double EstimateRows(const Table& table, TableSizes* sizes);
-double EstimateRows(const PartitionTree& partitions, TableSizes* sizes);
-// Estimates a relation's rows, well enough to distinguish one row, a few and many.
-double RowsOf(const logical::Relation& relation);
+// The statistics that stand for a table. Those of a partitioned table are of one large partition.
+struct TableProfile {
+  StatisticsPtr statistics = {};
+  const Table* sampled = nullptr;
+  AttributeSet unlike = {};  // The columns of `sampled` that differ between the partitions.
+};
+
+class Estimator {
+ public:
+  // `sizes` may be null. `run` has the parameters and the session of a typical run, or neither.
+  Estimator(TableSizes* sizes, const Evaluation& run) : sizes_(sizes), run_(run) {}
+
+  // Sets the table's row count, and makes its columns known. An uncounted table is taken as large.
+  void AddTable(TableColumns* table);
+  // Does the same for a partition, whose row count is set.
+  void AddPartition(TableColumns* table, TableProfile profile);
+  const TableProfile& ProfileOf(const TableColumns& table) const;
+  bool Knows(const TableColumns& table) const { return ProfileOf(table).statistics != nullptr; }
+  // Whether any table of the statement has statistics.
+  bool informed() const { return informed_; }
+  const Evaluation& run() const { return run_; }
+
+  double RowsOf(const logical::Relation& relation);
+  // The share of the rows of a join that satisfy all conditions. The attributes in `fixed` have
+  // one value in all these rows.
+  double ShareOf(const Conditions& conditions, AttributeSet fixed = {});
+  // The same for one table. The values of other tables count as unknown constants.
+  double ShareOf(const TableColumns& table, const Conditions& conditions);
+  double ShareOf(const TableColumns& table, const std::vector<KeyTest>& tests);
+  // The number of different values of `keys` in `rows` rows, or nullopt without statistics.
+  std::optional<double> GroupsOf(const std::vector<ExpressionPtr>& keys, double rows) const;
+
+  // Notes that estimates have decided between indexes or join orders.
+  void NoteChoice() { chose_ = true; }
+  // The tables whose statistics could change such a choice.
+  std::vector<TableId> DecisiveTables() const;
+  std::vector<Assumption> TakeAssumptions() { return std::move(assumptions_); }
+
+ private:
+  struct Known {
+    TableColumns table;
+    TableProfile profile;
+
+    // Returns null if the column has no statistics.
+    const ColumnStatistics* StatisticsOf(size_t column) const;
+    // Returns 0 if the number is unknown.
+    double DistinctOf(size_t column) const;
+    double DistinctOf(const AttributeSet& attributes) const;
+    double Grown(double distinct) const;
+  };
+
+  // Returns null for an attribute that is not a column of a table.
+  const Known* Find(Attribute attribute) const;
+  double CountOf(const Table& table, TableProfile* profile);
+  // Without statistics this returns nullopt.
+  std::optional<double> ShareOfColumn(const Known& known, const std::vector<KeyTest>& tests);
+  double ShareOfOther(const Known& known, const ExpressionPtr& condition);
+  std::optional<double> ShareByValues(const Known& known, const ExpressionPtr& condition);
+  double ShareOfPairs(const AttributeSet& left, const AttributeSet& right) const;
+
+  TableSizes* const sizes_;
+  const Evaluation run_;
+  std::map<Attribute, Known> tables_;  // By their first attribute.
+  std::vector<TableId> counted_;
+  bool informed_ = false;
+  bool chose_ = false;
+  std::vector<Assumption> assumptions_;
+  std::vector<std::pair<ExpressionPtr, double>> evaluated_;  // The results of ShareByValues().
+};
+
+// Returns the columns that a condition equates with a value that reads no column.
+AttributeSet FixedColumnsOf(const Conditions& conditions);
 
 // The number of index entries from which pushing work down to the shards pays off.
 inline constexpr double kManyEntries = 1000;
+// No full scan counts as shorter, because the table may grow and a transaction locks all of it.
+inline constexpr double kTableRowsMin = 100;
 
-// Estimates the fraction of rows that satisfy the condition.
+// Estimates the fraction of rows that satisfy the condition, without statistics.
 double SelectivityOf(const ExpressionPtr& condition);
 inline constexpr double kEqualSelectivity = 0.01;
 inline constexpr double kRangeSelectivity = 0.3;

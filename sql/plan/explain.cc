@@ -49,7 +49,8 @@ class Explainer {
 
   // `relationship` is PostgreSQL's word for what the step is to its parent.
   void Add(const PlanPtr& plan, const char* relationship = "Outer", std::string role = {}) {
-    ExplainedStep* const parent = Begin({.plan = plan.get(), .role = std::move(role)});
+    ExplainedStep* const parent = Begin(
+        {.plan = plan.get(), .role = std::move(role), .number = plan->step, .rows = plan->rows});
     const size_t outer_subplans = subplans_.size();
     std::visit(*this, plan->node);
     if (relationship != nullptr) Fact("Parent Relationship", relationship);
@@ -181,10 +182,14 @@ class Explainer {
     JoinTitle("Lookup", plan.kind, "Nested Loop");
     AddCondition(plan.condition);
     Add(plan.left);
-    ExplainedStep* const join = Begin({});
+    ExplainedStep* const join = Begin({.number = plan.right_step, .rows = plan.right_rows});
     AddScan(plan.right);
     Fact("Parent Relationship", "Inner");
     step_ = join;
+    if (plan.hashed == nullptr) return;
+    Add(std::get<HashJoinPlan>(plan.hashed->node).right, "Inner",
+        absl::StrCat("After ", plan.hashed_after, " lookups: Hash of "));
+    step_->inputs.back().is_fallback = true;
   }
   void operator()(const SubqueryPlan& plan) {
     Title(plan.kind == SubqueryPlan::Kind::kExists  ? "Exists"
@@ -352,6 +357,10 @@ class Explainer {
     if (span.search) return SearchText(*span.search, span, scan);
     for (size_t i = 0; i < span.prefix.size(); ++i) {
       const bool array = std::find(span.arrays.begin(), span.arrays.end(), i) != span.arrays.end();
+      if (std::ranges::count(span.nulls, i) > 0) {
+        terms.push_back(name(i) + " IS NULL");
+        continue;
+      }
       const std::string value = Text(span.prefix[i]);
       terms.push_back(
           absl::StrCat(name(i), " = ", array ? absl::StrCat("ANY (", value, ")") : value));
@@ -365,6 +374,7 @@ class Explainer {
       terms.push_back(absl::StrCat(name(span.prefix.size()), " overlaps ", Text(span.low->value)));
       return absl::StrJoin(terms, " and ");
     }
+    if (span.not_null) terms.push_back(name(span.prefix.size()) + " IS NOT NULL");
     add(span.low, ">");
     add(span.high, "<");
     return absl::StrJoin(terms, " and ");

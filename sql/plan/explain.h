@@ -27,25 +27,35 @@ struct ExplainedStep {
   std::vector<std::pair<std::string, std::string>> facts = {};
   std::vector<Detail> details = {};
   std::vector<ExplainedStep> inputs = {};
+  size_t number = 0;  // These two are Plan::step and Plan::rows.
+  double rows = 0;
+  bool is_fallback = false;  // It replaces the lookups of a join, and is shown only if it has run.
 };
 
 // Returns the top step, followed by the WITH queries that write and that no step reads. It lists
 // the partitions that remain after pruning with the parameters and the session of `in`.
 std::vector<ExplainedStep> DescribeSteps(const PlannedStatement& statement, const Evaluation& in);
 
-// Returns the text that EXPLAIN appends to a step's title.
-using StepNote = std::function<std::string(const Plan& step)>;
+// Keys with values that are JSON text already.
+using JsonMembers = std::vector<std::pair<std::string, std::string>>;
+
+// The numbers that EXPLAIN shows for a step.
+struct StepNumbers {
+  std::string note = {};     // In text, this follows the title.
+  JsonMembers members = {};  // The same for JSON.
+  JsonMembers counts = {};   // Both formats have these among the details.
+  bool has_run = false;
+};
+using StepNote = std::function<StepNumbers(const ExplainedStep& step)>;
+
 // Returns the lines of EXPLAIN. Without `note`, each step shows its estimated row count.
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note = nullptr,
                                  const Evaluation& in = {});
-
-// Keys with values that are JSON text already.
-using JsonMembers = std::vector<std::pair<std::string, std::string>>;
-using StepMembers = std::function<JsonMembers(const Plan& step)>;
-// Returns the document of EXPLAIN (FORMAT JSON). `figures` supplies the numbers of each step, and
-// `summary` follows the plan.
-std::string ExplainAsJson(const PlannedStatement& statement, const StepMembers& figures,
+// Returns the document of EXPLAIN (FORMAT JSON), in which `summary` follows the plan.
+std::string ExplainAsJson(const PlannedStatement& statement, const StepNote& note,
                           JsonMembers summary, const Evaluation& in);
+// Returns "  (rows=7)".
+std::string EstimateNote(const ExplainedStep& step);
 
 }  // namespace sql
 

@@ -1,6 +1,6 @@
 // The formats of EXPLAIN.
 #include <algorithm>
-#include <cstdint>
+#include <cmath>
 #include <iterator>
 #include <map>
 #include <string>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "sql/plan/explain.h"
 #include "sql/types/json/json_text.h"
@@ -18,10 +19,10 @@ namespace {
 // Writes a step's title, its details, and then the steps below it.
 void AddStepLines(const ExplainedStep& step, const StepNote& note, size_t indent,
                   std::vector<std::string>* lines) {
-  std::string title =
-      absl::StrCat(std::string(indent, ' '), indent == 0 ? "" : "->  ", step.role, step.title);
-  if (step.plan != nullptr) title += note(*step.plan);
-  lines->push_back(std::move(title));
+  const StepNumbers numbers = note(step);
+  if (step.is_fallback && !numbers.has_run) return;
+  lines->push_back(absl::StrCat(std::string(indent, ' '), indent == 0 ? "" : "->  ", step.role,
+                                step.title, numbers.note));
   indent += indent == 0 ? 2 : 6;
   const std::string margin(indent, ' ');
   for (const auto& [name, values, is_list] : step.details) {
@@ -30,6 +31,8 @@ void AddStepLines(const ExplainedStep& step, const StepNote& note, size_t indent
     for (size_t i = 1; !is_list && i < values.size(); ++i)
       lines->push_back(absl::StrCat(margin, "        or: ", values[i]));
   }
+  for (const auto& [name, count] : numbers.counts)
+    lines->push_back(absl::StrCat(margin, name, ": ", count));
   for (const ExplainedStep& input : step.inputs) AddStepLines(input, note, indent, lines);
 }
 
@@ -58,10 +61,11 @@ std::string ExplainedObject(const JsonMembers& members, size_t indent) {
   return ExplainedBlock("{}", items, indent);
 }
 
-std::string StepAsJson(const ExplainedStep& step, const StepMembers& figures, size_t indent) {
+std::string StepAsJson(const ExplainedStep& step, const StepNote& note, size_t indent) {
   JsonMembers members;
   for (const auto& [key, value] : step.facts) members.emplace_back(key, ExplainedString(value));
-  if (step.plan != nullptr) std::ranges::move(figures(*step.plan), std::back_inserter(members));
+  StepNumbers numbers = note(step);
+  std::ranges::move(numbers.members, std::back_inserter(members));
   std::map<std::string, int> uses;  // A detail may repeat, but a key must not.
   for (const auto& [name, values, is_list] : step.details) {
     // To PostgreSQL's tools a filter is the same, wherever it runs.
@@ -72,20 +76,28 @@ std::string StepAsJson(const ExplainedStep& step, const StepMembers& figures, si
                          is_list ? "[" + absl::StrJoin(values, ", ", AppendExplainedString) + "]"
                                  : ExplainedString(absl::StrJoin(values, " or ")));
   }
+  std::ranges::move(numbers.counts, std::back_inserter(members));
   std::vector<std::string> inputs;
   inputs.reserve(step.inputs.size());
-  for (const ExplainedStep& input : step.inputs)
-    inputs.push_back(StepAsJson(input, figures, indent + 4));
+  for (const ExplainedStep& input : step.inputs) {
+    if (!input.is_fallback || note(input).has_run)
+      inputs.push_back(StepAsJson(input, note, indent + 4));
+  }
   if (!inputs.empty()) members.emplace_back("Plans", ExplainedBlock("[]", inputs, indent + 2));
   return ExplainedObject(members, indent);
 }
 
 }  // namespace
 
+std::string EstimateNote(const ExplainedStep& step) {
+  // A product of shares may fall just short of a whole number.
+  return absl::StrFormat("  (rows=%.0f)", std::floor(step.rows + 1e-6));
+}
+
 std::vector<std::string> Explain(const PlannedStatement& statement, const StepNote& note,
                                  const Evaluation& in) {
-  const StepNote estimate = [](const Plan& step) {
-    return absl::StrCat("  (rows=", static_cast<int64_t>(step.rows), ")");
+  const StepNote estimate = [](const ExplainedStep& step) {
+    return StepNumbers{.note = step.plan != nullptr ? EstimateNote(step) : ""};
   };
   std::vector<std::string> lines;
   for (const ExplainedStep& step : DescribeSteps(statement, in))
@@ -93,11 +105,11 @@ std::vector<std::string> Explain(const PlannedStatement& statement, const StepNo
   return lines;
 }
 
-std::string ExplainAsJson(const PlannedStatement& statement, const StepMembers& figures,
+std::string ExplainAsJson(const PlannedStatement& statement, const StepNote& note,
                           JsonMembers summary, const Evaluation& in) {
   std::vector<ExplainedStep> steps = DescribeSteps(statement, in);
   std::move(steps.begin() + 1, steps.end(), std::back_inserter(steps[0].inputs));
-  summary.emplace(summary.begin(), "Plan", StepAsJson(steps[0], figures, 4));
+  summary.emplace(summary.begin(), "Plan", StepAsJson(steps[0], note, 4));
   return ExplainedBlock("[]", {ExplainedObject(summary, 2)}, 0);
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sql/expression/terms/term_query.h"
+#include "sql/plan/estimates.h"
 #include "sql/plan/system_view.h"
 #include "sql/rows/extent.h"
 
@@ -108,6 +109,23 @@ void AddMembershipTest(const TableColumns& table, const ExpressionPtr& operand,
 }
 
 }  // namespace
+
+double KeyTest::length() const {
+  return array ? kArrayLength : static_cast<double>(std::max<size_t>(1, values.size()));
+}
+
+void AddNullTest(const TableColumns& table, const ExpressionPtr& condition, size_t number,
+                 std::vector<KeyTest>* tests) {
+  const auto* const negation = As<NotExpression>(condition);
+  const auto* const test = As<IsNullExpression>(negation != nullptr ? negation->term : condition);
+  if (test == nullptr) return;
+  if (const std::optional<size_t> column = ColumnOf(table, test->operand)) {
+    tests->push_back(
+        {.column = *column,
+         .comparison = negation != nullptr ? Comparison::kNotEqual : Comparison::kEqual,
+         .condition = number});
+  }
+}
 
 bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
   if (IsConstant(value) || As<ParameterRef>(value) != nullptr) return true;

@@ -16,6 +16,7 @@
 
 namespace sql {
 
+class Estimator;      // Defined in estimates.h.
 class PartitionTree;  // Defined in partition_tree.h.
 
 // Tests that a column equals one of `values`, or compares it with a bound. The values are known
@@ -29,6 +30,12 @@ struct KeyTest {
   // The number of the source condition. If its tests are `exact`, they can replace it.
   size_t condition = 0;
   bool exact = true;
+
+  // Only AddNullTest() makes these two, which have no values.
+  bool is_null() const { return values.empty() && comparison == Comparison::kEqual; }
+  bool is_not_null() const { return comparison == Comparison::kNotEqual; }
+  // Estimates how many values an equality allows.
+  double length() const;
 };
 
 // A table whose columns are attributes from `first` on.
@@ -38,6 +45,7 @@ struct TableColumns {
   double rows = 0;                            // The table's estimated row count.
   const TableRules* rules = nullptr;          // Set if the table has partial or expression indexes.
   const PartitionTree* partitions = nullptr;  // Set for a partitioned table, except with ONLY.
+  Estimator* estimator = nullptr;             // Set for a table that is read.
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();
@@ -46,6 +54,10 @@ struct TableColumns {
 
 // Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
+                 std::vector<KeyTest>* tests);
+
+// Does the same for IS NULL and IS NOT NULL.
+void AddNullTest(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
 
 // Returns the test with which the best of a system view's lookups can be used, and that lookup.

@@ -67,7 +67,7 @@ Query ReadDependent(Binding* binding, const DependentQueries::Entry& entry, Depe
   return ReadKept(binding,
                   {.table = entry.table,
                    .columns = {},
-                   .rows = RowsOf(*entry.query.relation),
+                   .rows = binding->estimator().RowsOf(*entry.query.relation),
                    .materialized = true},
                   entry.query.columns,
                   [](const Query::Column& column) { return column.value->type; });
@@ -175,7 +175,7 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
     dependent->entries.push_back({&table, binding->AddWorkingTable(), *std::move(query)});
     return ReadDependent(binding, dependent->entries.back(), dependent);
   }
-  query->relation = Simplify(std::move(query->relation));
+  query->relation = Simplify(std::move(query->relation), &binding->estimator());
   PhysicalPlanner planner(binding);
   const Step step = planner.Build(*query);
   RETURN_IF_ERROR(planner.status());

@@ -81,6 +81,8 @@ struct KeySpan {
     std::vector<Search> parts = {};
   };
   std::optional<Search> search = {};
+  std::vector<size_t> nulls = {};  // The positions in `prefix` that stand for IS NULL.
+  bool not_null = false;           // The span has no bounds, but its next column is not null.
 };
 
 // The lock mode of a read in a read-write transaction (TX-LOCKS).
@@ -137,7 +139,8 @@ struct ScanPlan {
 // read to fetch the row.
 inline bool ReadsOneRow(const ScanPlan& scan) {
   return scan.index != nullptr && scan.index == &scan.table->primary() && scan.spans.size() == 1 &&
-         scan.spans[0].arrays.empty() && scan.spans[0].prefix.size() == scan.index->columns.size();
+         scan.spans[0].arrays.empty() && scan.spans[0].nulls.empty() &&
+         scan.spans[0].prefix.size() == scan.index->columns.size();
 }
 
 struct ViewLookup;  // Defined in system_view.h.
@@ -323,6 +326,12 @@ struct LookupJoinPlan {
   PlanPtr left;
   ScanPlan right;  // Its spans refer to the left row; its filter to the scanned columns.
   ExpressionPtr condition = {};
+  size_t right_step = 0;  // The lookups have a step number and an estimate of their own.
+  double right_rows = 0;
+  // If set, the hash join that takes over after `hashed_after` left rows, which are far more than
+  // were expected. Its rows may have further columns at their end.
+  PlanPtr hashed = {};
+  size_t hashed_after = 0;
 };
 
 // Runs `subquery` for each input row and appends the result. `arguments` are evaluated on that row

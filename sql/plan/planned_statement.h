@@ -11,6 +11,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/expression/function.h"
+#include "sql/plan/column_shares.h"
 #include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
 #include "sql/types/type.h"
@@ -56,6 +57,8 @@ struct PlannedStatement {
   std::vector<const Function*> called;  // Without operators and casts.
   // It uses a table with row level security, so it suits only the user of its catalog's scope.
   bool for_one_user = false;
+  std::vector<TableId> decisive_tables;  // Their statistics have chosen an index or a join order.
+  std::vector<Assumption> assumptions;   // For other parameters, another plan may be better.
   std::vector<CursorKey> cursor_keys;
 
   std::vector<OutputColumn> ColumnsWithoutKeys() const {

@@ -88,6 +88,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
     planned.cursor_keys.push_back({table, columns});
   planned.for_one_user = binding->access().for_one_user;
   planned.relations.assign(binding->relations().begin(), binding->relations().end());
+  planned.decisive_tables = binding->estimator().DecisiveTables();
+  if (!planned.single_read) planned.assumptions = binding->estimator().TakeAssumptions();
   return planned;
 }
 
@@ -96,7 +98,7 @@ absl::StatusOr<PlannedStatement> PlanSelect(const syntax::Select& select, Bindin
   RETURN_IF_ERROR(BindChanges(binding, select.with));
   ASSIGN_OR_RETURN(Query query, BindQuery(binding, select, nullptr, nullptr));
   RETURN_IF_ERROR(ResolveUnknown(binding, &query.columns));
-  query.relation = Simplify(std::move(query.relation));
+  query.relation = Simplify(std::move(query.relation), &binding->estimator());
   PhysicalPlanner planner(binding);
   return Finish(PlannedStatement::Kind::kSelect, planner.Build(query), binding, planner,
                 std::move(catalog));
@@ -142,17 +144,17 @@ absl::StatusOr<PlannedStatement> PlanWritten(const syntax::Statement& statement,
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters, TableSizes* sizes,
-                                               Isolation isolation) {
+                                               Isolation isolation, const Evaluation& run) {
   const Catalog& tables = *catalog;
-  Binding binding(tables, std::move(parameters), sizes, isolation);
+  Binding binding(tables, std::move(parameters), sizes, isolation, run);
   return PlanWritten(statement, &binding, std::move(catalog));
 }
 
 absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
                                             std::shared_ptr<const Catalog> catalog,
                                             std::vector<Type> parameters, TableSizes* sizes,
-                                            Isolation isolation) {
-  Binding binding(*catalog, std::move(parameters), sizes, isolation);
+                                            Isolation isolation, const Evaluation& run) {
+  Binding binding(*catalog, std::move(parameters), sizes, isolation, run);
   binding.cursor().query = std::get_if<syntax::Select>(&statement.node);
   return PlanWritten(statement, &binding, std::move(catalog));
 }

@@ -17,18 +17,19 @@ namespace sql {
 
 // Plans SELECT, INSERT, UPDATE, DELETE or MERGE, and fails with XX000 for other statements.
 // `parameters` holds the types that the client declared, with kUnknown for the rest. `sizes`
-// supplies row counts and may be null. Errors carry a SQLSTATE and a position.
+// and `run` serve the estimates, and may be empty. Errors carry a SQLSTATE and a position.
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,
                                                TableSizes* sizes = nullptr,
-                                               Isolation isolation = Isolation::kSerializable);
+                                               Isolation isolation = Isolation::kSerializable,
+                                               const Evaluation& run = {});
 
 // Like PlanStatement(), but adds PlannedStatement::cursor_keys if the query is updatable.
 absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
                                             std::shared_ptr<const Catalog> catalog,
                                             std::vector<Type> parameters, TableSizes* sizes,
-                                            Isolation isolation);
+                                            Isolation isolation, const Evaluation& run);
 
 // Plans the INSERT that fills a new table or a materialized view.
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,

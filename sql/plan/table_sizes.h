@@ -1,4 +1,4 @@
-// TableSizes: the planner's source of approximate row counts. sql/session implements it.
+// TableSizes: the planner's source of row counts and statistics. sql/frame implements it.
 #ifndef SQL_PLAN_TABLE_SIZES_H_
 #define SQL_PLAN_TABLE_SIZES_H_
 
@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sql/catalog/table.h"
+#include "sql/plan/statistics.h"
 
 namespace sql {
 
@@ -15,7 +16,9 @@ class TableSizes {
 
   // Returns nullopt if the table has not been counted yet.
   virtual std::optional<double> RowsOf(TableId table) = 0;
-  // Changes whenever a reported size changes, which makes cached plans outdated.
+  // Returns null if there are none.
+  virtual StatisticsPtr StatisticsOf(TableId /*table*/) { return nullptr; }
+  // Changes whenever one of these answers changes, which makes cached plans outdated.
   virtual uint64_t version() = 0;
 };
 

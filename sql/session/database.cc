@@ -58,6 +58,7 @@ Task<void> Database::Close() {
   part.sizes = nullptr;
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();
+  if (StatisticsKeeper* const keeper = core_->own_keeper()) co_await keeper->Close();
   co_await core_->schema().Close();
   if (core_->options().primary == nullptr) co_await core_->coordination().Close();
   co_await core_->catalogs().Close();

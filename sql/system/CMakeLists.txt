@@ -4,6 +4,7 @@ add_floor(
     activity_views.cc
     advisory_locks.cc
     backends.cc
+    column_statistics.cc
     large_objects.cc
     password_functions.cc
     sequences.cc

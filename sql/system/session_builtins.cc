@@ -18,7 +18,8 @@ const Builtins& SessionBuiltins() {
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = SessionFactFunctions(), .traits = kSinceLevel2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
-      {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews()}));
+      {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
+       ColumnStatisticsViews()}));
   return *builtins;
 }
 

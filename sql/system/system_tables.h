@@ -22,6 +22,7 @@ SystemViews AdvisoryLockViews();
 SystemViews LargeObjectViews();
 SystemViews SessionViews();
 SystemViews ActivityViews();
+SystemViews ColumnStatisticsViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

@@ -103,12 +103,6 @@ constexpr SystemView kEmptyViews[] = {
      "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
      "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
      kAlwaysEmpty, kSinceLevel2},
-    {12421, "pg_catalog", "pg_stats",
-     "schemaname name, tablename name, attname name, inherited bool, null_frac float4, "
-     "avg_width int4, n_distinct float4, most_common_vals text, most_common_freqs float4[], "
-     "histogram_bounds text, correlation float4, most_common_elems text, "
-     "most_common_elem_freqs float4[], elem_count_histogram float4[]",
-     kAlwaysEmpty, kSinceLevel2},
     {12422, "pg_catalog", "pg_publication_tables",
      "pubname name, schemaname name, tablename name, attnames name[], rowfilter text",
      kAlwaysEmpty, kSinceLevel2},

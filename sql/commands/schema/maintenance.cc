@@ -1,13 +1,83 @@
 #include "sql/commands/schema/maintenance.h"
 
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/define/named_objects.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
+#include "sql/frame/shared/table_sampler.h"
 #include "sql/frame/transact.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/partition_tree.h"
 
 namespace sql {
 
 using runtime::Task;
+
+namespace {
+
+// Returns the stored tables that the command names, or all of the database, that the user may
+// analyze. A partitioned table stands for its partitions.
+absl::StatusOr<std::vector<const Table*>> TablesToAnalyze(const Frame& frame) {
+  const Catalog& catalog = frame.catalog();
+  std::vector<const Table*> tables;
+  for (const syntax::Maintenance::Target& target : frame.node<syntax::Maintenance>().targets) {
+    ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(target.name, frame));
+    if (found.index == nullptr) tables.push_back(found.table);
+  }
+  if (frame.node<syntax::Maintenance>().targets.empty()) {
+    for (const Table* const table : catalog.tables()) {
+      if (!table->partitioning && catalog.FindTable(table->schema, table->name) == table)
+        tables.push_back(table);
+    }
+  }
+  const Rights rights(catalog);
+  std::vector<const Table*> stored;
+  for (const Table* const table : tables) {
+    if (table->kind != Table::Kind::kStored ||
+        !(rights.is_superuser() || rights.Owns(*table) ||
+          rights.Owns(*catalog.Find(catalog.scope().database))))
+      continue;
+    if (!table->partitioning) {
+      stored.push_back(table);
+      continue;
+    }
+    ASSIGN_OR_RETURN(const PartitionTree* const tree, PartitionTreeOf(catalog, *table));
+    for (const PartitionTree::Leaf& leaf : tree->leaves()) stored.push_back(leaf.table);
+  }
+  return stored;
+}
+
+Task<absl::Status> AnalyzeTables(Frame* frame) {
+  constexpr size_t kStoredAtOnce = 16;
+  LoopShared& database = frame->session().database;
+  SqlTransaction* const transaction =
+      frame->transaction() != nullptr ? frame->transaction() : frame->block().transaction();
+  const SnapshotMaker snapshot = [transaction, &database] {
+    const txn::ReadBound now = txn::ReadBound::At(database.catalogs().truetime().Now().latest);
+    return transaction != nullptr && transaction->writes() != nullptr
+               ? transaction->ReadWithoutLocks(now)
+               : database.gateway().BeginReadOnly(now);
+  };
+  CO_ASSIGN_OR_RETURN(const std::vector<const Table*> tables, TablesToAnalyze(*frame));
+  StatisticsByTable gathered;
+  for (const Table* const table : tables) {
+    CO_ASSIGN_OR_RETURN(
+        TableStatistics statistics,
+        co_await GatherStatistics(&database.world(), frame->visible_catalog(), table, snapshot));
+    gathered[table->id] = std::make_shared<const TableStatistics>(std::move(statistics));
+    if (gathered.size() == kStoredAtOnce || table == tables.back())
+      CO_RETURN_IF_ERROR(co_await database.sizes().Adopt(std::exchange(gathered, {})));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
 
 Task<absl::Status> RunMaintenance(Frame* frame, ResultSink* sink) {
   const auto& command = frame->node<syntax::Maintenance>();
@@ -19,8 +89,7 @@ Task<absl::Status> RunMaintenance(Frame* frame, ResultSink* sink) {
   CO_RETURN_IF_ERROR(CheckRightToMaintain(command, *frame, &frame->notices()));
   if (!command.notice.empty())
     frame->notices().push_back({.sqlstate = "00000", .message = command.notice});
-  if (command.analyze)
-    CO_RETURN_IF_ERROR(co_await frame->session().database.shared().CountAllTables());
+  if (command.analyze) CO_RETURN_IF_ERROR(co_await AnalyzeTables(frame));
   co_return co_await sink->Complete(command.tag);
 }
 

@@ -90,9 +90,9 @@ void SendFilters(const KeyTable& keys, const std::vector<ExpressionPtr>& own_key
 
 class HashJoinCursor final : public Cursor {
  public:
-  HashJoinCursor(HashJoinRules rules, ExecutionContext* context)
+  HashJoinCursor(HashJoinRules rules, ExecutionContext* context, CursorPtr left)
       : rules_(std::move(rules)),
-        left_(OpenPlan(*rules_.plan.left, context)),
+        left_(left != nullptr ? std::move(left) : OpenPlan(*rules_.plan.left, context)),
         right_(OpenPlan(*rules_.plan.right, context)),
         context_(*context),
         table_(std::make_unique<JoinTable>(&rules_, context)),
@@ -274,8 +274,8 @@ class HashJoinCursor final : public Cursor {
 
 }  // namespace
 
-CursorPtr OpenHashJoin(HashJoinRules rules, ExecutionContext* context) {
-  return std::make_unique<HashJoinCursor>(std::move(rules), context);
+CursorPtr OpenHashJoin(HashJoinRules rules, ExecutionContext* context, CursorPtr left) {
+  return std::make_unique<HashJoinCursor>(std::move(rules), context, std::move(left));
 }
 
 CursorPtr OpenStep(const HashJoinPlan& node, ExecutionContext* context) {

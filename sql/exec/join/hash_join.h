@@ -8,7 +8,8 @@
 
 namespace sql {
 
-CursorPtr OpenHashJoin(HashJoinRules rules, ExecutionContext* context);
+// `left`, if set, takes the place of the plan's left input.
+CursorPtr OpenHashJoin(HashJoinRules rules, ExecutionContext* context, CursorPtr left = nullptr);
 
 }  // namespace sql
 

@@ -1,5 +1,6 @@
 // Lookup join: finds the right rows through an index, for a group of left rows at once. All single
-// keys are read in one call, and adjacent ranges are merged into one scan.
+// keys are read in one call, and adjacent ranges are merged into one scan. If the left rows are far
+// more than planned, a hash join takes over the rest.
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -7,6 +8,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/join/hash_join.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/partition_reader.h"
@@ -87,10 +89,26 @@ class FoundRows {
   RowStore::Reader reader_{&rows_};
 };
 
+// Returns a batch that was taken from a cursor, and then the rest of that cursor.
+class ResumedCursor final : public Cursor {
+ public:
+  ResumedCursor(Batch taken, Cursor* rest) : taken_(std::move(taken)), rest_(*rest) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!taken_.empty()) co_return std::exchange(taken_, {});
+    co_return co_await rest_.Next();
+  }
+
+ private:
+  Batch taken_;
+  Cursor& rest_;
+};
+
 class LookupJoinCursor final : public Cursor {
  public:
   LookupJoinCursor(const LookupJoinPlan* plan, ExecutionContext* context)
-      : left_(OpenPlan(*plan->left, context)),
+      : plan_(*plan),
+        left_(OpenPlan(*plan->left, context)),
         left_width_(plan->left->output.size()),
         right_(plan->right),
         context_(*context),
@@ -100,7 +118,7 @@ class LookupJoinCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    while (!meter_.IsFull(batch)) {
+    while (hashed_ == nullptr && !meter_.IsFull(batch)) {
       if (!in_row_ && next_left_ == group_end_) {
         // Return the rows at hand before reading more.
         if (!batch.empty()) break;
@@ -110,6 +128,9 @@ class LookupJoinCursor final : public Cursor {
       CO_RETURN_IF_ERROR(Join(&batch));
       if (joined_.waits()) co_await joined_.Wait();
     }
+    if (hashed_ == nullptr) co_return batch;
+    CO_ASSIGN_OR_RETURN(batch, co_await hashed_->Next());
+    for (Row& row : batch) row.resize(joined_.width());
     co_return batch;
   }
   void Expect(size_t rows) override { left_->Expect(rows); }
@@ -147,6 +168,7 @@ class LookupJoinCursor final : public Cursor {
   Task<absl::Status> AddRemaining(Source* source);
   absl::Status Join(Batch* batch);
 
+  const LookupJoinPlan& plan_;
   const CursorPtr left_;
   const size_t left_width_;
   const ScanPlan& right_;
@@ -156,6 +178,8 @@ class LookupJoinCursor final : public Cursor {
   JoinedRows joined_;
   BatchMeter meter_;
 
+  CursorPtr hashed_;  // Set once the hash join has taken over.
+  size_t left_rows_seen_ = 0;
   Batch left_rows_;
   size_t next_left_ = 0;
   // Left rows before this position have been looked up.
@@ -171,7 +195,17 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
   if (next_left_ == left_rows_.size()) {
     CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
     next_left_ = 0;
+    left_rows_seen_ += left_rows_.size();
+    if (plan_.hashed != nullptr && left_rows_seen_ - left_rows_.size() >= plan_.hashed_after &&
+        !left_rows_.empty()) {
+      CO_RETURN_IF_ERROR(Guarded([&] {
+        hashed_ = OpenHashJoin(
+            {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
+            std::make_unique<ResumedCursor>(std::exchange(left_rows_, {}), left_.get()));
+      }));
+    }
   }
+  const MeasuredWork work(&context_, plan_.right_step);
   lookups_.clear();
   next_lookup_ = 0;
   CO_RETURN_IF_ERROR(Guarded([&] { return ChooseGroup(); }));
@@ -183,6 +217,8 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
     if (!source.ranges.empty()) CO_RETURN_IF_ERROR(co_await LookUpRanges(&source));
   }
   found_.Sort();
+  CountFigure(context_, &StepFigures::loops, group_end_ - next_left_);
+  CountFigure(context_, &StepFigures::rows, found_.size());
   for (Lookup& lookup : lookups_) lookup.runs = found_.RunsIn(lookup.range);
   // Adapt the group size so that a group's matches fill only a few batches.
   if (found_.size() > 8 * kBatchRows || found_.spilled()) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/read_ahead.h"
+#include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
@@ -66,6 +67,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   entry_fetch_.Learn(values);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!values[i]) continue;
+    CountFigure(context_, &StepFigures::read);
     CO_RETURN_IF_ERROR(Add(std::move(keys[i]), *std::move(values[i]), &found, &row_keys));
   }
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
@@ -85,6 +87,8 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
   Page page;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
+    if (filter_at_shards_ == nullptr) CountFigure(context_, &StepFigures::read, part.rows.size());
+    TakeTallies(&part.rows, context_.running);
     if (part.rest) page.rest.push_back(*std::move(part.rest));
     page.found.keys.reserve(page.found.keys.size() + part.rows.size());
     page.found.rows.reserve(page.found.rows.size() + part.rows.size());
@@ -110,6 +114,7 @@ absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
     if (!row) return absl::OkStatus();
     if (filters_entries_) {
       ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+      if (!holds) CountFigure(context_, &StepFigures::removed);
       if (!holds) return absl::OkStatus();
     }
     if (covers_) found->rows.push_back(*std::move(row));
@@ -137,6 +142,7 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
       const std::optional<std::string>& value = values[i - begin];
       std::optional<Row> row;
       if (value) {
+        CountFigure(context_, &StepFigures::read);
         CO_ASSIGN_OR_RETURN(row, rows_codec_->Decode(row_keys[i], *value, plan_.columns));
       }
       // Without locks, the row may have changed since its entry was read.
@@ -148,6 +154,7 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
       }
       if (plan_.filter != nullptr && !filters_entries_) {
         CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+        if (!holds) CountFigure(context_, &StepFigures::removed);
         if (!holds) continue;
       }
       found->rows.push_back(*std::move(row));

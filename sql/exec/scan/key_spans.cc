@@ -16,7 +16,8 @@ KeySpans::KeySpans(const ScanPlan* plan, const IndexCodec* codec)
 
 bool KeySpans::IsPoint(const KeySpan& span) const {
   const bool one_row = index_.unique || &index_ == &table_.primary();
-  return one_row && !span.low && !span.high && span.prefix.size() == index_.columns.size();
+  return one_row && span.nulls.empty() && !span.low && !span.high &&
+         span.prefix.size() == index_.columns.size();
 }
 
 absl::StatusOr<std::vector<Row>> KeySpans::PrefixesOf(const KeySpan& span,
@@ -26,7 +27,7 @@ absl::StatusOr<std::vector<Row>> KeySpans::PrefixesOf(const KeySpan& span,
   size_t next_array = 0;
   for (size_t i = 0; i < span.prefix.size(); ++i) {
     ASSIGN_OR_RETURN(Datum value, Evaluate(*span.prefix[i], in));
-    if (value.is_null()) return std::vector<Row>();
+    if (value.is_null() && std::ranges::count(span.nulls, i) == 0) return std::vector<Row>();
     if (next_array == span.arrays.size() || span.arrays[next_array] != i) {
       for (Row& prefix : prefixes) prefix.push_back(value);
       continue;
@@ -63,7 +64,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
   if (spans_.empty()) ranges->push_back(codec_.All());
   for (const KeySpan& span : spans_) {
     ASSIGN_OR_RETURN(const std::vector<Row> prefixes, PrefixesOf(span, in));
-    if (!span.low && !span.high) {
+    if (!span.low && !span.high && !span.not_null) {
       for (const Row& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix));
       continue;
     }

@@ -8,6 +8,7 @@
 #include "sql/exec/scan/parallel_scan.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/exec/step.h"
 
 namespace sql {
 
@@ -28,7 +29,8 @@ class LongScanCursor final : public Cursor {
                {.program = std::move(packing.program),
                 .lock = plan->lock,
                 .order = plan->backward ? Order::kBackward : Order::kForward,
-                .first_page_rows = 4 * kBatchRows}) {}
+                .first_page_rows = 4 * kBatchRows,
+                .figures = context->running}) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
@@ -67,6 +69,7 @@ class LongScanCursor final : public Cursor {
       ASSIGN_OR_RETURN(bool wanted, decoder_.Decode(entry.key, entry.value, &row));
       if (wanted && plan_.filter != nullptr && !(shards_filter_ && entry.passed)) {
         ASSIGN_OR_RETURN(wanted, Holds(*plan_.filter, On(&context_, &row)));
+        if (!wanted) CountFigure(context_, &StepFigures::removed);
       }
       if (wanted) batch->push_back(std::move(row));
     }

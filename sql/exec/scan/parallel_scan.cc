@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/scan/scan_passes.h"
 
 namespace sql {
 
@@ -97,6 +98,7 @@ Task<absl::Status> ParallelScan::ReadPieces() {
   for (size_t i = 0; i < chosen.size(); ++i) {
     const auto piece = chosen[i];
     txn::ScanPage& page = pages[i];
+    TakeTallies(&page.rows, options_.figures);
     if (!page.rows.empty()) {
       pieces_.insert(options_.order == Order::kAny ? pieces_.begin() : piece,
                      {.output = std::move(page.rows)});

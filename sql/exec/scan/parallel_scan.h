@@ -25,6 +25,8 @@ namespace sql {
 std::vector<txn::Key> GuessPageEnds(const txn::Key& previous, const txn::KeyRange& rest,
                                     size_t count);
 
+struct StepFigures;  // Defined in execute.h.
+
 class ParallelScan {
  public:
   enum class Order : uint8_t { kAny, kForward, kBackward };
@@ -33,6 +35,7 @@ class ParallelScan {
     RowLock lock = RowLock::kShared;
     Order order = Order::kAny;
     size_t first_page_rows = 0;
+    StepFigures* figures = nullptr;  // Receives the tallies of the program, if it makes any.
   };
   // `rows` must outlive the scan. `ranges` are disjoint and in scan order.
   ParallelScan(RowAccess* rows, std::vector<txn::KeyRange> ranges, Options options);

@@ -8,6 +8,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/groups.h"
+#include "sql/plan/statistics.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
@@ -18,8 +19,8 @@ namespace {
 // Decodes entries, and tests them with a filter and the filters of joins.
 class EntryTest {
  public:
-  EntryTest(const RowDecoder* decoder, const Expression* filter)
-      : decoder_(*decoder), filter_(filter) {}
+  EntryTest(const RowDecoder* decoder, const Expression* filter, uint64_t* removed)
+      : decoder_(*decoder), filter_(filter), removed_(removed) {}
   void AddJoin(const JoinFilter* join) { joins_.push_back(join); }
   bool passes_all() const { return filter_ == nullptr && joins_.empty(); }
 
@@ -27,7 +28,9 @@ class EntryTest {
     ASSIGN_OR_RETURN(const bool own, decoder_.Decode(key, value, &row_));
     if (!own || (!joins_.empty() && !MayJoin())) return false;
     if (filter_ == nullptr) return true;
-    return Holds(*filter_, {.row = &row_});
+    ASSIGN_OR_RETURN(const bool holds, Holds(*filter_, {.row = &row_}));
+    if (!holds && removed_ != nullptr) ++*removed_;
+    return holds;
   }
   // The row of the last entry.
   const Row& row() const { return row_; }
@@ -46,6 +49,7 @@ class EntryTest {
 
   const RowDecoder& decoder_;
   const Expression* const filter_;
+  uint64_t* const removed_;
   std::vector<const JoinFilter*> joins_;
   int matches_ = 0;
   Row row_;
@@ -205,21 +209,110 @@ class SummingPass final : public txn::RowProgram::Pass {
   absl::Status status_;
 };
 
+// --- Tallies and samples ---
+
+constexpr char kTallyKey[] = "#";  // The key of a stored row is longer.
+
+class TallyingPass final : public txn::RowProgram::Pass {
+ public:
+  explicit TallyingPass(absl::FunctionRef<ScanPassPtr(uint64_t*)> begin)
+      : pass_(begin(&removed_)) {}
+
+  void Add(absl::string_view key, absl::string_view value) override {
+    ++read_;
+    pass_->Add(key, value);
+  }
+  std::vector<txn::ScannedRow> Finish() override {
+    std::vector<txn::ScannedRow> rows = pass_->Finish();
+    rows.push_back({.key = kTallyKey, .value = {}});
+    for (const uint64_t count : {read_, removed_}) storage::AppendVarint(count, &rows.back().value);
+    return rows;
+  }
+
+ private:
+  uint64_t read_ = 0;
+  uint64_t removed_ = 0;
+  const ScanPassPtr pass_;
+};
+
+// All nodes must compute the same hash, which rules out Abseil's.
+uint64_t SampleHashOf(absl::string_view key) {
+  uint64_t hash = 0;
+  for (const char byte : key) {
+    hash = (hash + static_cast<uint8_t>(byte) + 1) * 0x9e37'79b9'7f4a'7c15;
+    hash ^= hash >> 32;
+  }
+  return hash * 0xbf58'476d'1ce4'e5b9;
+}
+
+class SamplingPass final : public txn::RowProgram::Pass {
+ public:
+  SamplingPass(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,
+               uint64_t hash_max)
+      : table_(*table), keys_(codec, {}), decoder_(*decoder), hash_max_(hash_max) {}
+
+  // A row that cannot be decoded is left to the queries that read it.
+  void Add(absl::string_view key, absl::string_view value) override {
+    if (!keys_.Decode(key, value, &row_).value_or(false)) return;
+    ++count_;
+    const uint64_t hash = SampleHashOf(key);
+    Row row;
+    if (hash > hash_max_ || !decoder_.Decode(key, value, &row).value_or(false)) return;
+    txn::ScannedRow& sampled = output_.emplace_back();
+    storage::AppendFixed64(hash, &sampled.key);
+    for (size_t i = 0; i < row.size(); ++i)
+      AppendDatum(Sampled(table_.columns[i].type, std::move(row[i])), &sampled.value);
+  }
+  std::vector<txn::ScannedRow> Finish() override {
+    storage::AppendVarint(count_, &output_.front().value);
+    return std::move(output_);
+  }
+
+ private:
+  const Table& table_;
+  const RowDecoder keys_;  // Tells the table's own rows from those that are interleaved with them.
+  const RowDecoder& decoder_;
+  const uint64_t hash_max_;
+  Row row_;
+  uint64_t count_ = 0;
+  std::vector<txn::ScannedRow> output_ = std::vector<txn::ScannedRow>(1);
+};
+
 }  // namespace
 
-ScanPassPtr BeginFiltering(const RowDecoder* decoder, const Expression* filter) {
-  return std::make_unique<FilteringPass>(EntryTest(decoder, filter));
+ScanPassPtr BeginTallying(absl::FunctionRef<ScanPassPtr(uint64_t* removed)> begin) {
+  return std::make_unique<TallyingPass>(begin);
+}
+
+void TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures) {
+  if (figures == nullptr) return;
+  std::erase_if(*output, [figures](const txn::ScannedRow& row) {
+    if (row.key != kTallyKey) return false;
+    storage::Decoder tally(row.value);
+    figures->read += tally.TakeVarint();
+    figures->removed += tally.TakeVarint();
+    return true;
+  });
+}
+
+ScanPassPtr BeginSampling(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,
+                          uint64_t hash_max) {
+  return std::make_unique<SamplingPass>(table, codec, decoder, hash_max);
+}
+
+ScanPassPtr BeginFiltering(const RowDecoder* decoder, const Expression* filter, uint64_t* removed) {
+  return std::make_unique<FilteringPass>(EntryTest(decoder, filter, removed));
 }
 
 ScanPassPtr BeginPacking(const RowDecoder* decoder, const Expression* filter,
-                         const ScanHints* hints) {
-  return std::make_unique<PackingPass>(EntryTest(decoder, filter), hints);
+                         const ScanHints* hints, uint64_t* removed) {
+  return std::make_unique<PackingPass>(EntryTest(decoder, filter, removed), hints);
 }
 
 ScanPassPtr BeginSumming(const RowDecoder* decoder, const Expression* filter,
                          const std::vector<ExpressionPtr>* by,
-                         const std::vector<AggregateCallPlan>* calls) {
-  return std::make_unique<SummingPass>(EntryTest(decoder, filter), by, calls);
+                         const std::vector<AggregateCallPlan>* calls, uint64_t* removed) {
+  return std::make_unique<SummingPass>(EntryTest(decoder, filter, removed), by, calls);
 }
 
 absl::StatusOr<Row> ReadSums(absl::string_view value) {

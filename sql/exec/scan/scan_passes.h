@@ -1,14 +1,18 @@
 // The passes that a ScanProgram makes over the entries of one page, and their output formats.
 //
-// The arguments of a pass must outlive it. A null filter lets all rows pass.
+// The arguments of a pass must outlive it. A null filter lets all rows pass. Unless `removed` is
+// null, it counts the rows that fail the filter.
 #ifndef SQL_EXEC_SCAN_SCAN_PASSES_H_
 #define SQL_EXEC_SCAN_SCAN_PASSES_H_
 
+#include <cstdint>
 #include <memory>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/exec/execute.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
@@ -20,12 +24,12 @@ namespace sql {
 using ScanPassPtr = std::unique_ptr<txn::RowProgram::Pass>;
 
 // Outputs the entries for which the filter holds or fails with an error.
-ScanPassPtr BeginFiltering(const RowDecoder* decoder, const Expression* filter);
+ScanPassPtr BeginFiltering(const RowDecoder* decoder, const Expression* filter, uint64_t* removed);
 
 // Does the same, but follows the hints and outputs a *pack*: one row with an empty key, whose value
 // holds all the entries. No layer below SQL then spends time on each of them.
 ScanPassPtr BeginPacking(const RowDecoder* decoder, const Expression* filter,
-                         const ScanHints* hints);
+                         const ScanHints* hints, uint64_t* removed);
 
 struct PackedEntry {
   bool passed = false;  // The filter is known to hold.
@@ -39,9 +43,21 @@ inline PackedEntry TakePackedEntry(storage::Decoder* pack) {
 // Outputs one row for each group, or one for the first error.
 ScanPassPtr BeginSumming(const RowDecoder* decoder, const Expression* filter,
                          const std::vector<ExpressionPtr>* by,
-                         const std::vector<AggregateCallPlan>* calls);
+                         const std::vector<AggregateCallPlan>* calls, uint64_t* removed);
 // Decodes the value of such a row into the input of Groups::Merge().
 absl::StatusOr<Row> ReadSums(absl::string_view value);
+
+// For EXPLAIN ANALYZE: runs the pass that `begin` returns, and adds a *tally* to its output. That
+// is a row with the numbers of entries that the pass has read and removed.
+ScanPassPtr BeginTallying(absl::FunctionRef<ScanPassPtr(uint64_t* removed)> begin);
+// Moves the tallies from a program's output into `figures`, unless that is null.
+void TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures);
+
+// A sample consists of the rows whose keys have the lowest hashes, so samples can be merged.
+// The first row of the output has the number of rows, as a varint. Each further one has a hash of
+// at most `hash_max` as its key, and the results of Sampled() for all columns as its value.
+ScanPassPtr BeginSampling(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,
+                          uint64_t hash_max);
 
 }  // namespace sql
 

@@ -18,6 +18,10 @@
 namespace sql {
 namespace {
 
+// What a program of level 2 does besides.
+constexpr char kTallies = 1;
+constexpr char kSamples = 2;
+
 absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program"); }
 
 // Builds the smallest catalog that IndexCodec needs: the table and those it is interleaved in.
@@ -117,6 +121,7 @@ txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContex
   Fixer fix(&context);
   Parts parts{.catalog = nullptr, .filter = fix(scan.filter)};
   if (!fix.portable()) return nullptr;
+  parts.tallies = context.figures != nullptr;
   return MakeFilter(scan, *context.catalog, std::move(parts));
 }
 
@@ -127,6 +132,7 @@ ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hi
   if (filter == nullptr || !fix.portable()) filter = MakeConstant(kBooleanType, Datum(true));
   if (!fix.portable()) hints.top.reset();
   Parts parts{.catalog = nullptr, .filter = std::move(filter), .hints = std::move(hints)};
+  parts.tallies = context.figures != nullptr;
   return {MakeFilter(scan, *context.catalog, std::move(parts)), fix.portable()};
 }
 
@@ -162,7 +168,8 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionC
               .filter = fix(scan.filter),
               .sums = true,
               .by = sums.groups,
-              .calls = sums.aggregates};
+              .calls = sums.aggregates,
+              .tallies = context.figures != nullptr};
   fix.Fix(&parts.by);
   for (AggregateCallPlan& call : parts.calls) {
     fix.Fix(&call.arguments);
@@ -173,11 +180,27 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionC
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }
 
+txn::RowProgramPtr ScanProgram::MakeSampling(const Catalog& catalog, const Table& table,
+                                             uint64_t hash_max) {
+  Parts parts{.catalog = CatalogOf(catalog, &table),
+              .table = &table,
+              .index = &table.primary(),
+              .filter = MakeConstant(kBooleanType, Datum(true)),
+              .sample_hash_max = hash_max};
+  for (size_t i = 0; i < table.columns.size(); ++i) parts.columns.push_back(i);
+  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
 ScanPassPtr ScanProgram::Begin() const {
+  if (parts_.sample_hash_max)
+    return BeginSampling(parts_.table, &codec_, &decoder_, *parts_.sample_hash_max);
   const Expression* const filter = AlwaysHolds(parts_.filter) ? nullptr : parts_.filter.get();
-  if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls);
-  if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints);
-  return BeginFiltering(&decoder_, filter);
+  const auto begin = [&](uint64_t* removed) {
+    if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls, removed);
+    if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints, removed);
+    return BeginFiltering(&decoder_, filter, removed);
+  };
+  return parts_.tallies ? BeginTallying(begin) : begin(nullptr);
 }
 
 // --- Serialization ---
@@ -206,6 +229,9 @@ std::string ScanProgram::ToBytes() const {
     Append(call.arguments, &out);
     Append(ListOf(call.filter), &out);
   }
+  // The programs of level 1 end here.
+  if (parts_.tallies || parts_.sample_hash_max) out.push_back(parts_.tallies ? kTallies : kSamples);
+  if (parts_.sample_hash_max) storage::AppendFixed64(*parts_.sample_hash_max, &out);
   return out;
 }
 
@@ -243,6 +269,14 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
     ASSIGN_OR_RETURN(call.aggregate, FindAggregate(name, arguments));
     RETURN_IF_ERROR(Take(&in, &call.arguments));
     RETURN_IF_ERROR(Take(&in, &call.filter));
+  }
+  if (!in.at_end()) {
+    const uint8_t extra = in.TakeByte();
+    if (extra != kTallies && extra != kSamples) return InvalidProgram();
+    parts.tallies = extra == kTallies;
+    if (extra == kSamples) parts.sample_hash_max = in.TakeFixed64();
+    if (extra == kSamples && parts.columns.size() != parts.table->columns.size())
+      return InvalidProgram();
   }
   RETURN_IF_ERROR(in.Finish("a program of a scan"));
   return parts;

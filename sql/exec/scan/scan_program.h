@@ -37,6 +37,10 @@ class ScanProgram final : public txn::RowProgram {
   };
   static Packing MakePacking(const ScanPlan& scan, ScanHints hints,
                              const ExecutionContext& context);
+  // Builds the program of BeginSampling(). It, and any program of a measured statement, may be sent
+  // to other nodes only at level 2.
+  static txn::RowProgramPtr MakeSampling(const Catalog& catalog, const Table& table,
+                                         uint64_t hash_max);
   // Decodes the output of ToBytes(). Used as ShardServerOptions::programs.
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
 
@@ -54,6 +58,8 @@ class ScanProgram final : public txn::RowProgram {
     std::vector<ExpressionPtr> by = {};
     std::vector<AggregateCallPlan> calls = {};
     std::optional<ScanHints> hints = {};  // Set if the output is packed.
+    bool tallies = false;
+    std::optional<uint64_t> sample_hash_max = {};
   };
   explicit ScanProgram(Parts parts);
 

@@ -14,27 +14,32 @@ using runtime::Task;
 std::unique_ptr<ShardSums> ShardSums::Make(const AggregatePlan* plan, ExecutionContext* context) {
   txn::RowProgramPtr program = ScanProgram::Make(*plan, *context);
   if (program == nullptr) return nullptr;
-  return std::unique_ptr<ShardSums>(
-      new ShardSums(&std::get<ScanPlan>(plan->input->node), std::move(program), context));
+  return std::unique_ptr<ShardSums>(new ShardSums(plan->input.get(), std::move(program), context));
 }
 
-ShardSums::ShardSums(const ScanPlan* scan, txn::RowProgramPtr program, ExecutionContext* context)
-    : scan_(*scan),
+ShardSums::ShardSums(const Plan* scan, txn::RowProgramPtr program, ExecutionContext* context)
+    : scan_(std::get<ScanPlan>(scan->node)),
+      step_(scan->step),
       program_(std::move(program)),
       context_(*context),
-      codec_(*context->catalog, *scan->table, *scan->index),
-      spans_(scan, &codec_) {}
+      codec_(*context->catalog, *scan_.table, *scan_.index),
+      spans_(&scan_, &codec_) {}
 
 Task<absl::StatusOr<std::vector<Row>>> ShardSums::Next() {
+  const MeasuredWork work(&context_, step_);
   if (!pages_) {
+    CountFigure(context_, &StepFigures::loops);
     std::vector<txn::KeyRange> ranges;
     CO_RETURN_IF_ERROR(spans_.AddRanges(On(&context_, nullptr), &ranges));
     Unite(&ranges);
     pages_.emplace(context_.rows, std::move(ranges),
-                   ParallelScan::Options{
-                       .program = program_, .lock = scan_.lock, .first_page_rows = kBatchRows});
+                   ParallelScan::Options{.program = program_,
+                                         .lock = scan_.lock,
+                                         .first_page_rows = kBatchRows,
+                                         .figures = context_.running});
   }
   CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await pages_->Next());
+  if (StepFigures* const scan = context_.running) scan->rows = scan->read - scan->removed;
   std::vector<Row> sums;
   sums.reserve(page.size());
   for (const txn::ScannedRow& row : page) {

@@ -26,9 +26,10 @@ class ShardSums {
   runtime::Task<absl::StatusOr<std::vector<Row>>> Next();
 
  private:
-  ShardSums(const ScanPlan* scan, txn::RowProgramPtr program, ExecutionContext* context);
+  ShardSums(const Plan* scan, txn::RowProgramPtr program, ExecutionContext* context);
 
   const ScanPlan& scan_;
+  const size_t step_;
   const txn::RowProgramPtr program_;
   ExecutionContext& context_;
   const IndexCodec codec_;

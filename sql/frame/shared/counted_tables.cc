@@ -1,36 +1,46 @@
 #include "sql/frame/shared/counted_tables.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
+#include "runtime/deadline.h"
 #include "runtime/executor.h"
-#include "runtime/sleep.h"
+#include "runtime/interrupt.h"
+#include "runtime/run_on.h"
 #include "runtime/status_macros.h"
-#include "sql/rows/row_codec.h"
 
 namespace sql {
 
-using runtime::Duration;
 using runtime::Task;
 
 namespace {
 
-// The pause between counts is at least kCountEvery, and at least kCountRest times the duration of
-// the last count.
-constexpr Duration kCountEvery = std::chrono::seconds(5);
-constexpr int kCountRest = 100;
+constexpr runtime::Duration kReportEvery = std::chrono::seconds(5);
+constexpr runtime::Duration kSettleTimeout = std::chrono::seconds(2);
 
 }  // namespace
 
-CountedTables::CountedTables(RowCounter* counter, VersionedCatalog* catalogs)
-    : counter_(counter), catalogs_(*catalogs), scope_(runtime::Executor::Current()) {
-  if (counter_ != nullptr) scope_.Spawn(Work());
+CountedTables::CountedTables(StatisticsKeeper* keeper)
+    : keeper_(*keeper), scope_(runtime::Executor::Current()) {
+  if (keeper_.counts()) scope_.Spawn(Work());
 }
 
-std::optional<double> CountedTables::RowsOf(TableId table) {
-  if (counter_ == nullptr) return std::nullopt;
-  asked_.Set();
-  return rows_[table];
+CountedTables::Known& CountedTables::Use(TableId table) {
+  Known& known = tables_[table];
+  if (!std::exchange(known.used, true) && !known.facts.settled) {
+    known.use.urgent = true;
+    urgent_.Set();
+  }
+  if (!asked_.is_set()) asked_.Set();
+  return known;
+}
+
+std::optional<double> CountedTables::RowsOf(TableId table) { return Use(table).facts.rows; }
+
+StatisticsPtr CountedTables::StatisticsOf(TableId table) {
+  const auto found = tables_.find(table);
+  return found != tables_.end() ? found->second.facts.statistics : nullptr;
 }
 
 uint64_t CountedTables::version() {
@@ -38,55 +48,94 @@ uint64_t CountedTables::version() {
   return version_;
 }
 
-Task<void> CountedTables::Work() {
-  while ((co_await asked_.Wait()).ok()) {
-    const runtime::MonotonicTime began = runtime::Executor::Current().Now();
-    std::vector<TableId> tables;
-    for (const auto& [table, rows] : rows_) tables.push_back(table);
-    const size_t known = tables.size();
-    // If counting fails, the tables keep their previous sizes.
-    (co_await Count(std::move(tables))).IgnoreError();
-    // Skip the pause if new tables were requested meanwhile.
-    if (rows_.size() > known) continue;
-    asked_.Reset();
-    const Duration took = runtime::Executor::Current().Now() - began;
-    if (!(co_await runtime::SleepFor(std::max(kCountEvery, kCountRest * took))).ok()) co_return;
+bool CountedTables::AreSettled(const std::vector<TableId>& tables) const {
+  if (!keeper_.counts()) return true;
+  bool has_large = false;
+  bool has_unknown = false;
+  for (const TableId table : tables) {
+    const auto found = tables_.find(table);
+    if (found == tables_.end() || found->second.given_up) continue;
+    const Known& known = found->second;
+    if (!known.facts.settled) return false;
+    has_large |= known.facts.rows >= kLargeTableRows;
+    has_unknown |= known.facts.statistics == nullptr && !known.awaited;
   }
+  return !(has_large && has_unknown);
 }
 
-Task<absl::Status> CountedTables::CountAll() {
-  if (counter_ == nullptr) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
-  std::vector<TableId> tables;
-  for (const auto* table : lease.catalog->tables()) tables.push_back(table->id);
-  co_return co_await Count(std::move(tables));
-}
-
-Task<absl::Status> CountedTables::Count(std::vector<TableId> tables) {
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
-  std::vector<txn::KeyRange> ranges;
-  std::erase_if(tables, [&](TableId id) {
-    const Table* const table = lease.catalog->FindTable(id);
-    if (table == nullptr) {
-      rows_.erase(id);
-      return true;
-    }
-    // The count includes the rows of tables that are interleaved with this one.
-    ranges.push_back(IndexCodec(*lease.catalog, *table, table->primary()).All());
-    return false;
-  });
-  if (tables.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> counts,
-                      co_await counter_->Count(std::move(ranges)));
-  for (size_t i = 0; i < tables.size(); ++i) Learn(tables[i], static_cast<double>(counts[i]));
+Task<absl::Status> CountedTables::Settle(std::vector<TableId> tables) {
+  const FactsByTable facts = co_await runtime::WithTimeout(
+      kSettleTimeout, runtime::RunOn(keeper_.loop(), keeper_.Attend(TakeUses(), tables)));
+  Learn(facts);
+  CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const bool has_large = std::ranges::any_of(
+      facts, [](const auto& table) { return table.second.rows >= kLargeTableRows; });
+  for (const TableId table : tables) {
+    Known& known = tables_[table];
+    known.awaited |= has_large;
+    known.given_up = !known.facts.settled;
+  }
   co_return absl::OkStatus();
 }
 
-void CountedTables::Learn(TableId table, double rows) {
-  std::optional<double>& known = rows_[table];
-  if (known && rows <= 2 * *known && *known <= 2 * rows) return;
-  known = rows;
-  ++version_;
+void CountedTables::NoteCommit(const TableChanges& changes) {
+  if (!keeper_.counts()) return;
+  for (const auto& [table, changed] : changes.tables) {
+    // A small change is no reason to begin counting a table.
+    Known& known = tables_[table];
+    known.use.changed_rows += changed.rows;
+    known.growth += changed.growth;
+    const double much = std::max(kLargeTableRows, known.facts.rows.value_or(0) / 2);
+    if (changed.rows < much && std::abs(known.growth) < 2 * much - kLargeTableRows) continue;
+    known.use.rewritten |= changed.rows >= much;
+    known.used = known.use.urgent = true;
+    known.facts.settled = false;
+    known.growth = 0;
+    asked_.Set();
+    urgent_.Set();
+  }
+}
+
+Task<absl::Status> CountedTables::Adopt(StatisticsByTable gathered) {
+  CO_ASSIGN_OR_RETURN(const FactsByTable facts,
+                      co_await runtime::RunOn(keeper_.loop(), keeper_.Adopt(std::move(gathered))));
+  Learn(facts);
+  co_return absl::OkStatus();
+}
+
+void CountedTables::Learn(const FactsByTable& facts) {
+  for (const auto& [table, learned] : facts) {
+    if (learned.dropped) {
+      version_ += tables_.erase(table);
+      continue;
+    }
+    Known& known = tables_[table];
+    if (known.facts.rows != learned.rows || known.facts.statistics != learned.statistics)
+      ++version_;
+    known.facts = learned;
+    known.facts.settled &= !known.use.urgent;
+    known.given_up &= !known.facts.settled;
+  }
+}
+
+UsesByTable CountedTables::TakeUses() {
+  UsesByTable uses;
+  for (auto& [table, known] : tables_) {
+    if (known.used) uses.emplace_hint(uses.end(), table, std::exchange(known.use, {}));
+  }
+  return uses;
+}
+
+Task<absl::Status> CountedTables::WaitForUrgency() { co_return co_await urgent_.Wait(); }
+
+Task<void> CountedTables::Work() {
+  while ((co_await asked_.Wait()).ok() && !scope_.closed()) {
+    asked_.Reset();
+    urgent_.Reset();
+    if (UsesByTable uses = TakeUses(); !uses.empty())
+      co_await runtime::RunOn(keeper_.loop(), keeper_.Attend(std::move(uses), {}));
+    (co_await runtime::WithTimeout(kReportEvery, WaitForUrgency())).IgnoreError();
+  }
 }
 
 }  // namespace sql

@@ -1,11 +1,9 @@
-// CountedTables: maintains approximate row counts for the planner.
+// CountedTables: one loop's copy of the sizes and statistics that the node's keeper has.
 //
-// A table is counted soon after the planner first asks for its size. While statements are being
-// planned or run, these tables are recounted periodically, with pauses much longer than a count.
+// While statements are being planned or run, it tells the keeper every few seconds which tables
+// they use and how many rows they have changed. It reports a new table or a large change at once.
 //
-// Stability:   a reported size changes only when the table has doubled or halved, because each
-//              change invalidates cached plans.
-// Place:       one per Database, on its loop. The constructor's arguments must outlive it.
+// Place:       one per Database, on its loop. The keeper must outlive it.
 // Concurrency: one loop.
 #ifndef SQL_FRAME_SHARED_COUNTED_TABLES_H_
 #define SQL_FRAME_SHARED_COUNTED_TABLES_H_
@@ -16,48 +14,55 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/frame/shared/statistics_keeper.h"
+#include "sql/frame/shared/table_changes.h"
 #include "sql/plan/table_sizes.h"
-#include "txn/gateway/transaction.h"
 
 namespace sql {
 
-// Estimates the number of rows in key ranges. A higher layer supplies the implementation.
-class RowCounter {
- public:
-  virtual ~RowCounter() = default;
-  // Returns one count per range.
-  virtual runtime::Task<absl::StatusOr<std::vector<uint64_t>>> Count(
-      std::vector<txn::KeyRange> ranges) = 0;
-};
-
 class CountedTables final : public TableSizes {
  public:
-  // If `counter` is null, no table is counted.
-  CountedTables(RowCounter* counter, VersionedCatalog* catalogs);
+  explicit CountedTables(StatisticsKeeper* keeper);
 
   std::optional<double> RowsOf(TableId table) override;
+  StatisticsPtr StatisticsOf(TableId table) override;
   uint64_t version() override;
 
-  // Counts all tables immediately.
-  runtime::Task<absl::Status> CountAll();
+  // Whether a plan on these tables has nothing to wait for.
+  bool AreSettled(const std::vector<TableId>& tables) const;
+  // Waits for their statistics, for two seconds at most. Fails only if it is cancelled.
+  runtime::Task<absl::Status> Settle(std::vector<TableId> tables);
+
+  void NoteCommit(const TableChanges& changes);
+  // Passes the results of ANALYZE to the keeper.
+  runtime::Task<absl::Status> Adopt(StatisticsByTable gathered);
+  void Learn(const FactsByTable& facts);
 
   runtime::Task<void> Close() { return scope_.Close(); }
 
  private:
-  runtime::Task<void> Work();
-  runtime::Task<absl::Status> Count(std::vector<TableId> tables);
-  void Learn(TableId table, double rows);
+  struct Known {
+    TableFacts facts;
+    TableUse use;
+    bool used = false;      // By a statement of this loop.
+    bool awaited = false;   // A statement has waited for it, together with its other tables.
+    bool given_up = false;  // A wait has timed out, so no further statement waits.
+    double growth = 0;      // Since the last urgent report.
+  };
 
-  RowCounter* const counter_;
-  VersionedCatalog& catalogs_;
-  std::map<TableId, std::optional<double>> rows_;  // The tables whose size was requested.
+  Known& Use(TableId table);
+  UsesByTable TakeUses();
+  runtime::Task<void> Work();
+  runtime::Task<absl::Status> WaitForUrgency();
+
+  StatisticsKeeper& keeper_;
+  std::map<TableId, Known> tables_;
   uint64_t version_ = 1;
   runtime::Event asked_;
+  runtime::Event urgent_;
   runtime::TaskScope scope_;
 };
 

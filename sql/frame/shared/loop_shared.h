@@ -49,7 +49,8 @@ class LoopShared {
         own_schema_lease_(MakeSchemaLease(builtins)),
         catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
         schema_(gateway, &catalogs_, options.table_shards),
-        sizes_(options.row_counter, &catalogs_),
+        own_keeper_(MakeKeeper()),
+        sizes_(primary != nullptr ? primary->own_keeper_.get() : own_keeper_.get()),
         temporary_schemas_(this, std::move(drop_schema)),
         internal_errors_(world->metrics().GetCounter(
             "isochron_sql_internal_errors_total",
@@ -70,6 +71,8 @@ class LoopShared {
   VersionedCatalog& catalogs() { return catalogs_; }
   SchemaService& schema() { return schema_; }
   StatementCache& statements() { return statements_; }
+  // Null unless this is the primary Database.
+  StatisticsKeeper* own_keeper() { return own_keeper_.get(); }
   CountedTables& sizes() { return sizes_; }
   Coordination& coordination() {
     return own_coordination_ ? *own_coordination_ : primary_->coordination();
@@ -120,6 +123,12 @@ class LoopShared {
     if (primary_ != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
     return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins);
   }
+  std::unique_ptr<StatisticsKeeper> MakeKeeper() {
+    if (primary_ != nullptr) return nullptr;
+    return std::make_unique<StatisticsKeeper>(
+        options_.row_counter, &gateway_, &catalogs_,
+        [this](const FactsByTable& facts) { shared_->TellPlanners(facts); });
+  }
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
@@ -134,6 +143,7 @@ class LoopShared {
   VersionedCatalog catalogs_;
   SchemaService schema_;
   StatementCache statements_;
+  const std::unique_ptr<StatisticsKeeper> own_keeper_;
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;
   TemporarySchemas temporary_schemas_;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "runtime/run_on.h"
-#include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "sql/frame/shared/counted_tables.h"
 
@@ -31,11 +30,6 @@ Task<bool> SignalSession(PartPtr part, int32_t process_id, SessionSignal signal)
   if (signal == SessionSignal::kCancel) found->second->cancel();
   if (signal == SessionSignal::kTerminate) found->second->terminate();
   co_return true;
-}
-
-Task<absl::Status> CountTablesOf(PartPtr part) {
-  if (part->sizes == nullptr) co_return absl::OkStatus();
-  co_return co_await part->sizes->CountAll();
 }
 
 ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
@@ -96,11 +90,13 @@ Task<bool> NodeShared::Signal(int32_t process_id, SessionSignal signal) {
   co_return std::ranges::count(co_await OnEachLoop(&SignalSession, process_id, signal), true) > 0;
 }
 
-Task<absl::Status> NodeShared::CountAllTables() {
-  for (const absl::Status& counted : co_await OnEachLoop(&CountTablesOf)) {
-    CO_RETURN_IF_ERROR(counted);
+void NodeShared::TellPlanners(const FactsByTable& facts) {
+  const auto shared = std::make_shared<const FactsByTable>(facts);
+  for (int index = 0; const PartPtr& part : parts_) {
+    world_.loop(index++).Post([part, shared] {
+      if (part->sizes != nullptr) part->sizes->Learn(*shared);
+    });
   }
-  co_return absl::OkStatus();
 }
 
 }  // namespace sql

@@ -21,6 +21,7 @@
 #include "runtime/world.h"
 #include "sql/expression/functions/row_ids.h"
 #include "sql/frame/shared/learned_locks.h"
+#include "sql/frame/shared/statistics_keeper.h"
 #include "sql/migration/index_progress.h"
 #include "txn/kernel/transaction_id.h"
 
@@ -100,8 +101,8 @@ class NodeShared {
   runtime::Task<std::vector<SessionRecord>> Sessions();
   // Returns false if the node has no such session. Does not wait for the signal to take effect.
   runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
-  // Makes the planners of all loops count all tables.
-  runtime::Task<absl::Status> CountAllTables();
+  // Sends the facts to the planners of all loops, and does not wait.
+  void TellPlanners(const FactsByTable& facts);
 
  private:
   template <typename T, typename... Arguments>

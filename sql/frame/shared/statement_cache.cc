@@ -5,6 +5,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/parse.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
@@ -12,8 +13,8 @@ namespace {
 constexpr size_t kTextsMax = 1000;
 constexpr size_t kTextBytesMax = 16 << 10;
 // The maximum number of plans per statement. Drivers declare different parameter types, and each
-// combination needs its own plan.
-constexpr size_t kPlansMax = 4;
+// combination needs its own plan. So do values that select very different numbers of rows.
+constexpr size_t kPlansMax = 8;
 // A longer text may take a millisecond to parse.
 constexpr size_t kQuickText = 2 << 10;
 
@@ -28,13 +29,16 @@ class RecordingSizes final : public TableSizes {
  public:
   explicit RecordingSizes(TableSizes* sizes) : sizes_(*sizes) {}
 
-  std::optional<double> RowsOf(TableId table) override {
-    return used_.try_emplace(table, sizes_.RowsOf(table)).first->second;
-  }
+  std::optional<double> RowsOf(TableId table) override { return Use(table).first; }
+  StatisticsPtr StatisticsOf(TableId table) override { return Use(table).second; }
   uint64_t version() override { return sizes_.version(); }
   UsedSizes Take() { return std::move(used_); }
 
  private:
+  const UsedSizes::mapped_type& Use(TableId table) {
+    return used_.try_emplace(table, sizes_.RowsOf(table), sizes_.StatisticsOf(table)).first->second;
+  }
+
   TableSizes& sizes_;
   UsedSizes used_;
 };
@@ -46,37 +50,50 @@ bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
 
 }  // namespace
 
+absl::InlinedVector<PlannedPtr, 2> ParsedStatement::ValidPlans(const Catalog& catalog,
+                                                               const std::vector<Type>& parameters,
+                                                               Isolation isolation) {
+  absl::InlinedVector<PlannedPtr, 2> valid;
+  for (auto made = plans_.begin(); made != plans_.end();) {
+    const PlannedStatement& plan = *made->plan;
+    if (made->parameters != parameters || (plan.writes && plan.isolation != isolation) ||
+        !ReadNamesAlike(*plan.catalog, catalog) ||
+        (plan.for_one_user && plan.catalog->scope().user != catalog.scope().user)) {
+      ++made;
+    } else if (made->checked_version == catalog.version() ||
+               made->uses->HoldIn(catalog, *plan.catalog, plan.writes)) {
+      made->checked_version = catalog.version();
+      valid.push_back((made++)->plan);
+    } else {
+      made = plans_.erase(made);
+    }
+  }
+  return valid;
+}
+
 absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                  const std::vector<Type>& parameters,
-                                                 TableSizes* sizes, Isolation isolation) {
+                                                 TableSizes* sizes, Isolation isolation,
+                                                 const Evaluation& run) {
   if (const uint64_t version = sizes->version(); version != sizes_version_) {
     sizes_version_ = version;
     const auto resized = [sizes](const auto& used) {
-      return sizes->RowsOf(used.first) != used.second;
+      return std::pair(sizes->RowsOf(used.first), sizes->StatisticsOf(used.first)) != used.second;
     };
     std::erase_if(plans_,
                   [&](const Made& made) { return std::ranges::any_of(made.sizes, resized); });
   }
-  for (auto made = plans_.begin(); made != plans_.end(); ++made) {
-    const PlannedStatement& plan = *made->plan;
-    if (made->parameters != parameters || (plan.writes && plan.isolation != isolation) ||
-        !ReadNamesAlike(*plan.catalog, *catalog) ||
-        (plan.for_one_user && plan.catalog->scope().user != catalog->scope().user)) {
-      continue;
-    }
-    if (made->checked_version == catalog->version() ||
-        made->uses->HoldIn(*catalog, *plan.catalog, plan.writes)) {
-      made->checked_version = catalog->version();
-      return made->plan;
-    }
-    plans_.erase(made);
-    break;
+  const auto holds = [&run](const Assumption& assumption) {
+    return Guarded([&] { return absl::StatusOr<bool>(assumption.HoldsIn(run)); }).value_or(true);
+  };
+  for (PlannedPtr& plan : ValidPlans(*catalog, parameters, isolation)) {
+    if (std::ranges::all_of(plan->assumptions, holds)) return std::move(plan);
   }
   RecordingSizes recording(sizes);
   auto uses = std::make_shared<CatalogUses>();
   ASSIGN_OR_RETURN(PlannedStatement planned,
                    PlanStatement(statement_, Catalog::Recording(catalog, uses), parameters,
-                                 &recording, isolation));
+                                 &recording, isolation, run));
   uses->Close();
   if (plans_.size() >= kPlansMax) plans_.erase(plans_.begin());
   plans_.push_back({parameters, std::make_shared<const PlannedStatement>(std::move(planned)),

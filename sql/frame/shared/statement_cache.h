@@ -1,7 +1,8 @@
 // StatementCache: parsed statements and their plans, keyed by text and shared by a loop's sessions.
 //
 // Parsing and planning often take longer than execution. A plan is rebuilt when an object that it
-// uses changes or is shadowed (catalog_uses.h), or when its tables grow or shrink substantially.
+// uses changes or is shadowed (catalog_uses.h), or when its tables have new sizes or statistics. A
+// statement may have several plans, for parameters that select few or many rows.
 //
 // Bounds:      the number and length of texts are limited, and the least recently used text is
 //              evicted. A running statement keeps its entry's contents alive.
@@ -20,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/statement.h"
@@ -28,7 +30,7 @@
 namespace sql {
 
 using PlannedPtr = std::shared_ptr<const PlannedStatement>;
-using UsedSizes = std::map<TableId, std::optional<double>>;
+using UsedSizes = std::map<TableId, std::pair<std::optional<double>, StatisticsPtr>>;
 
 // A parsed statement with its cached plans.
 class ParsedStatement {
@@ -42,7 +44,8 @@ class ParsedStatement {
   // Like PlanStatement(), but reuses a cached plan if possible.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
                                   const std::vector<Type>& parameters, TableSizes* sizes,
-                                  Isolation isolation = Isolation::kSerializable);
+                                  Isolation isolation = Isolation::kSerializable,
+                                  const Evaluation& run = {});
 
  private:
   struct Made {
@@ -52,6 +55,11 @@ class ParsedStatement {
     uint64_t checked_version = 0;  // The last catalog in which `uses` were found to hold.
     UsedSizes sizes;
   };
+
+  // Returns the cached plans that are correct for these arguments.
+  absl::InlinedVector<PlannedPtr, 2> ValidPlans(const Catalog& catalog,
+                                                const std::vector<Type>& parameters,
+                                                Isolation isolation);
 
   const syntax::Statement statement_;
   std::vector<Made> plans_;

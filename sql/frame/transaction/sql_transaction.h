@@ -26,6 +26,7 @@
 #include "runtime/time.h"
 #include "sql/exec/row_access.h"
 #include "sql/exec/write/pending_checks.h"
+#include "sql/frame/shared/table_changes.h"
 #include "sql/frame/transaction/channels.h"
 #include "sql/frame/transaction/large_object_calls.h"
 #include "sql/frame/transaction/read_time.h"
@@ -177,6 +178,12 @@ class SqlTransaction final : public RowAccess {
   const txn::WriteBuffer* writes() const {
     return transaction_ ? &transaction_->writes() : nullptr;
   }
+  // Returns a reader of a snapshot under the own writes, or null if writes() is null.
+  std::unique_ptr<txn::ReadOnly> ReadWithoutLocks(const txn::ReadBound& bound) {
+    return transaction_ ? transaction_->Snapshot(bound) : nullptr;
+  }
+  // The numbers of rows that the statements have changed.
+  TableChanges& changes() { return changes_; }
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
@@ -294,6 +301,7 @@ class SqlTransaction final : public RowAccess {
   txn::Transaction::Savepoint beginning_ = {};
   std::unique_ptr<Migration> migration_;
   PendingChecks pending_checks_;
+  TableChanges changes_;
 
   ChannelCommands channel_commands_;
   LargeObjectCalls large_objects_{this};

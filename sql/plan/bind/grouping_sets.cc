@@ -89,7 +89,7 @@ logical::RelationPtr AggregateSeveralSets(Binding* binding, const GroupingSets& 
                                           logical::RelationPtr rows) {
   logical::WorkingTable kept{.table = binding->AddWorkingTable(),
                              .columns = {},
-                             .rows = RowsOf(*rows),
+                             .rows = binding->estimator().RowsOf(*rows),
                              .materialized = true};
   logical::With::Query query{.table = kept.table, .rows = {std::move(rows), {}}};
   for (const logical::Computed& key : sets.keys) {

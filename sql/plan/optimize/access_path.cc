@@ -4,8 +4,11 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/implication.h"
+#include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/term_tests.h"
 
@@ -23,6 +26,7 @@ struct Match {
   size_t single = 0;                 // The number of leading columns fixed to a single value.
   double points = 1;                 // The estimated number of spans after expanding arrays.
   bool range = false;
+  std::vector<KeyTest> tests = {};  // Those that the spans use.
   double selectivity = 1;
 
   // Whether this reads less than `other`.
@@ -31,30 +35,33 @@ struct Match {
   }
 };
 
-// How many values a test allows.
-double LengthOf(const KeyTest& test) {
-  return test.array ? kArrayLength : static_cast<double>(test.values.size());
-}
-
 const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
                         bool (*fits)(Comparison)) {
   const KeyTest* found = nullptr;
   for (const KeyTest& test : tests) {
     // Prefer the test with the fewest values.
     if (test.column == column && fits(test.comparison) &&
-        (found == nullptr || LengthOf(test) < LengthOf(*found)))
+        (found == nullptr || test.length() < found->length()))
       found = &test;
   }
   return found;
 }
 
 void Imply(Match* match, const KeyTest& test) {
+  match->tests.push_back(test);
   if (test.exact) match->implied.push_back(test.condition);
 }
 
 // Extends each span's prefix by one column, copying the span for each value of the test.
 void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
   const std::vector<ExpressionPtr>& values = test.values;
+  if (test.is_null()) {
+    for (KeySpan& span : *spans) {
+      span.nulls.push_back(span.prefix.size());
+      span.prefix.push_back(MakeConstant(kUnknownType, Datum()));
+    }
+    return;
+  }
   if (values.size() == 1) {
     for (KeySpan& span : *spans) {
       if (test.array) span.arrays.push_back(span.prefix.size());
@@ -80,7 +87,14 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
   const KeyTest* const high = FindTest(tests, column, [](Comparison comparison) {
     return comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
   });
-  if (low == nullptr && high == nullptr) return;
+  if (low == nullptr && high == nullptr) {
+    const KeyTest* const present = FindTest(
+        tests, column, [](Comparison comparison) { return comparison == Comparison::kNotEqual; });
+    if (present == nullptr) return;
+    match->range = true;
+    for (KeySpan& span : match->spans) span.not_null = true;
+    return Imply(match, *present);
+  }
   match->range = true;
   for (KeySpan& span : match->spans) {
     if (low != nullptr)
@@ -91,9 +105,7 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
                    .inclusive = high->comparison == Comparison::kLessEqual};
   }
   for (const KeyTest* test : {low, high}) {
-    if (test == nullptr) continue;
-    match->selectivity *= kRangeSelectivity;
-    Imply(match, *test);
+    if (test != nullptr) Imply(match, *test);
   }
 }
 
@@ -102,11 +114,11 @@ void AddOverlap(const std::vector<KeyTest>& tests, size_t column, Match* match) 
       tests, column, [](Comparison comparison) { return comparison == Comparison::kNone; });
   if (overlap == nullptr) return;
   match->range = true;
-  match->selectivity *= kEqualSelectivity;
+  match->tests.push_back(*overlap);
   for (KeySpan& span : match->spans) span.low = {.value = overlap->values[0]};
 }
 
-Match MatchIndex(const Index& index, const std::vector<KeyTest>& tests) {
+Match MatchIndex(const TableColumns& table, const Index& index, const std::vector<KeyTest>& tests) {
   Match match{.spans = {KeySpan{}}};
   for (const IndexColumn& column : index.columns) {
     if (column.by_extent) {
@@ -121,43 +133,81 @@ Match MatchIndex(const Index& index, const std::vector<KeyTest>& tests) {
       break;
     }
     ExtendSpans(&match.spans, *equal);
-    match.points *= LengthOf(*equal);
-    match.selectivity *= std::min(1.0, kEqualSelectivity * LengthOf(*equal));
+    match.points *= equal->length();
     if (match.single == match.prefix && match.points == 1) ++match.single;
     ++match.prefix;
     Imply(&match, *equal);
   }
   std::sort(match.implied.begin(), match.implied.end());
+  match.selectivity = table.estimator->ShareOf(table, match.tests);
   return match;
 }
 
 class PathChooser {
  public:
-  explicit PathChooser(const AccessRequest& request) : request_(request) {
+  explicit PathChooser(const AccessRequest& request)
+      : request_(request), estimator_(*request.table.estimator), estimated_(request.conditions) {
+    // A guess cannot tell whether the nulls are few.
+    const bool tests_nulls = estimator_.Knows(request.table);
     for (size_t i = 0; i < request.conditions.size(); ++i) {
       AddKeyTests(request.table, request.conditions[i], i, &tests_);
+      if (tests_nulls) AddNullTest(request.table, request.conditions[i], i, &tests_);
       read_.AddAll(AttributesOf(*request.conditions[i]));
-      selectivity_ *= SelectivityWithIndexes(request.conditions[i]);
     }
     read_.AddAll(request.wanted);
+    for (const Index& index : request.table.table->indexes) {
+      if (!index.inverted) AddExpressionTests(index);
+    }
+    selectivity_ = ShareOfConditions();
   }
 
   AccessPath Choose() {
+    const std::vector<Index>& indexes = request_.table.table->indexes;
     std::optional<AccessPath> best;
-    for (const Index& index : request_.table.table->indexes) {
+    for (const Index& index : indexes) {
       if (OutdatedKeyColumn(*request_.table.table, index) != nullptr) {
         if (!best) best = PathOfAllRows(index);
         continue;
       }
       if (index.partial() && !HasAllRows(index)) continue;
-      if (!index.inverted) AddExpressionTests(index);
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
       if (path && (!best || path->cost < best->cost)) best = std::move(path);
+    }
+    if (best->unique) return *std::move(best);
+    if (indexes.size() > 1 && !request_.conditions.empty()) estimator_.NoteChoice();
+    for (size_t i = 0; request_.may_unite && i < request_.conditions.size(); ++i) {
+      if (std::optional<AccessPath> united = UnionFor(i, best->cost)) best = std::move(united);
     }
     return *std::move(best);
   }
 
  private:
+  // Reads each branch of an OR through an index of its own, if that is clearly below `cost`.
+  std::optional<AccessPath> UnionFor(size_t condition, double cost) const {
+    constexpr size_t kBranchesMax = 32;
+    const auto* const any = As<OrExpression>(request_.conditions[condition]);
+    // A row that satisfies several branches is tested several times.
+    if (any == nullptr || any->terms.size() > kBranchesMax || AnyWaits(request_.conditions) ||
+        std::ranges::any_of(request_.conditions, IsVolatile))
+      return std::nullopt;
+    AccessPath path{.index = &request_.table.table->primary()};
+    path.rows = std::max(1.0, request_.table.rows * selectivity_);
+    for (const ExpressionPtr& term : any->terms) {
+      // The earlier branches may guard this one.
+      if (!path.branches.empty() && MayFail(*term) && !IsEquality(term)) return std::nullopt;
+      Conditions branch = request_.conditions;
+      const Conditions terms = TermsOf(term);
+      branch.insert(branch.erase(branch.begin() + static_cast<ptrdiff_t>(condition)), terms.begin(),
+                    terms.end());
+      const AccessPath part =
+          ChooseAccess({.table = request_.table, .conditions = branch, .wanted = request_.wanted});
+      path.cost += part.cost + kKeepCost * part.rows;
+      if (part.spans.empty() || 2 * path.cost > cost || runtime::Interrupted()) return std::nullopt;
+      path.branches.push_back(std::move(branch));
+    }
+    return path;
+  }
+
   // Scans the primary index without relying on its order.
   AccessPath PathOfAllRows(const Index& primary) const {
     AccessPath path{.index = &primary, .filter = request_.conditions};
@@ -168,13 +218,19 @@ class PathChooser {
   }
 
   // An inverted index shows that its conditions are meant to be selective.
-  double SelectivityWithIndexes(const ExpressionPtr& condition) const {
-    for (const Index& index : request_.table.table->indexes) {
-      if (!index.inverted) continue;
-      if (const auto found = TermSpanFor(request_.table, index, {condition}))
-        return found->selectivity;
+  double ShareOfConditions() const {
+    double share = 1;
+    Conditions others;
+    for (size_t i = 0; i < estimated_.size(); ++i) {
+      std::optional<TermSpan> found;
+      for (const Index& index : request_.table.table->indexes) {
+        if (index.inverted && !found)
+          found = TermSpanFor(request_.table, index, {request_.conditions[i]});
+      }
+      if (found) share *= found->selectivity;
+      if (!found) others.push_back(estimated_[i]);
     }
-    return SelectivityOf(condition);
+    return share * estimator_.ShareOf(request_.table, others);
   }
 
   // Whether a partial index has an entry for each row that the conditions select.
@@ -198,7 +254,9 @@ class PathChooser {
       };
       for (size_t i = 0; i < request_.conditions.size(); ++i) {
         const ExpressionPtr condition = Rewrite(request_.conditions[i], to_column);
-        if (condition != request_.conditions[i]) AddKeyTests(table, condition, i, &tests_);
+        if (condition == request_.conditions[i]) continue;
+        AddKeyTests(table, condition, i, &tests_);
+        estimated_[i] = condition;
       }
     }
   }
@@ -225,16 +283,21 @@ class PathChooser {
 
   AccessPath PathOf(const Index& index) {
     if (index.invalid) return MakePath(index, {});
-    Match match = MatchIndex(index, tests_);
+    Match match = MatchIndex(request_.table, index, tests_);
     for (size_t i = 0; i < request_.conditions.size(); ++i) {
       if (As<OrExpression>(request_.conditions[i]) == nullptr) continue;
       std::optional<Match> branches = MatchBranches(index, i);
       if (branches.has_value() && branches->IsNarrowerThan(match)) match = *std::move(branches);
     }
     // An index is made partial to keep it small.
-    if (index.partial())
-      match.selectivity *=
-          std::min(kPartialIndexShare, SelectivityOf(request_.table.rules->Of(index).predicate));
+    if (index.partial()) {
+      const TableColumns& table = request_.table;
+      const double share = estimator_.ShareOf(
+          table, TermsOf(OnAttributes(table.rules->Of(index).predicate, table.first)));
+      match.selectivity = estimator_.Knows(table)
+                              ? std::max(selectivity_, match.selectivity * share)
+                              : match.selectivity * std::min(kPartialIndexShare, share);
+    }
     return MakePath(index, std::move(match));
   }
 
@@ -251,7 +314,7 @@ class PathChooser {
       const size_t first = request_.conditions.size();
       for (size_t i = 0; i < count; ++i)
         AddKeyTests(request_.table, terms != nullptr ? terms->terms[i] : branch, first + i, &tests);
-      Match match = MatchIndex(index, tests);
+      Match match = MatchIndex(request_.table, index, tests);
       const auto own = std::lower_bound(match.implied.begin(), match.implied.end(), first);
       exact &= static_cast<size_t>(match.implied.end() - own) == count;
       match.implied.erase(own, match.implied.end());
@@ -274,7 +337,9 @@ class PathChooser {
 
   AccessPath MakePath(const Index& index, Match match) {
     AccessPath path{.index = &index};
-    path.unique = index.unique && match.prefix == index.columns.size();
+    path.unique =
+        index.unique && match.prefix == index.columns.size() &&
+        std::ranges::all_of(match.spans, [](const KeySpan& span) { return span.nulls.empty(); });
     path.covering = Covers(index);
     path.ordering = OrderingOf(index, match);
     std::vector<OrderColumn> order = request_.order;
@@ -297,6 +362,8 @@ class PathChooser {
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
     path.cost = kLookupCost * match.points * PartitionsSearched() +
                 entries * (path.covering ? 1 : kLookupCost);
+    if (match.prefix == 0 && !match.range && entries < kTableRowsMin && !index.partial())
+      path.cost += kTableRowsMin - entries;
     const bool sorted = order.empty() || path.ordering.Satisfies(order);
     if (!sorted) {
       path.cost += kKeepCost * path.rows;
@@ -364,6 +431,8 @@ class PathChooser {
   }
 
   const AccessRequest& request_;
+  Estimator& estimator_;
+  Conditions estimated_;  // The conditions, with hidden columns for index expressions.
   std::vector<KeyTest> tests_;
   AttributeSet read_;
   double selectivity_ = 1;

@@ -28,6 +28,7 @@ struct AccessRequest {
   std::vector<OrderColumn> order = {};
   double rows_wanted = std::numeric_limits<double>::infinity();
   bool for_lookup_join = false;  // A lookup join cannot search an inverted index.
+  bool may_unite = false;        // The caller can read a union of several paths.
 };
 
 struct AccessPath {
@@ -41,6 +42,9 @@ struct AccessPath {
   double entries = 0;  // The estimated number of index entries read.
   double rows = 0;     // The estimated number of rows that pass the filter.
   double cost = 0;
+  // If not empty, the rows are the union of those that satisfy each list of conditions, and only
+  // the estimates above are meaningful.
+  std::vector<std::vector<ExpressionPtr>> branches = {};
 };
 
 AccessPath ChooseAccess(const AccessRequest& request);

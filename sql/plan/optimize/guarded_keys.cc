@@ -7,14 +7,6 @@
 namespace sql {
 namespace {
 
-bool MayFail(const Expression& expression) {
-  return AnyPart(expression, [](const Expression& part) {
-    const auto* const call = std::get_if<Call>(&part.node);
-    return call != nullptr ? call->function->comparison == Comparison::kNone
-                           : std::holds_alternative<SubqueryExpression>(part.node);
-  });
-}
-
 ExpressionPtr WithGuardedKeys(const ExpressionPtr& condition, const AttributeSet& searched,
                               const ExpressionPtr& guard) {
   if (!As<Call>(condition) && !As<InExpression>(condition) &&
@@ -30,6 +22,14 @@ ExpressionPtr WithGuardedKeys(const ExpressionPtr& condition, const AttributeSet
 }
 
 }  // namespace
+
+bool MayFail(const Expression& expression) {
+  return AnyPart(expression, [](const Expression& part) {
+    const auto* const call = std::get_if<Call>(&part.node);
+    return call != nullptr ? call->function->comparison == Comparison::kNone
+                           : std::holds_alternative<SubqueryExpression>(part.node);
+  });
+}
 
 void GuardKeys(const AttributeSet& searched, Conditions* conditions) {
   if (conditions->size() < 2) return;

@@ -11,6 +11,9 @@
 
 namespace sql {
 
+// Whether the expression has a subquery, or calls anything but a comparison.
+bool MayFail(const Expression& expression);
+
 // `searched` are the attributes of the rows that are looked for. A value that may fail and is
 // compared with them gets as its guards the earlier conditions that do not depend on them.
 void GuardKeys(const AttributeSet& searched, Conditions* conditions);

@@ -35,18 +35,6 @@ Ordering OrderingAfter(JoinKind kind, Ordering ordering) {
   return ordering;
 }
 
-// Whether a path's spans depend on other tables, and so must be evaluated for each of their rows.
-bool RefersTo(const AccessPath& path, const AttributeSet& others) {
-  const auto refers = [&](const ExpressionPtr& value) {
-    return AttributesOf(*value).HasAnyOf(others);
-  };
-  return std::any_of(path.spans.begin(), path.spans.end(), [&](const KeySpan& span) {
-    return std::any_of(span.prefix.begin(), span.prefix.end(), refers) ||
-           (span.low.has_value() && refers(span.low->value)) ||
-           (span.high.has_value() && refers(span.high->value));
-  });
-}
-
 // Above this LIMIT, choosing the first table for its sort order does not pay off.
 constexpr double kTooManyRows = 10'000;
 
@@ -84,6 +72,7 @@ void JoinPlanner::Collect(const logical::Join& join) {
       input.outer = Common(OuterAttributesOf(*relation), all);
     inputs_.push_back(std::move(input));
   }
+  fixed_ = FixedColumnsOf(join.conditions);
   for (const ExpressionPtr& expression : join.conditions) {
     if (runtime::Interrupted()) return;
     if (RunsAfterJoin(*expression, join)) continue;
@@ -114,27 +103,31 @@ Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
 Step JoinPlanner::JoinAll(const Wanted& wanted) {
   if (runtime::Interrupted()) return Abandon();
   if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
+  Estimator& estimator = planner_.binding().estimator();
   for (Input& input : inputs_) {
     const Right& right = input.right;
     if (right.scan != nullptr) {
       input.rows = ChooseAccess({.table = right.scan->table, .conditions = right.conditions}).rows;
       continue;
     }
-    input.rows = RowsOf(*right.relation);
-    for (const ExpressionPtr& condition : right.conditions) input.rows *= SelectivityOf(condition);
-    input.rows = std::max(1.0, input.rows);
+    input.rows =
+        std::max(1.0, estimator.RowsOf(*right.relation) * estimator.ShareOf(right.conditions));
   }
   order_ = wanted.order;
-  Input& first = inputs_[ChooseFirst(wanted)];
+  estimator.NoteChoice();
+  const std::optional<JoinOrder> order =
+      SearchJoinOrder(planner_.binding(), inputs_, conditions_, fixed_, wanted);
+  Input& first = inputs_[order ? order->inputs[0] : ChooseFirst(wanted)];
   Wanted below{.attributes = StillWanted(wanted.attributes)};
-  if (GivesOrder(first, wanted)) {
+  if (first.GivesOrder(wanted.order) && (!order || order->first_rows)) {
     below.order = wanted.order;
     below.rows = wanted.rows;
   }
+  if (order && order->first_rows) below.rows = *order->first_rows;
   Step step = Begin(&first, below);
   for (size_t i = 1; i < inputs_.size(); ++i) {
     if (runtime::Interrupted()) return Abandon();
-    Input& next = inputs_[ChooseNext(step.plan->rows)];
+    Input& next = inputs_[order ? order->inputs[i] : ChooseNext(step.plan->rows)];
     step = Add(std::move(step), &next, wanted.attributes);
   }
   return step;
@@ -144,13 +137,6 @@ Step JoinPlanner::Abandon() {
   AttributeSet all;
   for (const Input& input : inputs_) all.AddAll(input.right.relation->attributes);
   return planner_.Abandon(all);
-}
-
-bool JoinPlanner::GivesOrder(const Input& input, const Wanted& wanted) {
-  return !wanted.order.empty() && input.right.scan != nullptr &&
-         std::all_of(wanted.order.begin(), wanted.order.end(), [&](const OrderColumn& column) {
-           return input.right.relation->attributes.Has(column.attribute);
-         });
 }
 
 size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
@@ -164,7 +150,7 @@ size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
   };
   for (size_t i = 0; i < inputs_.size() && wanted.rows < kTooManyRows; ++i) {
     const Right& right = inputs_[i].right;
-    if (!GivesOrder(inputs_[i], wanted) || others_drop(inputs_[i])) continue;
+    if (!inputs_[i].GivesOrder(wanted.order) || others_drop(inputs_[i])) continue;
     const AccessPath path = ChooseAccess({.table = right.scan->table,
                                           .conditions = right.conditions,
                                           .wanted = wanted.attributes,
@@ -193,7 +179,8 @@ size_t JoinPlanner::ChooseNext(double rows) const {
         std::exchange(has_subquery, true))
       continue;
     const Conditions conditions = ConditionsWith(input);
-    const Way way = FindWay(JoinKind::kInner, rows, input.right, conditions, {});
+    const Way way =
+        FindWay(planner_.binding(), JoinKind::kInner, rows, input.right, conditions, {}, fixed_);
     // A join that may multiply the rows waits for those that cannot. A cross product with a table
     // comes last, even if it looks cheap: an estimate of one left row is often far too low.
     const bool is_product = conditions.empty() && input.right.scan != nullptr && input.rows >= 2;
@@ -313,79 +300,23 @@ Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
   return Join(kind, std::move(left), right, std::move(conditions), wanted.attributes);
 }
 
-JoinPlanner::Way JoinPlanner::FindWay(JoinKind kind, double left_rows, const Right& right,
-                                      const Conditions& conditions,
-                                      const AttributeSet& wanted) const {
-  Way way;
-  double right_rows = 0;
-  if (right.scan == nullptr) {
-    right_rows = RowsOf(*right.relation);
-    for (const ExpressionPtr& condition : right.conditions) right_rows *= SelectivityOf(condition);
-    way.cost = RowsOf(*right.relation);
-  } else {
-    const AccessPath all = ChooseAccess(
-        {.table = right.scan->table, .conditions = right.conditions, .wanted = wanted});
-    right_rows = all.rows;
-    way.cost = all.cost;
-  }
-  way.cost += right_rows * kKeepCost + left_rows;
-  way.rows = left_rows * std::max(1.0, right_rows);
-  const double keyed = KeyedTableRows(planner_.binding(), conditions);
-  way.many_to_many = keyed == 0 && right_rows > 1 && left_rows > 1;
-  if (keyed > 0 && kind == JoinKind::kInner) {
-    // Selectivities are guesses, and too low an estimate leads to many lookups.
-    constexpr double kKeptMin = 0.1;
-    way.rows = std::max({1.0, kKeptMin * left_rows, way.rows / keyed});
-  } else if (std::any_of(conditions.begin(), conditions.end(), IsEquality)) {
-    way.rows = std::max(left_rows, right_rows);
-  } else {
-    for (const ExpressionPtr& condition : conditions) way.rows *= SelectivityOf(condition);
-    way.cost += left_rows * right_rows;
-  }
-
-  const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
-                        kind == JoinKind::kSemi || kind == JoinKind::kAnti;
-  if (right.scan == nullptr || !possible || conditions.empty()) return way;
-  AccessRequest request{.table = right.scan->table,
-                        .conditions = right.conditions,
-                        .wanted = wanted,
-                        .for_lookup_join = true};
-  AttributeSet others;
-  for (const ExpressionPtr& condition : conditions) {
-    AddAttributes(*condition, &others);
-    request.conditions.push_back(condition);
-  }
-  others.Remove(right.relation->attributes);
-  AccessPath path = ChooseAccess(request);
-  const double cost = left_rows * path.cost;
-  if (!RefersTo(path, others)) return way;
-  way.rows = std::min(way.rows, left_rows * path.rows);
-  if (cost >= way.cost) return way;
-  way.cost = cost;
-  way.many_to_many = false;
-  // Without locks, a row need not match the index entry that led to it.
-  // Each partition chooses its own spans, so these imply nothing either.
-  if (right.scan->lock == RowLock::kNone || right.scan->table.partitions != nullptr)
-    path.filter = request.conditions;
-  way.lookup = std::move(path);
-  return way;
-}
-
 Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
                        const AttributeSet& wanted) {
   // NOT IN tells a null key from a key that has no match.
   if (kind != JoinKind::kNullAnti) GuardKeys(right.relation->attributes, &conditions);
   if (kind == JoinKind::kFull) GuardKeys(SetOf(left.layout), &conditions);
-  Way way = FindWay(kind, left.plan->rows, right, conditions, wanted);
+  Estimator& estimator = planner_.binding().estimator();
+  estimator.NoteChoice();
+  Way way = FindWay(planner_.binding(), kind, left.plan->rows, right, conditions, wanted, fixed_);
   if (kind != JoinKind::kInner && kind != JoinKind::kLeft && kind != JoinKind::kFull)
     way.rows = std::min(way.rows, left.plan->rows);
-  if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, wanted);
+  if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, conditions, wanted);
   if (const logical::RelationPtr rows = ViewToLookUp(kind, *left.plan, right, conditions)) {
     return planner_.LateralJoin(kind, std::move(left), *rows, {}, wanted);
   }
   Wanted below{.attributes = wanted};
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
-  if (std::optional<Step> merged = Merge(kind, &left, right, conditions, below))
+  if (std::optional<Step> merged = Merge(kind, &left, right, conditions, below, way.rows))
     return *std::move(merged);
   Step other;
   if (const auto* const scan = std::get_if<logical::Scan>(&right.relation->node)) {
@@ -395,6 +326,10 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
       AddAttributes(*condition, &below.attributes);
     other = planner_.Filter(planner_.Build(*right.relation, below), right.conditions);
   }
+  // Keep the smaller side in memory, unless the left side's order avoids a sort.
+  const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
+  if (kind == JoinKind::kInner && !ordered && left.plan->rows < other.plan->rows)
+    std::swap(left, other);
   return HashOrLoop(kind, std::move(left), std::move(other), std::move(conditions), way.rows);
 }
 
@@ -422,8 +357,30 @@ logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, 
       logical::Extend{.input = logical::Make(std::move(filtered)), .columns = marked->columns});
 }
 
+void JoinPlanner::AddFallback(const Step& left, const Right& right, Conditions conditions,
+                              const Layout& columns, LookupJoinPlan* plan) {
+  // What may fail must see only the right rows that have a partner.
+  const auto fails_on_right = [&right](const ExpressionPtr& operand) {
+    return MayFail(*operand) && AttributesOf(*operand).HasAnyOf(right.relation->attributes);
+  };
+  const auto fails_as_key = [&](const ExpressionPtr& term) {
+    return IsEquality(term) && std::ranges::any_of(PartsOf(*term), fails_on_right);
+  };
+  if (std::ranges::any_of(conditions, fails_as_key)) return;
+  Conditions own = right.conditions;
+  MoveBehind(&conditions, TakeIf(&own, [](const ExpressionPtr& term) { return MayFail(*term); }));
+  if (right.scan->lock != RowLock::kPlain || AnyWaits(conditions) ||
+      std::ranges::any_of(conditions, IsVolatile) || std::ranges::none_of(conditions, IsEquality))
+    return;
+  Wanted read{.attributes = AttributesOf(conditions)};
+  read.attributes.AddAll(SetOf(columns));
+  Step all = planner_.StartWith(planner_.Scan(*right.scan, std::move(own), read), columns);
+  const Step join = HashOrLoop(plan->kind, left, std::move(all), std::move(conditions), 1);
+  if (std::holds_alternative<HashJoinPlan>(join.plan->node)) plan->hashed = join.plan;
+}
+
 Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
-                         const AttributeSet& wanted) {
+                         const Conditions& conditions, const AttributeSet& wanted) {
   AccessPath path = *way.lookup;
   // Conditions that the spans do not imply filter either the right row or the joined row.
   const AttributeSet& own = right.relation->attributes;
@@ -441,8 +398,12 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
   for (const ExpressionPtr& condition : both) AddAttributes(*condition, &read);
   const Layout columns = PhysicalPlanner::LayoutOf(right.scan->table, read, path.filter);
   LookupJoinPlan plan{.kind = kind,
-                      .left = std::move(left.plan),
-                      .right = planner_.MakeScan(*right.scan, path, columns, left.layout)};
+                      .left = left.plan,
+                      .right = planner_.MakeScan(*right.scan, path, columns, left.layout),
+                      .right_step = planner_.AddStep(),
+                      .right_rows = path.rows,
+                      .hashed_after = way.lookups_max};
+  AddFallback(left, right, conditions, columns, &plan);
   if (right.scan->table.partitions != nullptr) {
     for (const ExpressionPtr& condition : both) {
       if (!Waits(*condition) && !IsVolatile(condition) && !on_row_key(condition))
@@ -461,7 +422,8 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
 }
 
 std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& right,
-                                       const Conditions& conditions, const Wanted& wanted) {
+                                       const Conditions& conditions, const Wanted& wanted,
+                                       double rows) {
   if (right.scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft))
     return std::nullopt;
   // The merge keys are the leading left sort columns that are equated with right columns.
@@ -489,13 +451,16 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
   request.order = sorted.order;
   const AccessPath path = ChooseAccess(request);
   if (!path.ordering.Satisfies(sorted.order) || path.cost > cost) return std::nullopt;
+  // A hash join has the shards drop the right rows that few left rows cannot match.
+  const bool informed = planner_.binding().estimator().informed();
+  if (informed && 4 * rows < path.rows && path.rows > kTooManyRows) return std::nullopt;
 
   Step other = planner_.Scan(*right.scan, right.conditions, sorted);
   // The order of an index is not that of a partitioned table.
   if (right.scan->table.partitions != nullptr && !other.ordering.Satisfies(sorted.order))
     return std::nullopt;
   merge.right_keys = planner_.Lower(merge.right_keys, other.layout);
-  const double rows = std::max(left->plan->rows, other.plan->rows);
+  if (!informed) rows = std::max(left->plan->rows, other.plan->rows);
   merge.left = std::move(left->plan);
   merge.right = std::move(other.plan);
   Layout layout = std::move(left->layout);
@@ -507,10 +472,6 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
 
 Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, Conditions conditions,
                              double rows) {
-  // Keep the smaller side in memory, unless the left side's order avoids a sort.
-  const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
-  if (kind == JoinKind::kInner && !ordered && left.plan->rows < right.plan->rows)
-    std::swap(left, right);
   const AttributeSet in_left = SetOf(left.layout);
   const AttributeSet in_right = SetOf(right.layout);
 

@@ -1,7 +1,8 @@
 // JoinPlanner: chooses the join order and the algorithm for each join.
 //
-// The search is greedy. It starts with the input that has the fewest rows and repeatedly adds the
-// input that is cheapest to join. The algorithms are lookup join through an index, merge join if
+// With statistics, join_order.h searches for the cheapest order. Otherwise, and for very many
+// inputs, the planner starts with the smallest input and repeatedly adds the cheapest to join.
+// The algorithms are lookup join through an index, merge join if
 // both sides are sorted by their keys, in-memory hash join, and nested loop if there is no equality
 // condition.
 #ifndef SQL_PLAN_OPTIMIZE_JOIN_PLANNER_H_
@@ -13,6 +14,8 @@
 
 #include "sql/plan/conditions.h"
 #include "sql/plan/logical.h"
+#include "sql/plan/optimize/join_order.h"
+#include "sql/plan/optimize/join_way.h"
 #include "sql/plan/optimize/physical_planner.h"
 
 namespace sql {
@@ -25,36 +28,14 @@ class JoinPlanner {
   Step Build(const logical::PairJoin& join, const Wanted& wanted);
 
  private:
-  // The right side of a join: a table or any other relation.
-  struct Right {
-    const logical::Relation* relation = nullptr;
-    const logical::Scan* scan = nullptr;  // Null unless the relation is a stored table.
-    Conditions conditions = {};           // The conditions that refer only to this side.
-  };
-  struct Input {
-    Right right;
-    AttributeSet outer = {};  // Lateral references to inputs that must be joined first.
-    double rows = 0;
-    bool joined = false;
-  };
-  struct Condition {
-    ExpressionPtr expression;
-    AttributeSet attributes;  // The input attributes that the condition uses.
-    bool used = false;
-  };
-  // A candidate join method with its estimates.
-  struct Way {
-    std::optional<AccessPath> lookup = {};
-    double rows = 0;
-    double cost = 0;
-    bool many_to_many = false;  // It uses neither a unique key nor an index.
-  };
+  using Right = JoinSide;
+  using Input = JoinInput;
+  using Condition = JoinCondition;
+  using Way = JoinWay;
 
   void Collect(const logical::Join& join);
   Step JoinAll(const Wanted& wanted);
   Step Abandon();
-  // Whether all columns of the wanted order belong to this input's table.
-  static bool GivesOrder(const Input& input, const Wanted& wanted);
   size_t ChooseFirst(const Wanted& wanted) const;
   size_t ChooseNext(double rows) const;
   Step Begin(Input* input, const Wanted& wanted);
@@ -64,12 +45,13 @@ class JoinPlanner {
   Conditions ConditionsWith(const Input& input) const;
   AttributeSet StillWanted(const AttributeSet& wanted) const;
 
-  Way FindWay(JoinKind kind, double left_rows, const Right& right, const Conditions& conditions,
-              const AttributeSet& wanted) const;
   Step Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
             const AttributeSet& wanted);
   Step Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
-              const AttributeSet& wanted);
+              const Conditions& conditions, const AttributeSet& wanted);
+  // Plans the hash join that replaces the lookups if the left rows turn out to be many.
+  void AddFallback(const Step& left, const Right& right, Conditions conditions,
+                   const Layout& columns, LookupJoinPlan* plan);
   // Parts a filtered scan into the scan and its conditions.
   static Right RightSide(const logical::Relation& relation);
   // If the right side is a system view that should be looked up for each left row, returns the rows
@@ -79,13 +61,14 @@ class JoinPlanner {
   // Plans a merge join if both sides are sorted by the join keys. Otherwise returns nullopt and
   // leaves `left` unchanged.
   std::optional<Step> Merge(JoinKind kind, Step* left, const Right& right,
-                            const Conditions& conditions, const Wanted& wanted);
+                            const Conditions& conditions, const Wanted& wanted, double rows);
   Step HashOrLoop(JoinKind kind, Step left, Step right, Conditions conditions, double rows);
 
   PhysicalPlanner& planner_;
   std::vector<Input> inputs_;
   std::vector<Condition> conditions_;
   AttributeSet joined_;
+  AttributeSet fixed_;              // The columns that are equated with constants.
   std::vector<OrderColumn> order_;  // The preferred order of the result.
 };
 

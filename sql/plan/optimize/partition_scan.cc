@@ -122,10 +122,12 @@ absl::StatusOr<const LeafScan*> PartitionScan::PlanOf(const ScanPlan& whole, siz
 absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf) const {
   const auto& [table, positions] = tree().leaves()[leaf];
   // The leaf's attributes start at 0, so they equal the positions of its columns.
-  Binding binding(*request_.catalog, {});
+  Binding binding(*request_.catalog, {}, /*sizes=*/nullptr, Isolation::kSerializable,
+                  {.parameters = &request_.parameters});
   binding.AddSteps(request_.first_step + kStepsPerLeaf * leaf);
   logical::Scan scan{binding.ColumnsOf(*table, binding.AddTable(*table)), whole.lock};
   scan.table.rows = request_.leaf_rows;
+  binding.estimator().AddPartition(&scan.table, request_.profile);
   Conditions conditions;
   for (const ExpressionPtr& condition : request_.conditions)
     conditions.push_back(tree().OnLeaf(condition, leaf));
@@ -167,12 +169,15 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
   Layout layout = RowLayout(*table.table, table.first);
   layout.insert(layout.end(), left.begin(), left.end());
   const size_t leaves = table.partitions->leaves().size();
+  const Row* const parameters = binding_.estimator().run().parameters;
   return {.catalog = &catalog,
           .tree = table.partitions,
           .conditions = Lower(conditions, layout),
           .left_width = left.size(),
           .leaf_rows = table.rows / static_cast<double>(std::max<size_t>(1, leaves)),
-          .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves)};
+          .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves),
+          .profile = binding_.estimator().ProfileOf(table),
+          .parameters = parameters != nullptr ? *parameters : Row()};
 }
 
 Conditions PhysicalPlanner::ComputeKeysFirst(const TableColumns& table, Conditions conditions,

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sql/plan/estimates.h"
 #include "sql/plan/optimize/ordering.h"
 #include "sql/plan/partition_pruning.h"
 #include "sql/plan/partition_tree.h"
@@ -47,6 +48,8 @@ class PartitionScan {
     double leaf_rows = 0;                 // These two are estimates.
     double rows_wanted = std::numeric_limits<double>::infinity();
     size_t first_step = 0;
+    TableProfile profile = {};
+    Row parameters = {};  // Those for which the statement was planned.
   };
 
   explicit PartitionScan(Request request);

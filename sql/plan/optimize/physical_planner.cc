@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/index_probes.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -279,8 +280,7 @@ std::vector<OutputColumn> PhysicalPlanner::OutputOf(
 
 Step PhysicalPlanner::Filter(Step input, const std::vector<ExpressionPtr>& conditions) {
   if (conditions.empty()) return input;
-  double rows = input.plan->rows;
-  for (const ExpressionPtr& condition : conditions) rows *= SelectivityOf(condition);
+  const double rows = input.plan->rows * binding_.estimator().ShareOf(conditions);
   FilterPlan filter{.input = std::move(input.plan),
                     .condition = MakeAnd(Lower(conditions, input.layout))};
   return MakeStep(std::move(filter), std::move(input.layout), std::max(rows, 1.0),
@@ -375,11 +375,14 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     below.rows = 1;
     below.first = MakeConstant(kBigintType, Datum(int64_t{1}));
   }
-  Step input = Build(*node.input, below);
+  std::optional<Step> probes = ProbeExtremes(node, this);
+  Step input = probes ? *std::move(probes) : Build(*node.input, below);
 
   AggregatePlan aggregate;
   Layout layout;
+  std::vector<ExpressionPtr> keys;
   for (const logical::Computed& group : node.groups) {
+    keys.push_back(group.value);
     aggregate.groups.push_back(LowerOn(group.value, &input));
     layout.push_back(group.attribute);
   }
@@ -398,7 +401,8 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     aggregate.at_shards = true;
     scan->filter_at_shards = scan->filter != nullptr;
   }
-  const double rows = node.groups.empty() ? 1 : std::max(1.0, input.plan->rows / 10);
+  const double guess = keys.empty() ? 1 : std::max(1.0, input.plan->rows / 10);
+  const double rows = binding_.estimator().GroupsOf(keys, input.plan->rows).value_or(guess);
   aggregate.input = std::move(input.plan);
   Ordering ordering;
   if (aggregate.sorted) ordering = std::move(input.ordering);
@@ -470,7 +474,8 @@ Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wan
   below.order = wanted.order;
   for (const ExpressionPtr& key : node.keys) AddAttributes(*key, &below.attributes);
   Step input = Build(*node.input, below);
-  const double rows = std::max(1.0, input.plan->rows / 2);
+  const double guess = std::max(1.0, input.plan->rows / 2);
+  const double rows = binding_.estimator().GroupsOf(node.keys, input.plan->rows).value_or(guess);
   std::vector<ExpressionPtr> keys = LowerOn(node.keys, &input);
   DistinctPlan distinct{.input = std::move(input.plan), .keys = std::move(keys)};
   return MakeStep(std::move(distinct), std::move(input.layout), rows, std::move(input.ordering));

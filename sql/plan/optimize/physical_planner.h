@@ -82,11 +82,14 @@ class PhysicalPlanner {
   Step MakeStep(Plan::Node node, Layout layout, double rows, Ordering ordering = {});
   // Ends the planning of an interrupted statement. The result has these attributes and no rows.
   Step Abandon(const AttributeSet& attributes);
+  // Reorders the columns of `input` so that its rows start with `first_columns`.
+  Step StartWith(Step input, const Layout& first_columns);
   Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
   Step Project(Step input, const std::vector<Query::Column>& columns);
   std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;
   // Plans a scan for the rows that satisfy all conditions.
-  Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted);
+  Step Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions, const Wanted& wanted,
+            bool may_unite = true);
   // Plans the same for rows that the executor keeps.
   Step Scan(const logical::WorkingTable& table, const std::vector<ExpressionPtr>& conditions);
   // Builds the scan for `path`, with the output `layout`. Its spans refer to rows of `outer`.
@@ -106,6 +109,7 @@ class PhysicalPlanner {
                    const std::vector<ExpressionPtr>& conditions, const AttributeSet& wanted);
 
   const Binding& binding() const { return binding_; }
+  size_t AddStep() { return binding_.AddStep(); }
 
  private:
   using Arguments = std::vector<SubqueryArgument>;
@@ -174,8 +178,6 @@ class PhysicalPlanner {
   // from the changed row.
   PlanPtr BuildRecheck(const logical::LockRows& node, const Layout& layout, Frame* frame);
   Frame FrameFor(const AttributeSet& outer) const;
-  // Reorders the columns of `input` so that its rows start with `first_columns`.
-  Step StartWith(Step input, const Layout& first_columns);
 
   Binding& binding_;
   Frame* frame_ = nullptr;  // Null in the outermost query.

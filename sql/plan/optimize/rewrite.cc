@@ -10,6 +10,7 @@
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/carried_constants.h"
 
 namespace sql {
 namespace {
@@ -190,9 +191,9 @@ struct JoinsAbove {
 // Puts `conditions` as deep into a tree as they can go, and simplifies it on the way.
 class PushDown {
  public:
-  static RelationPtr Into(RelationPtr relation, Conditions conditions,
-                          const JoinsAbove* above = nullptr) {
-    PushDown push(std::move(conditions), above);
+  static RelationPtr Run(Estimator* estimator, RelationPtr relation, Conditions conditions,
+                         const JoinsAbove* above) {
+    PushDown push(estimator, std::move(conditions), above);
     relation = std::visit(push, std::move(relation->node));
     return Filter(std::move(relation), std::move(push.conditions_));
   }
@@ -287,9 +288,15 @@ class PushDown {
   }
 
  private:
-  PushDown(Conditions conditions, const JoinsAbove* above)
-      : conditions_(std::move(conditions)), above_(above) {}
+  PushDown(Estimator* estimator, Conditions conditions, const JoinsAbove* above)
+      : estimator_(estimator), conditions_(std::move(conditions)), above_(above) {}
 
+  RelationPtr Into(RelationPtr relation, Conditions conditions,
+                   const JoinsAbove* above = nullptr) const {
+    return Run(estimator_, std::move(relation), std::move(conditions), above);
+  }
+
+  Estimator* const estimator_;
   // The conditions that remain above the step.
   Conditions conditions_;
   const JoinsAbove* const above_;
@@ -304,7 +311,7 @@ RelationPtr Nothing(const AttributeSet& attributes) {
 
 // Turns a semi join with a much smaller right side into an inner join with the distinct right keys.
 // The left rows can then be looked up instead of scanned.
-RelationPtr DriveByRight(logical::PairJoin join) {
+RelationPtr DriveByRight(logical::PairJoin join, Estimator* estimator) {
   constexpr double kFewer = 10;
   std::vector<ExpressionPtr> keys;
   for (const ExpressionPtr& condition : join.conditions) {
@@ -317,7 +324,7 @@ RelationPtr DriveByRight(logical::PairJoin join) {
     }
   }
   if (keys.empty() || keys.size() != join.conditions.size() ||
-      kFewer * RowsOf(*join.right) > RowsOf(*join.left))
+      kFewer * estimator->RowsOf(*join.right) > estimator->RowsOf(*join.left))
     return logical::Make(std::move(join));
   RelationPtr few =
       logical::Make(logical::Distinct{.input = std::move(join.right), .keys = std::move(keys)});
@@ -339,12 +346,47 @@ bool HasSubqueryToDelay(const logical::PairJoin& join) {
 }
 
 // Moves that subquery above a semi join, so that it runs only for the rows that remain.
-RelationPtr DelaySubquery(logical::PairJoin join) {
+RelationPtr DelaySubquery(logical::PairJoin join, Estimator* estimator) {
   logical::Join left = std::get<logical::Join>(std::move(join.left->node));
   RelationPtr subquery = std::move(left.inputs[1]);
   Conditions above = TakeWithin(&left.conditions, subquery->attributes, {});
   join.left = Filter(std::move(left.inputs[0]), std::move(left.conditions));
-  return Filter(Combine(DriveByRight(std::move(join)), std::move(subquery)), std::move(above));
+  return Filter(Combine(DriveByRight(std::move(join), estimator), std::move(subquery)),
+                std::move(above));
+}
+
+// Whether the relation is a table, perhaps with a filter, in which a join can look rows up.
+bool IsFilteredScan(const RelationPtr& relation) {
+  const auto* const filter = logical::As<logical::Join>(relation);
+  const bool filters = filter != nullptr && filter->inputs.size() == 1;
+  return logical::As<logical::Scan>(filters ? filter->inputs[0] : relation) != nullptr;
+}
+
+// Turns (a LEFT JOIN b) JOIN c into (a JOIN c) LEFT JOIN b, so that c can lead to the rows of a.
+// Returns null if no input allows that. `terms` are the conditions of the inner join.
+RelationPtr DelayLeftJoin(std::vector<RelationPtr>* inputs, const Conditions& terms) {
+  const auto is_tied = [](const RelationPtr& input) {
+    return logical::As<logical::Subquery>(input) != nullptr || !OuterAttributesOf(*input).empty();
+  };
+  for (RelationPtr& input : *inputs) {
+    auto* const pair = logical::As<logical::PairJoin>(input);
+    if (pair == nullptr || pair->kind != JoinKind::kLeft || inputs->size() == 1) continue;
+    const auto is_obstacle = [&](const ExpressionPtr& term) {
+      const AttributeSet used = AttributesOf(*term);
+      return IsVolatile(term) || Waits(*term) ||
+             (used.HasAnyOf(pair->right->attributes) && !input->attributes.HasAll(used));
+    };
+    if (std::ranges::any_of(terms, is_obstacle) || std::ranges::any_of(*inputs, is_tied) ||
+        is_tied(pair->right) || std::ranges::any_of(pair->conditions, IsVolatile))
+      continue;
+    logical::PairJoin outer = std::move(*pair);
+    input = std::move(outer.left);
+    outer.left = logical::OneRow();
+    for (RelationPtr& inner : *inputs)
+      outer.left = Combine(std::move(outer.left), std::move(inner));
+    return logical::Make(std::move(outer));
+  }
+  return nullptr;
 }
 
 RelationPtr PushDown::operator()(logical::Join node) {
@@ -355,6 +397,18 @@ RelationPtr PushDown::operator()(logical::Join node) {
   AttributeSet all;
   for (const RelationPtr& input : node.inputs) all.AddAll(input->attributes);
   if (std::any_of(terms.begin(), terms.end(), NeverHolds)) return Nothing(all);
+  if (estimator_->informed()) {
+    if (RelationPtr outer = DelayLeftJoin(&node.inputs, terms))
+      return Into(std::move(outer), std::move(terms), above_);
+  }
+  if (node.inputs.size() > 1) {
+    // Without statistics, a table gets its constant through the lookups of the join.
+    AttributeSet receivers;
+    for (const RelationPtr& input : node.inputs) {
+      if (estimator_->informed() || !IsFilteredScan(input)) receivers.AddAll(input->attributes);
+    }
+    MoveBehind(&terms, CarryConstants(terms, all, receivers));
+  }
 
   RelationPtr joined;
   for (RelationPtr& input : node.inputs) {
@@ -403,14 +457,27 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
     to_right = TakeWithin(&conditions_, right, left);
     to_left = TakeWithin(&node.conditions, left, right);
   }
-  if (node.kind == JoinKind::kLeft || node.kind == JoinKind::kSemi || node.kind == JoinKind::kAnti)
+  if (node.kind == JoinKind::kLeft || node.kind == JoinKind::kSemi ||
+      node.kind == JoinKind::kAnti) {
     to_right = TakeWithin(&node.conditions, right, left);
+    if (!IsFilteredScan(node.right)) {
+      Conditions known = node.conditions;
+      MoveBehind(&known, to_left);
+      if (const auto* const filter = logical::As<logical::Join>(node.left)) {
+        for (const ExpressionPtr& condition : filter->conditions) AddTerms(condition, &known);
+      }
+      AttributeSet both = left;
+      both.AddAll(right);
+      MoveBehind(&to_right, CarryConstants(known, both, right));
+    }
+  }
   const JoinsAbove rest{&conditions_, nullptr, above_};
   const JoinsAbove here{&node.conditions, nullptr, &rest};
   node.left = Into(std::move(node.left), std::move(to_left), &here);
   node.right = Into(std::move(node.right), std::move(to_right), &here);
   if (node.kind != JoinKind::kSemi) return Make(std::move(node));
-  return HasSubqueryToDelay(node) ? DelaySubquery(std::move(node)) : DriveByRight(std::move(node));
+  return HasSubqueryToDelay(node) ? DelaySubquery(std::move(node), estimator_)
+                                  : DriveByRight(std::move(node), estimator_);
 }
 
 RelationPtr PushDown::operator()(logical::SetOperation node) {
@@ -441,6 +508,8 @@ RelationPtr PushDown::operator()(logical::SetOperation node) {
 
 }  // namespace
 
-RelationPtr Simplify(RelationPtr relation) { return PushDown::Into(std::move(relation), {}); }
+RelationPtr Simplify(RelationPtr relation, Estimator* estimator) {
+  return PushDown::Run(estimator, std::move(relation), {}, nullptr);
+}
 
 }  // namespace sql

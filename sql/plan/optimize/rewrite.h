@@ -2,7 +2,7 @@
 //
 // Constants are folded. Conditions are pushed down to their tables, through FROM subqueries,
 // groupings and UNIONs. An outer join becomes an inner join if a condition rejects its
-// null-extended rows.
+// null-extended rows. Constants are carried over the equalities of joins.
 #ifndef SQL_PLAN_OPTIMIZE_REWRITE_H_
 #define SQL_PLAN_OPTIMIZE_REWRITE_H_
 
@@ -10,7 +10,7 @@
 
 namespace sql {
 
-logical::RelationPtr Simplify(logical::RelationPtr relation);
+logical::RelationPtr Simplify(logical::RelationPtr relation, Estimator* estimator);
 
 }  // namespace sql
 

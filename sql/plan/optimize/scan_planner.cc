@@ -7,6 +7,7 @@
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/guarded_keys.h"
+#include "sql/plan/optimize/index_probes.h"
 #include "sql/plan/optimize/physical_planner.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/types/error.h"
@@ -59,7 +60,9 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
                           .arrays = span.arrays,
                           .low = lower(span.low),
                           .high = lower(span.high),
-                          .search = span.search});
+                          .search = span.search,
+                          .nulls = span.nulls,
+                          .not_null = span.not_null});
   }
   if (!path.filter.empty()) plan.filter = MakeAnd(Lower(path.filter, layout));
   return plan;
@@ -101,17 +104,20 @@ Step PhysicalPlanner::ScanView(const logical::Scan& scan,
 }
 
 Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
-                           const Wanted& wanted) {
+                           const Wanted& wanted, bool may_unite) {
   const TableColumns& table = scan.table;
   AttributeSet own;
   own.AddRange(table.first, table.table->columns.size());
   GuardKeys(own, &conditions);
   if (table.table->indexes.empty()) return ScanView(scan, conditions, wanted);
-  AccessPath path = ChooseAccess({.table = table,
-                                  .conditions = conditions,
-                                  .wanted = wanted.attributes,
-                                  .order = wanted.order,
-                                  .rows_wanted = wanted.rows});
+  AccessPath path = ChooseAccess(
+      {.table = table,
+       .conditions = conditions,
+       .wanted = wanted.attributes,
+       .order = wanted.order,
+       .rows_wanted = wanted.rows,
+       .may_unite = may_unite && !table.table->partitioning && !table.table->partition});
+  if (!path.branches.empty()) return ScanUnion(scan, path, wanted.attributes, this);
   const bool may_hash =
       frame_ != nullptr && frame_->repeated && IsShared(scan.lock) && !AnyWaits(conditions);
   if (table.partitions != nullptr) {
@@ -196,7 +202,10 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
     const AccessPath path =
         ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
     double tests = path.rows;
-    for (size_t i = 0; i < hashed.keys.size(); ++i) tests *= kEqualSelectivity;
+    for (const ExpressionPtr& key : hashed.keys) {
+      const std::optional<double> values = binding_.estimator().GroupsOf({key}, path.rows);
+      tests *= values ? 1 / *values : kEqualSelectivity;
+    }
     const bool only_keys = !correlated.empty() && hashed.keys.size() == correlated.size();
     if (!only_keys && tests > kTestsPerRead * (kRoundTripCost + cost)) return;
     hashed.after_runs = static_cast<size_t>(
@@ -282,7 +291,7 @@ std::shared_ptr<const Subplan> PhysicalPlanner::SubplanOf(const SubqueryExpressi
     plan.variables.push_back(binding_.AddVariable());
     frame.variables.emplace_back(attribute, plan.variables.back());
   }
-  bound.subquery.query = Simplify(std::move(bound.subquery.query));
+  bound.subquery.query = Simplify(std::move(bound.subquery.query), &binding_.estimator());
   plan.query = BuildSubquery(bound.subquery, &frame);
   bound.plan = std::make_shared<const Subplan>(std::move(plan));
   return bound.plan;

@@ -161,7 +161,7 @@ Step ChangePlanner::Finish(sql::Plan::Node change, double rows, const Layout& la
     output.push_back(planner_.Lower(binding_.Ref(attribute), layout));
   Step step = planner_.MakeStep(std::move(change), layout, rows);
   for (logical::Subquery& subquery : returning.found.subqueries) {
-    subquery.query = Simplify(std::move(subquery.query));
+    subquery.query = Simplify(std::move(subquery.query), &binding_.estimator());
     step = planner_.Apply(std::move(step), subquery);
   }
   return planner_.Project(planner_.Filter(std::move(step), returning.checks), returning.columns);
@@ -252,7 +252,8 @@ Step ChangePlanner::ReadRows(logical::RelationPtr rows, const AttributeSet& want
       distinct.keys.push_back(binding_.Ref(first_ + column));
     rows = logical::Make(std::move(distinct));
   }
-  return planner_.BuildWith(*Simplify(std::move(rows)), RowLayout(table(), first_), wanted);
+  return planner_.BuildWith(*Simplify(std::move(rows), &binding_.estimator()),
+                            RowLayout(table(), first_), wanted);
 }
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {

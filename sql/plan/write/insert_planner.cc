@@ -274,7 +274,7 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
   }
   logical::RelationPtr relation =
       JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
-  Step step = planner_.BuildWith(*Simplify(std::move(relation)), layout, {});
+  Step step = planner_.BuildWith(*Simplify(std::move(relation), &binding_.estimator()), layout, {});
   if (step.layout.size() == layout.size()) return step;
   // Drop the results of the subqueries.
   Values row;
@@ -298,7 +298,8 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
         Give(insert, i, columns[i], query.columns[i].value, positions[i], &row[columns[i]]));
   }
   RETURN_IF_ERROR(AddDefaults(&row));
-  return planner_.Build(Query{Simplify(std::move(query.relation)), Named(row)});
+  return planner_.Build(
+      Query{Simplify(std::move(query.relation), &binding_.estimator()), Named(row)});
 }
 
 absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::Insert& insert) {

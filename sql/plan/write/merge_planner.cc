@@ -169,8 +169,8 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Merge& merge) {
     if (action.event == Trigger::kUpdate)
       assigned.insert(action.columns.begin(), action.columns.end());
   }
-  const Step input =
-      planner_.BuildWith(*Simplify(std::move(rows)), RowLayout(table(), first_), wanted);
+  const Step input = planner_.BuildWith(*Simplify(std::move(rows), &binding_.estimator()),
+                                        RowLayout(table(), first_), wanted);
   for (MergePlan::Action& action : plan.actions)
     action.values = planner_.Lower(action.values, input.layout);
   plan.assigned.assign(assigned.begin(), assigned.end());

@@ -192,9 +192,9 @@ class GrowthTest : public testing::TestWithParam<GrowthCase> {
     const CountedWork work = meter.work();
 
     std::set<size_t> steps;
-    Explain(planned, [&](const Plan& step) {
-      steps.insert(step.node.index());
-      return "";
+    Explain(planned, [&](const ExplainedStep& step) {
+      if (step.plan != nullptr && !step.is_fallback) steps.insert(step.plan->node.index());
+      return StepNumbers();
     });
     EXPECT_TRUE(steps.contains(GetParam().step)) << "the plan lacks the step";
     return work;

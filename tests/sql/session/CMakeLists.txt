@@ -28,6 +28,7 @@ add_isochron_test(
     settings_test.cc
     sql_cluster.cc
     statement_cache_test.cc
+    statistics_test.cc
     stored_defaults_test.cc
     system_catalog_test.cc
     failure_hint_test.cc

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -35,7 +34,6 @@ class CountedTablesTest : public testing::Test {
     cluster_.Run("ada", "CREATE TABLE notes (id int PRIMARY KEY)");
     Do(Begin(this));
   }
-  ~CountedTablesTest() override { Do(End(this)); }
 
   // Returns the table size that the planner would use.
   std::optional<double> Rows() {
@@ -43,7 +41,6 @@ class CountedTablesTest : public testing::Test {
     Do(Ask(this, &rows));
     return rows;
   }
-  void Analyze() { Do(Count(this)); }
   void Wait(runtime::Duration length) { cluster_.cluster().RunFor(length); }
 
   SameForAll counter_;
@@ -55,12 +52,7 @@ class CountedTablesTest : public testing::Test {
   static Task<bool> Begin(CountedTablesTest* test) {
     Database* const database = test->cluster_.database(1);
     test->notes_ = (*co_await database->NewestCatalog())->FindTable("", "notes")->id;
-    test->tables_ = std::make_unique<CountedTables>(&test->counter_, &database->core().catalogs());
-    co_return true;
-  }
-  static Task<bool> End(CountedTablesTest* test) {
-    co_await test->tables_->Close();
-    test->tables_.reset();
+    test->tables_ = &database->core().sizes();
     co_return true;
   }
   static Task<bool> Ask(CountedTablesTest* test, std::optional<double>* rows) {
@@ -68,38 +60,36 @@ class CountedTablesTest : public testing::Test {
     test->version_ = test->tables_->version();
     co_return true;
   }
-  static Task<bool> Count(CountedTablesTest* test) {
-    co_return (co_await test->tables_->CountAll()).ok();
-  }
 
-  SqlCluster cluster_;
+  SqlCluster cluster_{1, {}, &counter_};
   TableId notes_;
-  std::unique_ptr<CountedTables> tables_;
+  CountedTables* tables_ = nullptr;
 };
 
 TEST_F(CountedTablesTest, ATableIsCountedOnDemand) {
-  counter_.rows = 1000;
+  counter_.rows = 300;
   Wait(60s);
   EXPECT_EQ(counter_.counts, 0);
   EXPECT_EQ(Rows(), std::nullopt);
   const uint64_t version = version_;
   Wait(1s);
-  EXPECT_EQ(Rows(), 1000);
+  EXPECT_EQ(Rows(), 300);
   EXPECT_NE(version_, version);
 }
 
 TEST_F(CountedTablesTest, ASizeStaysUntilItHasDoubled) {
-  counter_.rows = 1000;
-  Analyze();
-  EXPECT_EQ(Rows(), 1000);
+  counter_.rows = 300;
+  Rows();
+  Wait(1s);
+  EXPECT_EQ(Rows(), 300);
   const uint64_t version = version_;
-  counter_.rows = 1900;
-  Analyze();
-  EXPECT_EQ(Rows(), 1000);
-  EXPECT_EQ(version_, version);
-  counter_.rows = 2100;
+  counter_.rows = 590;
   Wait(10s);
-  EXPECT_EQ(Rows(), 2100);
+  EXPECT_EQ(Rows(), 300);
+  EXPECT_EQ(version_, version);
+  counter_.rows = 610;
+  Wait(10s);
+  EXPECT_EQ(Rows(), 610);
   EXPECT_NE(version_, version);
 }
 

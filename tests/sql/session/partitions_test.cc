@@ -106,7 +106,7 @@ TEST(Partitions, AStatementReadsOnlyThePartitionsThatItNeeds) {
   // A lookup join chooses the partition for each row, so it does not wait for a lock in another.
   ASSERT_EQ(cluster.Run("b", "BEGIN; DELETE FROM p WHERE a < 70").status(), absl::OkStatus());
   EXPECT_THAT(plan("SELECT * FROM p WHERE a = (SELECT 77) FOR UPDATE"),
-              Contains(HasSubstr("Lookup Join (actual rows=1)")));
+              Contains(HasSubstr("Lookup Join  (rows=1) (actual rows=1 loops=1)")));
 }
 
 }  // namespace

@@ -113,11 +113,12 @@ class ServicesForTests final : public ClusterServices {
   }
 };
 
-Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node,
+Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node, RowCounter* counter,
                         std::unique_ptr<Database>* database) {
   static auto* const services = new ServicesForTests();
   *database = std::make_unique<Database>(&cluster->world(node), &cluster->program(node)->truetime(),
-                                         cluster->gateway(node), services, DatabaseOptions{});
+                                         cluster->gateway(node), services,
+                                         DatabaseOptions{.row_counter = counter});
   co_return true;
 }
 
@@ -145,11 +146,11 @@ txn::TransactionClusterOptions WithPrograms(txn::TransactionClusterOptions optio
 
 }  // namespace
 
-SqlCluster::SqlCluster(uint64_t seed, txn::TransactionClusterOptions options)
+SqlCluster::SqlCluster(uint64_t seed, txn::TransactionClusterOptions options, RowCounter* counter)
     : cluster_(seed, WithPrograms(std::move(options))) {
   for (int node = 1; node <= txn::TransactionCluster::kNodes; ++node) {
-    CHECK(cluster_.Await(node,
-                         OpenDatabase(&cluster_, node, &databases_[static_cast<size_t>(node)])));
+    CHECK(cluster_.Await(
+        node, OpenDatabase(&cluster_, node, counter, &databases_[static_cast<size_t>(node)])));
   }
 }
 

@@ -62,7 +62,9 @@ class Client final : public ResultSink {
 
 class SqlCluster {
  public:
-  explicit SqlCluster(uint64_t seed = 1, txn::TransactionClusterOptions options = {});
+  // `counter` serves all nodes. Without one, only ANALYZE gives the planner sizes and statistics.
+  explicit SqlCluster(uint64_t seed = 1, txn::TransactionClusterOptions options = {},
+                      RowCounter* counter = nullptr);
   ~SqlCluster();
 
   txn::TransactionCluster& cluster() { return cluster_; }

@@ -1,0 +1,111 @@
+#include "sql/frame/shared/table_sampler.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "runtime/blocking.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/scan/scan_program.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/types/internal_error.h"
+#include "sql/types/value_coding.h"
+#include "storage/coding.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// The rows with the lowest hashes among those seen so far, in key order and still encoded.
+class MergedSample {
+ public:
+  explicit MergedSample(size_t size) : size_(size) {}
+
+  uint64_t hash_max() const { return hash_max_; }
+
+  // Adds the output of the sampling program.
+  void Add(std::vector<txn::ScannedRow> output) {
+    for (txn::ScannedRow& row : output) {
+      if (row.key.empty()) {
+        count_ += storage::Decoder(row.value).TakeVarint();
+      } else {
+        rows_.emplace_back(storage::Decoder(row.key).TakeFixed64(), std::move(row.value));
+      }
+    }
+    if (rows_.size() > size_ + size_ / 2) Shrink();
+  }
+
+  absl::StatusOr<TableStatistics> Finish(const Table& table,
+                                         const std::vector<ComputedColumn>& expressions) {
+    if (rows_.size() > size_) Shrink();
+    std::vector<Row> sample(rows_.size(), Row(table.columns.size()));
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      storage::Decoder in(rows_[i].second);
+      for (Datum& value : sample[i]) {
+        ASSIGN_OR_RETURN(value, TakeDatum(&in));
+      }
+    }
+    rows_.clear();
+    return Summarize(table, static_cast<double>(count_), std::move(sample), expressions);
+  }
+
+ private:
+  void Shrink() {
+    std::vector<uint64_t> hashes;
+    hashes.reserve(rows_.size());
+    for (const auto& [hash, row] : rows_) hashes.push_back(hash);
+    const auto last = hashes.begin() + static_cast<ptrdiff_t>(size_ - 1);
+    std::nth_element(hashes.begin(), last, hashes.end());
+    hash_max_ = *last;
+    std::erase_if(rows_, [this](const auto& row) { return row.first > hash_max_; });
+  }
+
+  const size_t size_;
+  uint64_t hash_max_ = UINT64_MAX;
+  uint64_t count_ = 0;
+  std::vector<std::pair<uint64_t, std::string>> rows_;
+};
+
+}  // namespace
+
+Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
+                                                       std::shared_ptr<const Catalog> catalog,
+                                                       const Table* table, SnapshotMaker snapshot) {
+  constexpr size_t kSampledPageRows = 8192;
+  std::vector<ComputedColumn> expressions;
+  if (std::ranges::any_of(table->columns, &Column::is_index_expression)) {
+    CO_ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(*catalog, *table));
+    for (const IndexRules& index : rules->indexes)
+      expressions.insert(expressions.end(), index.expressions.begin(), index.expressions.end());
+  }
+  MergedSample sample(SampleSizeFor(*table));
+  std::optional<txn::KeyRange> rest = IndexCodec(*catalog, *table, table->primary()).All();
+  while (rest) {
+    const txn::RowProgramPtr program =
+        ScanProgram::MakeSampling(*catalog, *table, sample.hash_max());
+    const txn::ScanQuery query{.range = *rest, .rows_max = kSampledPageRows};
+    const std::unique_ptr<txn::ReadOnly> reads = snapshot();
+    const bool at_shards = world->level().Allows(runtime::Level::k2);
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await (at_shards ? reads->ScanWith(query, program)
+                                                                : reads->Scan(query)));
+    sample.Add(at_shards ? std::move(page.rows) : program->Run(page.rows));
+    rest = std::move(page.rest);
+  }
+  const auto summarize = [&] {
+    return Guarded([&] { return sample.Finish(*table, expressions); });
+  };
+  CO_ASSIGN_OR_RETURN(
+      TableStatistics statistics,
+      co_await runtime::RunBlocking(&world->blocking(), summarize, runtime::Blocks::kLong));
+  statistics.gathered = world->clocks().Realtime();
+  co_return statistics;
+}
+
+}  // namespace sql

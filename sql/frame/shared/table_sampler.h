@@ -1,0 +1,29 @@
+// Gathers the statistics of one table. The shards count its rows and return a sample of them.
+//
+// It reads one page at a time, each in a snapshot of its own, and so takes no locks. The sample is
+// summarized on a helper thread.
+#ifndef SQL_FRAME_SHARED_TABLE_SAMPLER_H_
+#define SQL_FRAME_SHARED_TABLE_SAMPLER_H_
+
+#include <functional>
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/world.h"
+#include "sql/catalog/catalog.h"
+#include "sql/plan/statistics.h"
+#include "txn/gateway/read_only.h"
+
+namespace sql {
+
+using SnapshotMaker = std::function<std::unique_ptr<txn::ReadOnly>()>;
+
+// `table` is a stored table of the catalog.
+runtime::Task<absl::StatusOr<TableStatistics>> GatherStatistics(
+    runtime::World* world, std::shared_ptr<const Catalog> catalog, const Table* table,
+    SnapshotMaker snapshot);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_SHARED_TABLE_SAMPLER_H_

@@ -1,0 +1,22 @@
+// Plans that read one table through several indexes, and append the results.
+#ifndef SQL_PLAN_OPTIMIZE_INDEX_PROBES_H_
+#define SQL_PLAN_OPTIMIZE_INDEX_PROBES_H_
+
+#include <optional>
+
+#include "sql/plan/logical.h"
+#include "sql/plan/optimize/physical_planner.h"
+
+namespace sql {
+
+// Reads each of the path's branches, and keeps one row for each primary key.
+Step ScanUnion(const logical::Scan& scan, const AccessPath& path, AttributeSet wanted,
+               PhysicalPlanner* planner);
+
+// For several calls of min() and max() on one table, reads only the first row of an index for each.
+// The result is the input of the aggregation. Returns nullopt if one scan is cheaper.
+std::optional<Step> ProbeExtremes(const logical::Aggregation& node, PhysicalPlanner* planner);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_INDEX_PROBES_H_

@@ -1,0 +1,184 @@
+#include "sql/plan/optimize/join_order.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "sql/plan/estimates.h"
+
+namespace sql {
+namespace {
+
+constexpr size_t kSearchedInputsMax = 12;
+constexpr size_t kSetsKept = 70;
+
+// The cheapest known way to join some of the inputs.
+struct PartialJoin {
+  JoinOrder order = {};
+  uint32_t members = 0;
+  AttributeSet attributes = {};
+  double rows = 0;
+  double cost = 0;
+};
+
+class JoinSearch {
+ public:
+  JoinSearch(const Binding* binding, const std::vector<JoinInput>* inputs,
+             const std::vector<JoinCondition>* conditions, const AttributeSet* fixed,
+             AttributeSet read)
+      : binding_(*binding),
+        inputs_(*inputs),
+        conditions_(*conditions),
+        fixed_(*fixed),
+        read_(std::move(read)) {
+    for (const JoinCondition& condition : conditions_) read_.AddAll(condition.attributes);
+  }
+
+  // Begins with all rows of the input.
+  PartialJoin Begin(size_t first) const {
+    const JoinSide& side = inputs_[first].right;
+    PartialJoin join{.order = {{first}},
+                     .members = uint32_t{1} << first,
+                     .attributes = side.relation->attributes,
+                     .rows = inputs_[first].rows};
+    join.cost = side.scan == nullptr ? binding_.estimator().RowsOf(*side.relation)
+                                     : ChooseAccess({.table = side.scan->table,
+                                                     .conditions = side.conditions,
+                                                     .wanted = read_,
+                                                     .may_unite = true})
+                                           .cost;
+    return join;
+  }
+  // Begins with `share` of a table's rows, which come in `order`. Fails if no index has that order.
+  std::optional<PartialJoin> BeginInOrder(size_t first, const std::vector<OrderColumn>& order,
+                                          double share) const {
+    const JoinSide& side = inputs_[first].right;
+    PartialJoin join = Begin(first);
+    join.rows = std::max(1.0, join.rows * share);
+    const AccessPath path =
+        ChooseAccess({side.scan->table, side.conditions, read_, order, join.rows});
+    if (!path.ordering.Satisfies(order)) return std::nullopt;
+    join.cost = path.cost;
+    join.order.first_rows = join.rows;
+    return join;
+  }
+
+  // Returns the cheapest join of all inputs that starts with one of `joins`.
+  std::optional<PartialJoin> Complete(std::vector<PartialJoin> joins) const {
+    for (size_t size = 1; size < inputs_.size(); ++size) {
+      std::map<uint32_t, PartialJoin> best;
+      for (const PartialJoin& join : joins) {
+        if (runtime::Interrupted()) return std::nullopt;
+        for (const size_t next : Candidates(join)) {
+          PartialJoin longer = Extend(join, next);
+          const auto [known, is_new] = best.try_emplace(longer.members, longer);
+          if (longer.cost < known->second.cost) known->second = std::move(longer);
+        }
+      }
+      joins.clear();
+      for (auto& [members, join] : best) joins.push_back(std::move(join));
+      std::ranges::sort(joins, {},
+                        [](const PartialJoin& join) { return std::pair(join.cost, join.members); });
+      joins.resize(std::min(joins.size(), kSetsKept));
+    }
+    if (joins.empty()) return std::nullopt;
+    return std::move(joins.front());
+  }
+
+ private:
+  // The conditions that can be tested once the input is joined.
+  Conditions ConditionsFor(const PartialJoin& join, const JoinInput& input) const {
+    AttributeSet there = join.attributes;
+    there.AddAll(input.right.relation->attributes);
+    Conditions found;
+    for (const JoinCondition& condition : conditions_) {
+      if (there.HasAll(condition.attributes) && !join.attributes.HasAll(condition.attributes))
+        found.push_back(condition.expression);
+    }
+    return found;
+  }
+
+  std::vector<size_t> Candidates(const PartialJoin& join) const {
+    std::vector<size_t> connected;
+    std::vector<size_t> others;
+    bool has_subquery = false;
+    for (size_t i = 0; i < inputs_.size(); ++i) {
+      const JoinInput& input = inputs_[i];
+      if ((join.members >> i & 1) != 0 || !join.attributes.HasAll(input.outer)) continue;
+      // Correlated subqueries run in their written order, because one may guard the next.
+      if (!input.outer.empty() &&
+          std::holds_alternative<logical::Subquery>(input.right.relation->node) &&
+          std::exchange(has_subquery, true))
+        continue;
+      const bool is_product =
+          input.outer.empty() && input.rows >= 2 && ConditionsFor(join, input).empty();
+      (is_product ? others : connected).push_back(i);
+    }
+    return connected.empty() ? others : connected;
+  }
+
+  PartialJoin Extend(PartialJoin join, size_t next) const {
+    const JoinInput& input = inputs_[next];
+    const Conditions conditions = ConditionsFor(join, input);
+    if (input.outer.empty()) {
+      const JoinWay way =
+          FindWay(binding_, JoinKind::kInner, join.rows, input.right, conditions, read_, fixed_);
+      join.cost += way.cost;
+      join.rows = way.rows;
+    } else {
+      join.cost += join.rows * (kRoundTripCost + input.rows);
+      join.rows = std::max(1.0, join.rows * input.rows * binding_.estimator().ShareOf(conditions));
+    }
+    join.cost += join.rows;
+    join.order.inputs.push_back(next);
+    join.members |= uint32_t{1} << next;
+    join.attributes.AddAll(input.right.relation->attributes);
+    return join;
+  }
+
+  const Binding& binding_;
+  const std::vector<JoinInput>& inputs_;
+  const std::vector<JoinCondition>& conditions_;
+  const AttributeSet& fixed_;
+  AttributeSet read_;
+};
+
+}  // namespace
+
+bool JoinInput::GivesOrder(const std::vector<OrderColumn>& order) const {
+  return !order.empty() && right.scan != nullptr &&
+         std::ranges::all_of(order, [this](const OrderColumn& column) {
+           return right.relation->attributes.Has(column.attribute);
+         });
+}
+
+std::optional<JoinOrder> SearchJoinOrder(const Binding& binding,
+                                         const std::vector<JoinInput>& inputs,
+                                         const std::vector<JoinCondition>& conditions,
+                                         const AttributeSet& fixed, const Wanted& wanted) {
+  if (!binding.estimator().informed() || inputs.size() > kSearchedInputsMax) return std::nullopt;
+  const JoinSearch search(&binding, &inputs, &conditions, &fixed, wanted.attributes);
+  std::vector<PartialJoin> firsts;
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    if (inputs[i].outer.empty()) firsts.push_back(search.Begin(i));
+  }
+  std::optional<PartialJoin> best = search.Complete(std::move(firsts));
+  if (!best) return std::nullopt;
+  // A table that has the wanted order saves the sort, and under a limit most of its rows.
+  const double share = std::min(1.0, wanted.rows / best->rows);
+  if (wanted.order.empty() && share == 1) return best->order;
+  if (!wanted.order.empty()) best->cost += kKeepCost * best->rows;
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    if (wanted.order.empty() ? inputs[i].right.scan == nullptr
+                             : !inputs[i].GivesOrder(wanted.order))
+      continue;
+    const std::optional<PartialJoin> first = search.BeginInOrder(i, wanted.order, share);
+    std::optional<PartialJoin> ordered = first ? search.Complete({*first}) : std::nullopt;
+    if (ordered && ordered->cost < best->cost) best = std::move(ordered);
+  }
+  return best->order;
+}
+
+}  // namespace sql

@@ -1,0 +1,48 @@
+// Searches for the cheapest order of an inner join, by dynamic programming over sets of inputs.
+//
+// Each step joins one more input to the rows so far. A cross product is tried only if no condition
+// leads to another input. Of the sets of each size, the 70 cheapest go on, which is all of them for
+// up to eight inputs.
+#ifndef SQL_PLAN_OPTIMIZE_JOIN_ORDER_H_
+#define SQL_PLAN_OPTIMIZE_JOIN_ORDER_H_
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "sql/plan/optimize/join_way.h"
+#include "sql/plan/optimize/physical_planner.h"
+
+namespace sql {
+
+struct JoinInput {
+  JoinSide right;
+  AttributeSet outer = {};  // Lateral references to inputs that must be joined first.
+  double rows = 0;
+  bool joined = false;
+
+  // Whether the order is not empty, and all its columns belong to this input's table.
+  bool GivesOrder(const std::vector<OrderColumn>& order) const;
+};
+
+struct JoinCondition {
+  ExpressionPtr expression;
+  AttributeSet attributes;  // The input attributes that the condition uses.
+  bool used = false;
+};
+
+struct JoinOrder {
+  std::vector<size_t> inputs;
+  // Set if the first input is read in the wanted order: how many of its rows are needed.
+  std::optional<double> first_rows = {};
+};
+
+// Returns nullopt if there are no statistics, or more than 12 inputs.
+std::optional<JoinOrder> SearchJoinOrder(const Binding& binding,
+                                         const std::vector<JoinInput>& inputs,
+                                         const std::vector<JoinCondition>& conditions,
+                                         const AttributeSet& fixed, const Wanted& wanted);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_JOIN_ORDER_H_

@@ -1,0 +1,102 @@
+#include "sql/plan/optimize/join_way.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sql/plan/estimates.h"
+#include "sql/plan/optimize/join_keys.h"
+
+namespace sql {
+namespace {
+
+// Whether a path's spans depend on other tables, and so must be evaluated for each of their rows.
+bool RefersTo(const AccessPath& path, const AttributeSet& others) {
+  const auto refers = [&](const ExpressionPtr& value) {
+    return AttributesOf(*value).HasAnyOf(others);
+  };
+  return std::any_of(path.spans.begin(), path.spans.end(), [&](const KeySpan& span) {
+    return std::any_of(span.prefix.begin(), span.prefix.end(), refers) ||
+           (span.low.has_value() && refers(span.low->value)) ||
+           (span.high.has_value() && refers(span.high->value));
+  });
+}
+
+// Estimates a join that reads all of its right side.
+JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const JoinSide& right,
+                  const Conditions& conditions, const AttributeSet& wanted,
+                  const AttributeSet& fixed) {
+  Estimator& estimator = binding.estimator();
+  JoinWay way;
+  double right_rows = 0;
+  if (right.scan == nullptr) {
+    way.cost = estimator.RowsOf(*right.relation);
+    right_rows = way.cost * estimator.ShareOf(right.conditions);
+  } else {
+    const AccessPath all = ChooseAccess(
+        {.table = right.scan->table, .conditions = right.conditions, .wanted = wanted});
+    right_rows = all.rows;
+    way.cost = all.cost;
+  }
+  // An inner join keeps its smaller side.
+  const bool keeps_left =
+      estimator.informed() && kind == JoinKind::kInner && left_rows < right_rows;
+  way.cost += keeps_left ? left_rows * kKeepCost + right_rows : right_rows * kKeepCost + left_rows;
+  way.rows = left_rows * std::max(1.0, right_rows);
+  const double keyed = KeyedTableRows(binding, conditions);
+  const bool has_key = std::ranges::any_of(conditions, IsEquality);
+  way.many_to_many = keyed == 0 && right_rows > 1 && left_rows > 1;
+  if (!has_key) way.cost += left_rows * right_rows;
+  if (estimator.informed() || !has_key) {
+    way.rows *= estimator.ShareOf(conditions, fixed);
+    const bool keeps_unmatched = kind != JoinKind::kInner && kind != JoinKind::kSemi;
+    if (estimator.informed()) way.rows = std::max(way.rows, keeps_unmatched ? left_rows : 1);
+  } else if (keyed > 0 && kind == JoinKind::kInner) {
+    // Selectivities are guesses, and too low an estimate leads to many lookups.
+    constexpr double kKeptMin = 0.1;
+    way.rows = std::max({1.0, kKeptMin * left_rows, way.rows / keyed});
+  } else {
+    way.rows = std::max(left_rows, right_rows);
+  }
+  return way;
+}
+
+}  // namespace
+
+JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const JoinSide& right,
+                const Conditions& conditions, const AttributeSet& wanted,
+                const AttributeSet& fixed) {
+  const Estimator& estimator = binding.estimator();
+  JoinWay way = WayByScan(binding, kind, left_rows, right, conditions, wanted, fixed);
+  const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
+                        kind == JoinKind::kSemi || kind == JoinKind::kAnti;
+  if (right.scan == nullptr || !possible || conditions.empty()) return way;
+  AccessRequest request{.table = right.scan->table,
+                        .conditions = right.conditions,
+                        .wanted = wanted,
+                        .for_lookup_join = true};
+  AttributeSet others;
+  for (const ExpressionPtr& condition : conditions) {
+    AddAttributes(*condition, &others);
+    request.conditions.push_back(condition);
+  }
+  others.Remove(right.relation->attributes);
+  AccessPath path = ChooseAccess(request);
+  // Each range is a scan of its own, whereas many single keys share a request.
+  const double each = path.cost + (estimator.informed() && !path.unique ? 2 * kLookupCost : 0);
+  const double cost = left_rows * each;
+  if (!RefersTo(path, others)) return way;
+  if (!estimator.informed()) way.rows = std::min(way.rows, left_rows * path.rows);
+  if (cost >= way.cost) return way;
+  way.lookups_max = static_cast<size_t>(
+      std::clamp(std::max(2 * left_rows, 2 * way.cost / each), kManyEntries, 1e18));
+  way.cost = cost;
+  way.many_to_many = false;
+  // Without locks, a row need not match the index entry that led to it.
+  // Each partition chooses its own spans, so these imply nothing either.
+  if (right.scan->lock == RowLock::kNone || right.scan->table.partitions != nullptr)
+    path.filter = request.conditions;
+  way.lookup = std::move(path);
+  return way;
+}
+
+}  // namespace sql

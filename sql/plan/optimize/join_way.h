@@ -1,0 +1,37 @@
+// The estimates for one join, and the choice between lookups and a scan of its right side.
+#ifndef SQL_PLAN_OPTIMIZE_JOIN_WAY_H_
+#define SQL_PLAN_OPTIMIZE_JOIN_WAY_H_
+
+#include <cstddef>
+#include <optional>
+
+#include "sql/plan/binding.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/logical.h"
+#include "sql/plan/optimize/access_path.h"
+
+namespace sql {
+
+// The right side of a join: a table or any other relation.
+struct JoinSide {
+  const logical::Relation* relation = nullptr;
+  const logical::Scan* scan = nullptr;  // Null unless the relation is a stored table.
+  Conditions conditions = {};           // The conditions that refer only to this side.
+};
+
+struct JoinWay {
+  std::optional<AccessPath> lookup = {};
+  size_t lookups_max = 0;  // After this number, the lookups have cost as much as a scan.
+  double rows = 0;
+  double cost = 0;
+  bool many_to_many = false;  // It uses neither a unique key nor an index.
+};
+
+// `fixed` are the columns of both sides that other conditions equate with constants.
+JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const JoinSide& right,
+                const Conditions& conditions, const AttributeSet& wanted,
+                const AttributeSet& fixed);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_JOIN_WAY_H_
