@@ -94,8 +94,14 @@ std::vector<Order> LoadedCluster::Run(int seconds) {
       }
     }
     for (Order& order : Decide(picture)) {
+      // Only a new leader or a new range restarts a shard's measurements.
+      const auto state = [this, &order] {
+        const auto shard = std::ranges::find(picture.shards, order.group, &Picture::Shard::group);
+        return std::pair(shard->leader, shard->generation);
+      };
+      const auto before = state();
       Follow(order, &picture);
-      changed_at_[order.group] = now_;
+      if (state() != before) changed_at_[order.group] = now_;
       all.push_back(std::move(order));
     }
   }

@@ -126,10 +126,10 @@ TEST(RestWalkTest, ASteadyLoadBringsTheMasterToRest) {
       cluster.flows = DrawFlows(&random, nodes, tables);
       cluster.Run(360);
       const std::vector<Order> late = cluster.Run(180);
-      for (const Order& o : late) std::cout << seed << " " << o << " " << o.reason << "\n";//DEBUG
       if (late.empty()) continue;
-      return absl::StrCat("SH-LEAD: the master does not come to rest: ", ToText(late.back()),
-                          ", because ", late.back().reason);
+      return absl::StrCat("SH-LEAD: the master does not come to rest: ", late.size(),
+                          " late orders; the last: ", ToText(late.back()), ", because ",
+                          late.back().reason);
     }
     return "";
   });
