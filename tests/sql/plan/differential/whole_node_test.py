@@ -95,6 +95,8 @@ def main(isochron, judge, seeds, count):
                 ours.execute(statement + suffix)
                 if theirs:
                     theirs.execute(statement)
+            if seed % 2:
+                ours.execute("ANALYZE")
             for _ in range(int(count)):
                 for wrong in (
                     compare(database, ours, theirs) if theirs else partition(database, ours)
