@@ -164,6 +164,7 @@ class LookupJoinCursor final : public Cursor {
   void ResetFound();
   Task<absl::Status> LookUpPoints(Source* source);
   Task<absl::Status> LookUpRanges(Source* source);
+  Task<absl::Status> LookUpFirstRows(Source* source);
   absl::Status AddFound(const Source& source, IndexReader::Found found);
   Task<absl::Status> AddRemaining(Source* source);
   absl::Status Join(Batch* batch);
@@ -214,7 +215,9 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
   for (auto& entry : sources_) {
     Source& source = entry.second;
     if (!source.keys.empty()) CO_RETURN_IF_ERROR(co_await LookUpPoints(&source));
-    if (!source.ranges.empty()) CO_RETURN_IF_ERROR(co_await LookUpRanges(&source));
+    if (source.ranges.empty()) continue;
+    CO_RETURN_IF_ERROR(
+        co_await (right_.limit != nullptr ? LookUpFirstRows(&source) : LookUpRanges(&source)));
   }
   found_.Sort();
   CountFigure(context_, &StepFigures::loops, group_end_ - next_left_);
@@ -313,6 +316,32 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
     std::move(page.rest.begin(), page.rest.end(), std::back_inserter(all));
     CO_RETURN_IF_ERROR(AddFound(*source, std::move(page.found)));
     if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
+  }
+  co_return absl::OkStatus();
+}
+
+// Reads each range, in growing pages, until it has a row. The ranges are equal or disjoint.
+Task<absl::Status> LookupJoinCursor::LookUpFirstRows(Source* source) {
+  std::vector<txn::KeyRange> open = std::exchange(source->ranges, {});
+  std::ranges::sort(open, {}, &txn::KeyRange::start);
+  open.erase(std::unique(open.begin(), open.end()), open.end());
+  for (size_t page_rows = 1; !open.empty(); page_rows = std::min(8 * page_rows, kBatchRows)) {
+    const std::vector<txn::KeyRange> all = std::exchange(open, {});
+    for (size_t first = 0; first < all.size(); first += kScansAtOnce) {
+      const absl::Span<const txn::KeyRange> some =
+          absl::MakeConstSpan(all).subspan(first, kScansAtOnce);
+      std::vector<txn::KeyRange> asked(some.begin(), some.end());
+      CO_ASSIGN_OR_RETURN(IndexReader::Page page,
+                          co_await source->reader.Scan(std::move(asked), false, page_rows));
+      for (const txn::KeyRange& range : some) {
+        const auto is_within = [&range](const txn::Key& key) { return range.Contains(key); };
+        if (std::ranges::none_of(page.found.keys, is_within)) continue;
+        std::erase_if(page.rest, [&](const txn::KeyRange& rest) { return is_within(rest.start); });
+      }
+      std::ranges::move(page.rest, std::back_inserter(open));
+      CO_RETURN_IF_ERROR(AddFound(*source, std::move(page.found)));
+      if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
+    }
   }
   co_return absl::OkStatus();
 }

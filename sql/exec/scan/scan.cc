@@ -154,7 +154,10 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
   CO_ASSIGN_OR_RETURN(IndexReader::Page page,
                       co_await reader_.Scan(std::move(range), plan_.backward, page_rows_));
   is_long_ = page_rows_ == kBatchRows && !page.rest.empty() && MayReadAhead();
-  page_rows_ = std::min(4 * page_rows_, kBatchRows);
+  // If most rows pass the filter, twice the missing rows will probably reach the limit.
+  const uint64_t missing = left_ - std::min<uint64_t>(left_, page.found.rows.size());
+  const bool nearly_done = missing < page_rows_ && 2 * page.found.rows.size() > page_rows_;
+  page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : 4 * page_rows_, kBatchRows);
   if (page.rest.empty()) {
     ++next_;
   } else {

@@ -171,7 +171,8 @@ Task<absl::Status> StatisticsKeeper::Review(std::vector<TableId> tables) {
   });
   if (tables.empty()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await Count(catalog, tables));
-  CO_RETURN_IF_ERROR(co_await Load(catalog, tables));
+  // Without the stored statistics, the node gathers its own.
+  (co_await Load(catalog, tables)).IgnoreError();
   for (const TableId id : tables) {
     Entry& entry = entries_[id];
     const Table& table = *catalog->FindTable(id);

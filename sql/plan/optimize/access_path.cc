@@ -1,6 +1,7 @@
 #include "sql/plan/optimize/access_path.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -287,6 +288,7 @@ class PathChooser {
     for (size_t i = 0; i < request_.conditions.size(); ++i) {
       if (As<OrExpression>(request_.conditions[i]) == nullptr) continue;
       std::optional<Match> branches = MatchBranches(index, i);
+      if (!branches && estimator_.Knows(request_.table)) SplitByBranches(index, i, &match);
       if (branches.has_value() && branches->IsNarrowerThan(match)) match = *std::move(branches);
     }
     // An index is made partial to keep it small.
@@ -333,6 +335,35 @@ class PathChooser {
     }
     if (all.has_value() && exact) all->implied.push_back(condition);
     return all;
+  }
+
+  // (a, b) > (1, 2) is a > 1 OR (a = 1 AND b > 2), so its branches reach further into the index
+  // than its bound a >= 1. Their spans may overlap, and all conditions stay in the filter.
+  void SplitByBranches(const Index& index, size_t condition, Match* whole) const {
+    Match all{.prefix = whole->prefix,
+              .single = whole->single,
+              .points = 0,
+              .range = true,
+              .selectivity = 0};
+    bool is_deeper = false;
+    for (const ExpressionPtr& branch : As<OrExpression>(request_.conditions[condition])->terms) {
+      std::vector<KeyTest> tests;
+      for (const ExpressionPtr& term : TermsOf(branch))
+        AddKeyTests(request_.table, term, condition, &tests);
+      tests.insert(tests.end(), tests_.begin(), tests_.end());
+      Match match = MatchIndex(request_.table, index, tests);
+      if ((match.prefix <= whole->prefix && !match.range) ||
+          all.spans.size() + match.spans.size() > kSpansMax)
+        return;
+      is_deeper |= match.prefix > whole->prefix;
+      all.points += match.points;
+      all.selectivity += match.selectivity;
+      std::ranges::move(match.spans, std::back_inserter(all.spans));
+    }
+    // The estimates of adjacent spans need not add up exactly.
+    if (!is_deeper || all.selectivity > 2 * whole->selectivity) return;
+    all.selectivity = std::min(all.selectivity, whole->selectivity);
+    *whole = std::move(all);
   }
 
   AccessPath MakePath(const Index& index, Match match) {

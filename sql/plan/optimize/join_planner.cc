@@ -404,6 +404,8 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
                       .right_rows = path.rows,
                       .hashed_after = way.lookups_max};
   AddFallback(left, right, conditions, columns, &plan);
+  if (way.first_match && both.empty())
+    plan.right.limit = MakeConstant(kBigintType, Datum(int64_t{1}));
   if (right.scan->table.partitions != nullptr) {
     for (const ExpressionPtr& condition : both) {
       if (!Waits(*condition) && !IsVolatile(condition) && !on_row_key(condition))

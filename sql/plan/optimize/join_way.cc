@@ -21,6 +21,24 @@ bool RefersTo(const AccessPath& path, const AttributeSet& others) {
   });
 }
 
+// Whether a lookup has many matches, of which a semi or anti join needs only the first.
+bool NeedsOnlyFirstMatch(JoinKind kind, const logical::Scan& scan, const AccessPath& path,
+                         const AttributeSet& others) {
+  constexpr double kManyMatches = 16;
+  if ((kind != JoinKind::kSemi && kind != JoinKind::kAnti) || path.rows < kManyMatches ||
+      !scan.table.estimator->Knows(scan.table) || scan.table.partitions != nullptr ||
+      scan.lock != RowLock::kPlain || path.spans.size() != 1)
+    return false;
+  // The spans of two left rows are then equal or disjoint.
+  const KeySpan& span = path.spans.front();
+  const auto tests_right_row = [&](const ExpressionPtr& term) {
+    const AttributeSet used = AttributesOf(*term);
+    return !used.empty() && !used.HasAnyOf(others) && !Waits(*term) && !IsVolatile(term);
+  };
+  return !span.low && !span.high && span.arrays.empty() &&
+         std::ranges::all_of(path.filter, tests_right_row);
+}
+
 // Estimates a join that reads all of its right side.
 JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const JoinSide& right,
                   const Conditions& conditions, const AttributeSet& wanted,
@@ -81,6 +99,8 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   }
   others.Remove(right.relation->attributes);
   AccessPath path = ChooseAccess(request);
+  const bool first_match = NeedsOnlyFirstMatch(kind, *right.scan, path, others);
+  if (first_match) path.cost = kLookupCost + 2 * path.cost / path.rows;
   // Each range is a scan of its own, whereas many single keys share a request.
   const double each = path.cost + (estimator.informed() && !path.unique ? 2 * kLookupCost : 0);
   const double cost = left_rows * each;
@@ -90,6 +110,7 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   way.lookups_max = static_cast<size_t>(
       std::clamp(std::max(2 * left_rows, 2 * way.cost / each), kManyEntries, 1e18));
   way.cost = cost;
+  way.first_match = first_match;
   way.many_to_many = false;
   // Without locks, a row need not match the index entry that led to it.
   // Each partition chooses its own spans, so these imply nothing either.

@@ -21,7 +21,8 @@ struct JoinSide {
 
 struct JoinWay {
   std::optional<AccessPath> lookup = {};
-  size_t lookups_max = 0;  // After this number, the lookups have cost as much as a scan.
+  size_t lookups_max = 0;    // After this number, the lookups have cost as much as a scan.
+  bool first_match = false;  // Each lookup stops at its first row.
   double rows = 0;
   double cost = 0;
   bool many_to_many = false;  // It uses neither a unique key nor an index.

@@ -98,7 +98,7 @@ TEST_F(StatisticsTest, EverydayQueriesReadFewRowsWithoutAnalyze) {
   ExpectReads(
       "SELECT id FROM orders WHERE shop = 1 AND (at, id) < (20000, 2000) "
       "ORDER BY at DESC, id DESC LIMIT 2",
-      "1999\n1998", 25);
+      "1999\n1998", 10);
   ExpectReads("SELECT min(at), max(at), max(id), max(coupon) FROM orders", "10|30000|3000|C900", 4);
 
   ExpectReads(
@@ -121,6 +121,15 @@ TEST_F(StatisticsTest, EverydayQueriesReadFewRowsWithoutAnalyze) {
                   "LEFT JOIN orders next ON next.id = o.id + 1 "
                   "JOIN customers c ON c.id = o.customer WHERE country = 'IS'",
               "6", 14);
+
+  Run("CREATE INDEX ON orders (status, id)");
+  ExpectReads(
+      "SELECT id FROM orders WHERE (status, id) > ('done', 2500) ORDER BY status, id LIMIT 2",
+      "2501\n2502", 4);
+  ExpectReads(
+      "SELECT n FROM (VALUES (1), (1), (2)) v (n) WHERE EXISTS (SELECT FROM orders WHERE shop = n "
+      "AND at > 50)",
+      "1\n1", 20);
 
   // A prepared statement has a plan for rare values and one for common values.
   Run("PREPARE newest AS SELECT id FROM orders WHERE status = $1 ORDER BY at DESC LIMIT 1");
