@@ -204,11 +204,9 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   std::vector<SubqueryArgument> keys;
   conditions = ComputeKeysFirst(table, std::move(conditions), &keys);
   Conditions waiting = TakeWaiting(&conditions);
-  const auto on_row_key = std::ranges::stable_partition(
-      conditions,
-      [&table](const ExpressionPtr& condition) { return !ReadsRowKey(table, *condition); });
-  waiting.insert(waiting.begin(), on_row_key.begin(), on_row_key.end());
-  conditions.erase(on_row_key.begin(), on_row_key.end());
+  const auto on_row_key = [&table](const ExpressionPtr& one) { return ReadsRowKey(table, *one); };
+  std::ranges::copy_if(conditions, std::back_inserter(waiting), on_row_key);
+  std::erase_if(conditions, on_row_key);
   AttributeSet read = wanted.attributes;
   std::vector<OrderColumn> order;
   for (const OrderColumn& column : wanted.order) {
