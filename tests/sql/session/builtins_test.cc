@@ -51,8 +51,10 @@ class BuiltinsTest : public testing::Test {
     std::vector<std::string> counts;
     for (const std::string& line : cluster_.Run("ada", "EXPLAIN ANALYZE " + query).TakeRows()) {
       if (line.find("System View Scan") == line.npos) continue;
-      const size_t rows = line.rfind("rows=");
-      counts.push_back(line.substr(rows, line.find_first_of(" )", rows) - rows));
+      const auto figure = [&line](const std::string& label) {
+        return std::stoi(line.substr(line.rfind(label) + label.size()));
+      };
+      counts.push_back(absl::StrCat("rows=", figure("rows=") * figure("loops=")));
     }
     return counts;
   }
@@ -101,6 +103,7 @@ TEST_F(BuiltinsTest, ALookupFindsEveryRowWithItsKey) {
   CreateSchema("one");
   CreateSchema("two");
   Query("CREATE TEMP TABLE parent (id int PRIMARY KEY DEFAULT 1)");
+  Query("ANALYZE");
   for (const auto& record : SessionBuiltins().view_records) {
     const SystemView* const view = record.second;
     for (const ViewLookup& lookup : view->lookups) {

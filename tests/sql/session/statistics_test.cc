@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "tests/sql/session/sql_cluster.h"
@@ -69,9 +70,14 @@ class StatisticsTest : public testing::Test {
       CREATE INDEX ON orders (status); CREATE INDEX ON orders (customer);
       CREATE INDEX ON orders (at, id); CREATE INDEX ON orders (coupon))");
     Run(R"(INSERT INTO customers SELECT n, CASE WHEN n <= 2 THEN 'IS' ELSE 'US' END
-        FROM generate_series(1, 1000) n;
-      INSERT INTO orders SELECT n, 1, CASE WHEN n % 700 = 0 THEN 'new' ELSE 'done' END,
-        n % 1000 + 1, 10 * n, CASE WHEN n % 100 = 0 THEN 'C' || n END FROM generate_series(1, 3000) n)");
+        FROM generate_series(1, 1000) n)");
+    // This cluster cannot stage a transaction with all orders.
+    for (const int first : {1, 1501}) {
+      Run(absl::Substitute(R"(INSERT INTO orders SELECT n, 1,
+          CASE WHEN n % 700 = 0 THEN 'new' ELSE 'done' END, n % 1000 + 1, 10 * n,
+          CASE WHEN n % 100 = 0 THEN 'C' || n END FROM generate_series($0, $1) n)",
+                           first, first + 1499));
+    }
   }
   void LoadNumbers() {
     Run("CREATE TABLE t (id int PRIMARY KEY, kind text, secret int)");
@@ -100,7 +106,11 @@ TEST_F(StatisticsTest, EverydayQueriesReadFewRowsWithoutAnalyze) {
       "ORDER BY at DESC, id DESC LIMIT 2",
       "1999\n1998", 10);
   ExpectReads("SELECT min(at), max(at), max(id), max(coupon) FROM orders", "10|30000|3000|C900", 4);
+}
 
+TEST_F(StatisticsTest, JoinsReadFewRowsWithoutAnalyze) {
+  LoadShop();
+  const std::string count = "SELECT count(*) FROM orders o ";
   ExpectReads(
       "SELECT count(*) FROM customers c WHERE country = 'IS' AND NOT EXISTS "
       "(SELECT FROM orders WHERE customer = c.id AND status = 'done')",
@@ -122,6 +132,10 @@ TEST_F(StatisticsTest, EverydayQueriesReadFewRowsWithoutAnalyze) {
                   "JOIN customers c ON c.id = o.customer WHERE country = 'IS'",
               "6", 14);
 
+  ExpectReads(
+      count +
+          "JOIN orders a ON a.id = o.id JOIN orders b ON b.customer = a.id WHERE b.coupon = 'C100'",
+      "1", 4);
   Run("CREATE INDEX ON orders (status, id)");
   ExpectReads(
       "SELECT id FROM orders WHERE (status, id) > ('done', 2500) ORDER BY status, id LIMIT 2",
@@ -130,8 +144,10 @@ TEST_F(StatisticsTest, EverydayQueriesReadFewRowsWithoutAnalyze) {
       "SELECT n FROM (VALUES (1), (1), (2)) v (n) WHERE EXISTS (SELECT FROM orders WHERE shop = n "
       "AND at > 50)",
       "1\n1", 20);
+}
 
-  // A prepared statement has a plan for rare values and one for common values.
+TEST_F(StatisticsTest, AStatementHasPlansForRareAndForCommonValues) {
+  LoadShop();
   Run("PREPARE newest AS SELECT id FROM orders WHERE status = $1 ORDER BY at DESC LIMIT 1");
   EXPECT_EQ(Run("EXECUTE newest('done')"), "3000");
   EXPECT_EQ(Run("EXECUTE newest('new')"), "2800");
@@ -159,7 +175,7 @@ TEST_F(StatisticsTest, ALookupJoinGivesWayToAHashJoin) {
       "SELECT count(*), count(secret), sum(secret) FROM generate_series(1, 5000) n "
       "LEFT JOIN t ON id = n % 1500 WHERE n + 0 = n";
   const std::string plan = Run("EXPLAIN ANALYZE " + query);
-  EXPECT_THAT(plan, testing::HasSubstr("lookups: Hash of Seq Scan on t"));
+  EXPECT_THAT(plan, testing::HasSubstr("After 1000 lookups: Hash of"));
   EXPECT_THAT(Run("EXPLAIN " + query), testing::Not(testing::HasSubstr("Hash")));
   EXPECT_EQ(Run(query), "5000|4100|2287050");
 }
