@@ -270,7 +270,8 @@ double Estimator::ShareOf(const TableColumns& table, const std::vector<KeyTest>&
 }
 
 std::optional<double> Estimator::ShareByValues(const Known& known, const ExpressionPtr& condition) {
-  const auto done = std::ranges::find(evaluated_, condition, [](const auto& a) { return a.first; });
+  const auto done = std::ranges::find_if(
+      evaluated_, [&condition](const auto& known) { return Alike(*known.first, *condition); });
   if (done != evaluated_.end()) return done->second;
   std::optional<Attribute> only;
   const bool reads_more = AnyPart(*condition, [&](const Expression& part) {
@@ -315,11 +316,27 @@ double Estimator::ShareOf(const TableColumns& table, const Conditions& condition
     return share;
   }
   std::vector<KeyTest> tests;
+  Conditions tested;
+  Conditions others;
   for (const ExpressionPtr& condition : conditions) {
     const size_t before = tests.size();
     AddKeyTests(table, condition, 0, &tests);
     AddNullTest(table, condition, 0, &tests);
-    if (tests.size() == before) share *= ShareOfOther(known, condition);
+    (tests.size() == before ? others : tested).push_back(condition);
+  }
+  for (const ExpressionPtr& condition : others) {
+    double kept = ShareOfOther(known, condition);
+    // Conditions on one column depend on each other, as the two ends of a range do.
+    const AttributeSet read = AttributesOf(*condition);
+    Conditions related = TakeIf(
+        &tested, [&read](const ExpressionPtr& other) { return read.HasAll(AttributesOf(*other)); });
+    if (!related.empty()) {
+      const std::optional<double> before = ShareByValues(known, MakeAnd(related));
+      related.push_back(condition);
+      const std::optional<double> after = ShareByValues(known, MakeAnd(related));
+      if (before && after) kept = std::min(kept, *after / *before);
+    }
+    share *= kept;
   }
   return share * ShareOf(table, tests);
 }

@@ -157,7 +157,9 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
   // If most rows pass the filter, twice the missing rows will probably reach the limit.
   const uint64_t missing = left_ - std::min<uint64_t>(left_, page.found.rows.size());
   const bool nearly_done = missing < page_rows_ && 2 * page.found.rows.size() > page_rows_;
-  page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : 4 * page_rows_, kBatchRows);
+  // A short first range, as that of (a, b) > (1, 2), says nothing about the filter.
+  const size_t growth = next_ == 0 && page.rest.empty() ? 1 : 4;
+  page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : growth * page_rows_, kBatchRows);
   if (page.rest.empty()) {
     ++next_;
   } else {

@@ -398,7 +398,8 @@ class PathChooser {
     const bool sorted = order.empty() || path.ordering.Satisfies(order);
     if (!sorted) {
       path.cost += kKeepCost * path.rows;
-    } else if (request_.rows_wanted < path.rows) {
+    } else if (request_.rows_wanted < path.rows &&
+               (!request_.for_lookup_join || match.prefix > 0)) {
       // The scan stops once it has enough rows.
       path.cost *= request_.rows_wanted / path.rows;
     }

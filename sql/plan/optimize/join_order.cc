@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <utility>
 
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/join_keys.h"
 
 namespace sql {
 namespace {
@@ -92,12 +94,7 @@ class JoinSearch {
   Conditions ConditionsFor(const PartialJoin& join, const JoinInput& input) const {
     AttributeSet there = join.attributes;
     there.AddAll(input.right.relation->attributes);
-    Conditions found;
-    for (const JoinCondition& condition : conditions_) {
-      if (there.HasAll(condition.attributes) && !join.attributes.HasAll(condition.attributes))
-        found.push_back(condition.expression);
-    }
-    return found;
+    return ConditionsBetween(conditions_, join.attributes, there);
   }
 
   std::vector<size_t> Candidates(const PartialJoin& join) const {
@@ -145,7 +142,80 @@ class JoinSearch {
   AttributeSet read_;
 };
 
+// Returns the operands if the condition equates two columns of one type, and else nothing.
+std::vector<ExpressionPtr> EquatedColumns(const JoinCondition& condition) {
+  if (!IsEquality(condition.expression)) return {};
+  std::vector<ExpressionPtr> sides = PartsOf(*condition.expression);
+  const bool alike = As<ColumnRef>(sides[0]) != nullptr && As<ColumnRef>(sides[1]) != nullptr &&
+                     SameKind(sides[0]->type, sides[1]->type) &&
+                     sides[0]->type.collation == sides[1]->type.collation;
+  return alike ? sides : std::vector<ExpressionPtr>();
+}
+
+// Puts the condition at `first` and all equalities that are linked to it into one group.
+void CompleteGroup(const std::vector<JoinInput>& inputs, size_t first,
+                   std::vector<JoinCondition>* conditions) {
+  const ExpressionPtr model = (*conditions)[first].expression;
+  const Type type = PartsOf(*model)[0]->type;
+  AttributeSet members = (*conditions)[first].attributes;
+  std::map<Attribute, ExpressionPtr> columns;
+  std::vector<size_t> linked;
+  for (size_t before = SIZE_MAX; before != linked.size();) {
+    before = linked.size();
+    linked.clear();
+    for (size_t i = 0; i < conditions->size(); ++i) {
+      const JoinCondition& condition = (*conditions)[i];
+      if (!condition.attributes.HasAnyOf(members)) continue;
+      const std::vector<ExpressionPtr> sides = EquatedColumns(condition);
+      if (sides.empty() || !SameKind(sides[0]->type, type) ||
+          sides[0]->type.collation != type.collation)
+        continue;
+      linked.push_back(i);
+      members.AddAll(condition.attributes);
+      for (const ExpressionPtr& side : sides) columns[As<ColumnRef>(side)->slot] = side;
+    }
+  }
+  // Two columns of one input would not be known to be equal before the first join.
+  const auto owners = std::ranges::count_if(inputs, [&members](const JoinInput& input) {
+    return input.right.relation->attributes.HasAnyOf(members);
+  });
+  if (columns.size() < 3 || owners != std::ssize(columns)) return;
+  for (const size_t i : linked) (*conditions)[i].group = first + 1;
+  for (auto a = columns.begin(); a != columns.end(); ++a) {
+    for (auto b = std::next(a); b != columns.end(); ++b) {
+      ExpressionPtr equal = WithParts(*model, {a->second, b->second});
+      AttributeSet both = AttributesOf(*equal);
+      conditions->push_back(
+          {.expression = std::move(equal), .attributes = std::move(both), .group = first + 1});
+    }
+  }
+}
+
 }  // namespace
+
+void CompleteEqualities(const std::vector<JoinInput>& inputs,
+                        std::vector<JoinCondition>* conditions) {
+  if (inputs.size() < 3 || inputs.size() > kSearchedInputsMax) return;
+  for (size_t i = 0, written = conditions->size(); i < written && !runtime::Interrupted(); ++i) {
+    const JoinCondition& condition = (*conditions)[i];
+    if (condition.group == 0 && !EquatedColumns(condition).empty())
+      CompleteGroup(inputs, i, conditions);
+  }
+}
+
+Conditions ConditionsBetween(const std::vector<JoinCondition>& conditions,
+                             const AttributeSet& before, const AttributeSet& after) {
+  Conditions found;
+  std::vector<size_t> groups;
+  for (const JoinCondition& condition : conditions) {
+    if (!after.HasAll(condition.attributes) || before.HasAll(condition.attributes) ||
+        std::ranges::count(groups, condition.group) > 0)
+      continue;
+    if (condition.group != 0) groups.push_back(condition.group);
+    found.push_back(condition.expression);
+  }
+  return found;
+}
 
 bool JoinInput::GivesOrder(const std::vector<OrderColumn>& order) const {
   return !order.empty() && right.scan != nullptr &&

@@ -28,8 +28,17 @@ struct JoinInput {
 struct JoinCondition {
   ExpressionPtr expression;
   AttributeSet attributes;  // The input attributes that the condition uses.
-  bool used = false;
+  // If not 0, it is one of the equalities between all columns of a group. The columns that are
+  // already joined are equal, so each join needs only one of these.
+  size_t group = 0;
 };
+
+// Finds the groups of three or more equal columns, and adds a = c to a = b and b = c.
+void CompleteEqualities(const std::vector<JoinInput>& inputs,
+                        std::vector<JoinCondition>* conditions);
+// Returns the conditions that a join must test to get from the attributes `before` to `after`.
+Conditions ConditionsBetween(const std::vector<JoinCondition>& conditions,
+                             const AttributeSet& before, const AttributeSet& after);
 
 struct JoinOrder {
   std::vector<size_t> inputs;

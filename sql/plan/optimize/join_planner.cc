@@ -115,6 +115,7 @@ Step JoinPlanner::JoinAll(const Wanted& wanted) {
   }
   order_ = wanted.order;
   estimator.NoteChoice();
+  if (estimator.informed()) CompleteEqualities(inputs_, &conditions_);
   const std::optional<JoinOrder> order =
       SearchJoinOrder(planner_.binding(), inputs_, conditions_, fixed_, wanted);
   Input& first = inputs_[order ? order->inputs[0] : ChooseFirst(wanted)];
@@ -209,7 +210,7 @@ Step JoinPlanner::Begin(Input* input, const Wanted& wanted) {
 AttributeSet JoinPlanner::StillWanted(const AttributeSet& wanted) const {
   AttributeSet all = wanted;
   for (const Condition& condition : conditions_) {
-    if (!condition.used) all.AddAll(condition.attributes);
+    if (!joined_.HasAll(condition.attributes)) all.AddAll(condition.attributes);
   }
   for (const Input& input : inputs_) {
     if (!input.joined) all.AddAll(input.outer);
@@ -220,29 +221,14 @@ AttributeSet JoinPlanner::StillWanted(const AttributeSet& wanted) const {
 Conditions JoinPlanner::ConditionsWith(const Input& input) const {
   AttributeSet there = joined_;
   there.AddAll(input.right.relation->attributes);
-  Conditions conditions;
-  for (const Condition& condition : conditions_) {
-    if (!condition.used && there.HasAll(condition.attributes))
-      conditions.push_back(condition.expression);
-  }
-  return conditions;
-}
-
-Conditions JoinPlanner::TakeConditions(const AttributeSet& there) {
-  Conditions taken;
-  for (Condition& condition : conditions_) {
-    if (condition.used || !there.HasAll(condition.attributes)) continue;
-    condition.used = true;
-    taken.push_back(condition.expression);
-  }
-  return taken;
+  return ConditionsBetween(conditions_, joined_, there);
 }
 
 Step JoinPlanner::Add(Step left, Input* input, const AttributeSet& wanted) {
   input->joined = true;
   const logical::Relation& relation = *input->right.relation;
+  Conditions conditions = ConditionsWith(*input);
   joined_.AddAll(relation.attributes);
-  Conditions conditions = TakeConditions(joined_);
   const AttributeSet above = StillWanted(wanted);
   const auto* const subquery = std::get_if<logical::Subquery>(&relation.node);
   if (subquery == nullptr && input->outer.empty())

@@ -40,7 +40,6 @@ class JoinPlanner {
   size_t ChooseNext(double rows) const;
   Step Begin(Input* input, const Wanted& wanted);
   Step Add(Step left, Input* input, const AttributeSet& wanted);
-  Conditions TakeConditions(const AttributeSet& there);
   // Returns the conditions that become testable once `input` is joined.
   Conditions ConditionsWith(const Input& input) const;
   AttributeSet StillWanted(const AttributeSet& wanted) const;

@@ -21,12 +21,11 @@ bool RefersTo(const AccessPath& path, const AttributeSet& others) {
   });
 }
 
-// Whether a lookup has many matches, of which a semi or anti join needs only the first.
-bool NeedsOnlyFirstMatch(JoinKind kind, const logical::Scan& scan, const AccessPath& path,
+// Whether a lookup has many matches, and its first row is certain to be one.
+bool CanStopAtFirstMatch(const logical::Scan& scan, const AccessPath& path,
                          const AttributeSet& others) {
   constexpr double kManyMatches = 16;
-  if ((kind != JoinKind::kSemi && kind != JoinKind::kAnti) || path.rows < kManyMatches ||
-      !scan.table.estimator->Knows(scan.table) || scan.table.partitions != nullptr ||
+  if (path.rows < kManyMatches || scan.table.partitions != nullptr ||
       scan.lock != RowLock::kPlain || path.spans.size() != 1)
     return false;
   // The spans of two left rows are then equal or disjoint.
@@ -99,8 +98,14 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   }
   others.Remove(right.relation->attributes);
   AccessPath path = ChooseAccess(request);
-  const bool first_match = NeedsOnlyFirstMatch(kind, *right.scan, path, others);
-  if (first_match) path.cost = kLookupCost + 2 * path.cost / path.rows;
+  bool first_match = false;
+  if ((kind == JoinKind::kSemi || kind == JoinKind::kAnti) && estimator.Knows(request.table)) {
+    request.rows_wanted = 2;
+    AccessPath shortened = ChooseAccess(request);
+    first_match =
+        RefersTo(shortened, others) && CanStopAtFirstMatch(*right.scan, shortened, others);
+    if (first_match) path = std::move(shortened);
+  }
   // Each range is a scan of its own, whereas many single keys share a request.
   const double each = path.cost + (estimator.informed() && !path.unique ? 2 * kLookupCost : 0);
   const double cost = left_rows * each;
