@@ -15,6 +15,8 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/routine_call.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
@@ -208,7 +210,17 @@ void QueryRun::NoteChanges() {
   const double sign = plan_->kind == PlannedStatement::Kind::kInsert   ? 1
                       : plan_->kind == PlannedStatement::Kind::kDelete ? -1
                                                                        : 0;
-  for (const TableId table : plan_->targets) transaction_.changes().Add(table, {rows, sign * rows});
+  for (const TableId id : plan_->targets) {
+    transaction_.changes().Add(id, {rows, sign * rows});
+    const Table& table = *plan_->catalog->FindTable(id);
+    if (!table.partitioning || rows < kLargeTableRows) continue;
+    const PartitionTree* const tree = PartitionTreeOf(*plan_->catalog, table).value_or(nullptr);
+    if (tree == nullptr) continue;
+    // Any partition may have got all the rows, so each is counted again.
+    const double average = rows / static_cast<double>(tree->leaves().size());
+    for (const PartitionTree::Leaf& leaf : tree->leaves())
+      transaction_.changes().Add(leaf.table->id, {average, sign * rows});
+  }
 }
 
 void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {

@@ -168,6 +168,17 @@ TEST_F(StatisticsTest, AStatementHasPlansForRareAndForCommonValues) {
   EXPECT_EQ(plan_for("lost"), rare);
 }
 
+TEST_F(StatisticsTest, ALoadThroughAPartitionedTableReachesItsPartitions) {
+  Run(R"(CREATE TABLE p (id int PRIMARY KEY, state text, owner int) PARTITION BY RANGE (id);
+      CREATE TABLE low PARTITION OF p FOR VALUES FROM (0) TO (1500);
+      CREATE TABLE high PARTITION OF p DEFAULT;
+      CREATE INDEX ON p (state); CREATE INDEX ON p (owner))");
+  const std::string query = "SELECT count(*) FROM p WHERE state = 'done' AND owner = 7";
+  EXPECT_EQ(Run(query), "0");
+  Run("INSERT INTO p SELECT n, 'done', n % 1000 FROM generate_series(1, 2000) n");
+  ExpectReads(query, "2", 4);
+}
+
 TEST_F(StatisticsTest, ALookupJoinGivesWayToAHashJoin) {
   LoadNumbers();
   // The planner expects 100 rows of a function, and few of them to pass the filter.
