@@ -24,7 +24,8 @@ TEST(RetryTest, ARetryKeepsItsAgeAfterAnInitiallyUnknownOutcome) {
   cluster.cluster().universe().Partition(
       {{runtime::NodeId(1), runtime::NodeId(2)}, {runtime::NodeId(kFar)}});
   cluster.Begin("grace", "COMMIT");
-  cluster.cluster().RunFor(11s);  // Longer than the call timeout.
+  // Longer than the commit's one try and the first call for its outcome together.
+  cluster.cluster().RunFor(13s);
   ASSERT_TRUE(cluster.client("grace")->running());
   cluster.cluster().universe().Heal();
   ASSERT_TRUE(cluster.Await("grace"));
