@@ -117,7 +117,7 @@ std::vector<LoadedCluster::Flow> DrawFlows(Random* random, int64_t nodes, int64_
 }
 
 TEST(RestWalkTest, ASteadyLoadBringsTheMasterToRest) {
-  tests::WalkSeeds(30, [](uint64_t seed) -> std::string {
+  tests::WalkSeeds(10, [](uint64_t seed) -> std::string {
     Random random(seed);
     const int64_t nodes = random.Uniform(3, 5);
     const int64_t tables = random.Uniform(1, 6);

@@ -30,10 +30,10 @@ class LeadersTest : public testing::Test {
     ASSERT_GT(Leaders().size(), 1u);
   }
 
-  // Runs `text` about ten times a second, at each of the nodes in turn.
-  void Load(const std::vector<int>& nodes, const std::string& text, size_t seconds) {
+  // Runs `texts` about ten times a second, at each of the nodes in turn.
+  void Load(const std::vector<int>& nodes, const std::vector<std::string>& texts, size_t seconds) {
     for (size_t i = 0; i < 10 * seconds; ++i) {
-      const ZonedCluster::Answer answer = cluster_.Run(nodes[i % nodes.size()], {text});
+      const ZonedCluster::Answer answer = cluster_.Run(nodes[i % nodes.size()], texts);
       ASSERT_TRUE(answer.status.ok()) << answer.status;
       if (answer.took < 100ms) cluster_.universe().RunFor(100ms - answer.took);
     }
@@ -45,12 +45,12 @@ class LeadersTest : public testing::Test {
                                         kShards, ") s"));
   }
   // Expects no order for the table's shards while the load goes on.
-  void ExpectRest(const std::vector<int>& nodes, const std::string& text) {
+  void ExpectRest(const std::vector<int>& nodes, const std::vector<std::string>& texts) {
     const std::string count = absl::StrCat(
         "SELECT count(*) FROM isochron.operations WHERE shard IN (SELECT shard", kShards, ")");
     const ZonedCluster::Answer before = cluster_.Run(1, {count});
     ASSERT_TRUE(before.status.ok()) << before.status;
-    Load(nodes, text, 25);
+    Load(nodes, texts, 25);
     EXPECT_EQ(cluster_.Ask(1, count), before.value);
   }
 
@@ -58,40 +58,40 @@ class LeadersTest : public testing::Test {
 };
 
 TEST_F(LeadersTest, TheyFollowWritersAndStrongReadersButNotStaleReaders) {
-  Load({2}, kWrite, 4);
+  Load({2}, {kWrite}, 4);
   EXPECT_EQ(Leaders(), "2");
-  ExpectRest({2}, kWrite);
-  Load({3}, "SELECT * FROM tally", 10);
+  ExpectRest({2}, {kWrite});
+  Load({3}, {"SELECT * FROM tally"}, 10);
   EXPECT_EQ(Leaders(), "3");
-  ExpectRest({1}, "SET isochron.read_staleness = '5s'; SELECT * FROM tally");
+  ExpectRest({1}, {"SET isochron.read_staleness = '5s'", "SELECT * FROM tally"});
 }
 
 TEST_F(LeadersTest, TheyGatherForClientsAtAllNodes) {
-  Load({1, 2, 3}, kWrite, 10);
+  Load({1, 2, 3}, {kWrite}, 10);
   EXPECT_EQ(Leaders().size(), 1u);
-  ExpectRest({1, 2, 3}, kWrite);
+  ExpectRest({1, 2, 3}, {kWrite});
 }
 
 TEST_F(LeadersTest, SomeLeaveABusyNodeAndReturnWhenItIsRelieved) {
-  Load({2}, kWrite, 4);
+  Load({2}, {kWrite}, 4);
   ASSERT_EQ(Leaders(), "2");
   cluster_.world(2).SetItemCost(10ms);
-  Load({2}, kWrite, 25);
+  Load({2}, {kWrite}, 25);
   EXPECT_GT(Leaders().size(), 1u);
-  ExpectRest({2}, kWrite);
+  ExpectRest({2}, {kWrite});
   cluster_.world(2).SetItemCost(1us);
-  Load({2}, kWrite, 13);
+  Load({2}, {kWrite}, 13);
   EXPECT_EQ(Leaders(), "2");
 }
 
 TEST_F(LeadersTest, AManualTransferLastsForAMinute) {
-  Load({2}, kWrite, 4);
+  Load({2}, {kWrite}, 4);
   ASSERT_TRUE(cluster_.Run(1, {absl::StrCat("SELECT isochron.transfer_leader(shard, 3)", kShards)})
                   .status.ok());
-  Load({2}, kWrite, 10);
+  Load({2}, {kWrite}, 10);
   EXPECT_EQ(Leaders(), "3");
   cluster_.universe().RunFor(45s);
-  Load({2}, kWrite, 12);
+  Load({2}, {kWrite}, 12);
   EXPECT_EQ(Leaders(), "2");
 }
 
