@@ -243,8 +243,12 @@ TEST_F(RightsCluster, NoWayOfCallingAFunctionAvoidsExecute) {
 TEST_F(RightsCluster, APolicyLeavesTheIndexesToJoins) {
   LetAnnRead();
   Do("admin", R"(CREATE TABLE big (id int PRIMARY KEY, owner text); GRANT SELECT ON big TO ann;
-      INSERT INTO big SELECT generate_series(1, 2000), 'ann'; ANALYZE;
+      INSERT INTO big SELECT generate_series(1, 2000), 'ann';
+      CREATE ROLE boss SUPERUSER LOGIN;
       ALTER TABLE big ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON big USING (owner = user))");
+  // In this cluster, only the node that runs ANALYZE gets its statistics.
+  cluster_.client("boss", 4);
+  Do("boss", "ANALYZE");
   for (const char* const query :
        {"SELECT * FROM big WHERE id = 7", "SELECT * FROM t JOIN big USING (id)"}) {
     const auto first_step = [&](const char* user) {
@@ -252,7 +256,7 @@ TEST_F(RightsCluster, APolicyLeavesTheIndexesToJoins) {
           *absl::StrSplit(Ask(user, absl::StrCat("EXPLAIN (COSTS OFF) ", query)), "Filter")
                .begin());
     };
-    EXPECT_EQ(first_step("ann").find(first_step("admin")), 0U) << first_step("ann");
+    EXPECT_EQ(first_step("ann").find(first_step("boss")), 0U) << first_step("ann");
   }
 }
 
