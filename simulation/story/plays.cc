@@ -222,6 +222,10 @@ void PlayHastyHandOver(Universe* universe) {
   stage.Arrange("SELECT isochron.set_epsilon(1, '100ms')");
   if (!universe->violation().ok()) return;
   stage.Say("Node 1 leads a shard. Its epsilon is 100 ms, so its timestamps lie in the future.");
+  stage.Say("Bob asks for a hand-over to node 2.");
+  stage.Send(bob, "hand over to node 2",
+             StrCat("SELECT isochron.transfer_leader(", shard.value(), ", 2)"));
+  universe->RunFor(200ms);  // The order is committed first, which waits for twice epsilon.
   stage.Send(alice, "read the total", kReadTotal);
   const auto pinned = [&] {
     return stage.ReplicaOn(1, shard)->last_timestamp() > universe->true_time() + 70ms;
@@ -231,9 +235,6 @@ void PlayHastyHandOver(Universe* universe) {
   const runtime::Timestamp last = stage.ReplicaOn(1, shard)->last_timestamp();
   stage.Say(StrCat("Alice reads a snapshot. The leader's last timestamp is now ",
                    runtime::FormatDuration(last - universe->true_time()), " ahead of true time."));
-  stage.Say("Bob asks for a hand-over to node 2.");
-  stage.Send(bob, "hand over to node 2",
-             StrCat("SELECT isochron.transfer_leader(", shard.value(), ", 2)"));
   const auto leads = [&] { return stage.ReplicaOn(2, shard)->leading().has_value(); };
   if (!universe->RunUntil(leads, stage.lease()))
     return universe->Fail("LIVENESS: the hand-over does not end.");
