@@ -11,6 +11,7 @@ namespace workload {
 runtime::Task<absl::StatusOr<SqlResult>> SqlConnection::RunPrepared(
     std::string statement, std::vector<std::string> parameters) {
   std::vector<std::pair<std::string, std::string>> literals;
+  literals.reserve(parameters.size());
   for (const std::string& parameter : parameters) {
     literals.emplace_back(absl::StrCat("$", literals.size() + 1),
                           absl::StrCat("'", absl::StrReplaceAll(parameter, {{"'", "''"}}), "'"));

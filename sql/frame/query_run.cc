@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/interrupt.h"
 #include "runtime/network.h"
 #include "runtime/pacer.h"

@@ -51,6 +51,7 @@ void AddColumnStatisticsRow(const Table& table, const Column& column, const Tabl
 
 runtime::Task<absl::Status> FillColumnStatistics(Frame* frame, ViewRows* rows) {
   LoopShared& database = frame->session().database;
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must outlast the wait.
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const Rights rights(*catalog);
   StatisticsByTable known;

@@ -48,6 +48,7 @@ class Terminal {
   // Returns the id of a customer who is chosen by id or by name.
   runtime::Task<absl::StatusOr<std::string>> ChooseCustomer(int64_t warehouse, int64_t district);
 
+  // NOLINTBEGIN(performance-unnecessary-value-param): a task takes no references.
   template <typename... Parameters>
   runtime::Task<absl::StatusOr<SqlResult>> Ask(std::string statement, Parameters... parameters) {
     return connection_.RunPrepared(std::move(statement), {absl::StrCat(parameters)...});
@@ -57,6 +58,7 @@ class Terminal {
   runtime::Task<absl::StatusOr<std::string>> Need(std::string statement, Parameters... parameters) {
     return FirstValue(statement, Ask(statement, parameters...));
   }
+  // NOLINTEND(performance-unnecessary-value-param)
   static runtime::Task<absl::StatusOr<std::string>> FirstValue(
       std::string statement, runtime::Task<absl::StatusOr<SqlResult>> running);
 

@@ -129,10 +129,11 @@ CursorRow Portal::CurrentRow(const std::string& name) {
       scroll_ ? read_.CopyOf(static_cast<size_t>(position_ - 1)) : current_.value_or(Row());
   CursorRow found{name, row.status()};
   if (!row.ok()) return found;
-  auto end = row->end();
-  for (auto key = keys.rbegin(); key != keys.rend(); ++key) {
-    const auto start = end - static_cast<ptrdiff_t>(key->columns);
-    found.keys.emplace(key->table, Row(start, std::exchange(end, start)));
+  auto next = row->end();
+  for (const CursorKey& key : keys) next -= static_cast<ptrdiff_t>(key.columns);
+  for (const CursorKey& key : keys) {
+    const auto start = std::exchange(next, next + static_cast<ptrdiff_t>(key.columns));
+    found.keys.emplace(key.table, Row(start, next));
   }
   return found;
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/table_sampler.h"
 #include "sql/plan/estimates.h"
