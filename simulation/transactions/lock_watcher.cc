@@ -317,7 +317,8 @@ void LockWatcher::Core::CheckLedger(const LeaderSight& leader, const txn::ReadWr
   const KeyRange range = leader.range();
   for (const Lock& lock : transaction->ledger().LocksIn(leader.group->id())) {
     // The guard of a committing transaction covers the keys that a split takes away.
-    const bool owns = open.committing || range.Contains(lock.range);
+    // A leader that replays its log after a disk fault has the range of its checkpoint meanwhile.
+    const bool owns = open.committing || !leader.group->current() || range.Contains(lock.range);
     if (owns && leader.table().Holds(id, lock)) continue;
     return universe_.Fail(
         absl::StrCat("TX-EPOCH: ", leader.Name(), " would confirm ", DescribeLock(id, lock),
