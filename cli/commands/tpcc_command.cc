@@ -86,7 +86,7 @@ class TpccCommand final : public Command {
   bool json_ = false;
 
   nlohmann::json result_;
-  std::vector<std::string> evidence_;  // What was wrong.
+  std::vector<std::string> evidence_;  // A message for each check that has failed.
 };
 
 absl::Status TpccCommand::CheckFlags() const {

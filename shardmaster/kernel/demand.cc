@@ -13,7 +13,8 @@ namespace {
 // A shard is in use from this many transactions a minute. That is well below kEvidenceMin, so a
 // leader that has followed its clients does not count as idle.
 constexpr double kUsedMinuteMin = 5;
-// The same in requests a second at its leader, for long transactions and for unreported clients.
+// A shard is also in use from this many requests a second at its leader. That covers long
+// transactions, and clients whose node sends no report.
 constexpr double kUsedRequestsMin = 10;
 // The worth of a leader in a client's zone, relative to one at its node.
 constexpr double kZoneWorth = 0.25;

@@ -106,7 +106,7 @@ class TransactionCatalog {
   std::shared_ptr<const Catalog> committed_;
   std::shared_ptr<const Catalog> edited_;  // `committed_` with the changes, if there are any.
   absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
-  bool advanced_ = false;                  // `committed_` is no longer the first version.
+  bool advanced_ = false;                  // The transaction has moved to a newer catalog.
   std::optional<LegacyRows> legacy_rows_;  // Those that `committed_` includes.
   // The objects and names of all calls of Change() so far, since a rollback can bring any back.
   std::set<TableId> edited_ids_;
