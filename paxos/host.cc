@@ -31,6 +31,9 @@ HostOptions WithExperiments(HostOptions options, runtime::Experiments& experimen
   without.ceiling = without.ceiling || experiments.Without("PX-CEILING");
   without.stall = without.stall || experiments.Without("PX-STALL");
   without.monotone = without.monotone || experiments.Without("PX-MONOTONE");
+  without.promise = without.promise || experiments.Without("PX-PROMISE");
+  without.quorum = without.quorum || experiments.Without("PX-QUORUM");
+  without.adopt = without.adopt || experiments.Without("PX-ADOPT");
   return options;
 }
 

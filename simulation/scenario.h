@@ -6,6 +6,7 @@
 #define SIMULATION_SCENARIO_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -26,7 +27,7 @@ namespace simulation {
 struct Scenario {
   const char* name;
   const char* summary;  // A one-line description for users.
-  void (*run)(simulated::Universe* universe);
+  std::function<void(simulated::Universe*)> run;
   // The probes that a campaign must reach, or the scenario has not tested what it is for.
   std::vector<std::string> required_probes = {};
 };

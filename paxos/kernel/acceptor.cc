@@ -113,7 +113,7 @@ bool Acceptor::OnlyReplaces(const Accept& accept) const {
 }
 
 bool Acceptor::Take(ReplicaId from, const Accept& accept, const Moment& moment) {
-  if (accept.ballot < state_.promised) {
+  if (accept.ballot < state_.promised && !options_.without.promise) {  // PX-PROMISE.
     RefuseTo(from, accept.ballot, RefuseReason::kBallot, moment);
     return false;
   }
@@ -241,7 +241,8 @@ void Acceptor::TakeEntries(const Accept& accept) {
     const AcceptedEntry* const old = window_.Find(slot);
     const bool applied = slot <= window_.base();
     const bool same = old != nullptr && old->ballot == accept.ballot;
-    if (!applied && !same) {
+    const bool settled = options_.without.agreement() && window_.IsChosen(slot);
+    if (!applied && !same && !settled) {
       AcceptedEntry accepted{slot, accept.ballot, entry};
       window_.Accept(accepted);
       outbox_.SaveEntry(std::move(accepted));

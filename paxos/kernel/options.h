@@ -18,6 +18,12 @@ struct Without {
   bool ceiling = false;       // PX-CEILING: a new leader knows nothing of earlier promises.
   bool stall = false;         // PX-STALL: a leader whose disk stalls goes on renewing.
   bool monotone = false;      // PX-MONOTONE: a new leader starts from its clock alone.
+  bool promise = false;       // PX-PROMISE: an acceptor accepts below its promised ballot.
+  bool quorum = false;        // PX-QUORUM: one acceptance chooses a value.
+  bool adopt = false;         // PX-ADOPT: a new leader ignores the values that phase 1 reports.
+
+  // Whether replicas may disagree about a chosen slot. They then go on, for a checker to find it.
+  bool agreement() const { return promise || quorum || adopt; }
 };
 
 struct ReplicaOptions {

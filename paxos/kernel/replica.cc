@@ -103,7 +103,7 @@ Ready Replica::TakeReady(const Moment& moment) {
 }
 
 void Replica::CheckOrder(const AcceptedEntry& accepted) const {
-  if (options_.without.monotone || options_.without.ceiling) return;
+  if (options_.without.monotone || options_.without.ceiling || options_.without.agreement()) return;
   const AcceptedEntry* const before = window_.Find(Previous(accepted.slot));
   const Timestamp last = before == nullptr ? window_.base_timestamp() : before->entry.timestamp;
   CHECK(accepted.entry.timestamp > last)

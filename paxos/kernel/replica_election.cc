@@ -157,6 +157,7 @@ void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
     candidacy_->since = moment.monotonic + 2 * save;
   }
   candidacy_->Take(from, promise);
+  if (options_.without.adopt) candidacy_->reported.clear();  // PX-ADOPT.
   if (promise.vote_expiry) {
     // PX-LEASE: the vote's duration counts from the request, not from the reply.
     candidacy_->votes.CountWith(

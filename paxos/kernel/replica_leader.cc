@@ -286,8 +286,9 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
       std::min(accepted.first.value() + accepted.count, leader.unsent_from.value());
   for (Slot slot = accepted.first; slot.value() < end; slot = Next(slot)) {
     leader.Count(static_cast<size_t>(member - members.data()), slot);
-    // PX-PIPELINE: slots may be chosen out of order.
-    if (!window_.IsChosen(slot) && leader.HasMajority(configuration(), slot)) {
+    // PX-QUORUM: a majority chooses. PX-PIPELINE: slots may be chosen out of order.
+    if (window_.IsChosen(slot)) continue;
+    if (leader.HasMajority(configuration(), slot) || options_.without.quorum) {
       window_.MarkChosen(slot);
     }
   }

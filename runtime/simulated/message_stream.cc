@@ -149,6 +149,10 @@ void MessageStream::RecordMessage(Happened what, const OneWayMessage& message) {
   recorder.Fold(what, uint64_t{from_.value()} << 32 | to_.value(),
                 Mix(message.kind.value(), HashBytes(message.payload)));
   if (!recorder.tracing()) return;
+  if (what == Happened::kSent) {
+    recorder.sink()->Departed(
+        {Traffic::Kind::kMessage, from_, to_, message.kind.value(), message.payload});
+  }
   recorder.Trace(
       from_, absl::StrCat(what == Happened::kSent ? "send" : "lost", " kind=", message.kind.value(),
                           " to n", to_.value(), " ", message.payload.size(), "B"));

@@ -64,6 +64,7 @@ class Recorder {
   // Formatting a line costs more than most events: ask tracing() first.
   bool tracing() const { return sink_ != nullptr; }
   void SetSink(TraceSink* sink) { sink_ = sink; }
+  TraceSink* sink() const { return sink_; }
   // Writes "<time> n<node> <event>"; node 0 is the universe itself.
   void Trace(NodeId node, absl::string_view event);
 

@@ -29,6 +29,7 @@ bool SimulatedExperiments::Buggify(absl::string_view site) {
 
 void SimulatedExperiments::Probe(absl::string_view path) {
   ++probes_[std::string(path)];
+  if (recorder_.tracing()) recorder_.Trace(NodeId(), absl::StrCat("probe ", path));
   if (listener_) listener_(path);
 }
 

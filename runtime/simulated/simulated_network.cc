@@ -208,6 +208,8 @@ void SimulatedNetwork::Observe(NodeId peer, runtime::ClockStamp stamp,
 void SimulatedNetwork::SendRequest(CallKey key, NodeId peer, std::string method,
                                    std::string request, Duration timeout) {
   RecordCall(Happened::kSent, "call", key, peer, method, request);
+  if (TraceSink* const sink = wire_.recorder().sink())
+    sink->Departed({Traffic::Kind::kRequest, self_, peer, key.number, request, method});
   const Duration transmission =
       peer == self_ ? 0ns : wire_.links().TransmissionTime(self_, peer, request.size());
   wire_.Transmit(
@@ -227,14 +229,22 @@ void SimulatedNetwork::SendReply(CallKey key, absl::StatusOr<std::string> result
       result.ok() ? *result
                   : absl::StrCat(result.status().code(), std::string(result.status().message()));
   RecordCall(Happened::kSent, result.ok() ? "reply" : "error", key, key.caller, "", content);
+  if (TraceSink* const sink = wire_.recorder().sink()) {
+    sink->Departed({result.ok() ? Traffic::Kind::kReply : Traffic::Kind::kError, self_, key.caller,
+                    key.number, result.ok() ? *result : result.status().message()});
+  }
   const Duration transmission =
       key.caller == self_ ? 0ns : wire_.links().TransmissionTime(self_, key.caller, content.size());
   const uint64_t to_incarnation = key.incarnation;
   wire_.Transmit(
       {.from = self_, .to = key.caller, .extra_delay = transmission},
-      [key, to_incarnation, result = std::move(result),
+      [key, to_incarnation, self = self_, result = std::move(result),
        stamp = Stamp()](SimulatedNetwork& caller) mutable {
         if (caller.incarnation() != to_incarnation) return;
+        if (TraceSink* const sink = caller.wire_.recorder().sink()) {
+          sink->Arrived({result.ok() ? Traffic::Kind::kReply : Traffic::Kind::kError, self,
+                         key.caller, key.number, ""});
+        }
         caller.ReplyArrived(key.number, std::move(result), stamp);
       },
       [wire = &wire_, key, self = self_](Wire::Fate fate) {
@@ -273,6 +283,8 @@ void SimulatedNetwork::TellCaller(Wire* wire, CallKey key, NodeId peer, Wire::Fa
 void SimulatedNetwork::RequestArrived(CallKey key, std::string method, std::string request,
                                       Duration timeout, runtime::ClockStamp stamp) {
   RecordCall(Happened::kReceived, "serve", key, key.caller, method, request);
+  if (TraceSink* const sink = wire_.recorder().sink())
+    sink->Arrived({Traffic::Kind::kRequest, key.caller, self_, key.number, request, method});
   const auto found = served_methods_.find(method);
   if (found == served_methods_.end()) {
     first_loop_.Post([this, key, method = std::move(method)] {
@@ -350,6 +362,8 @@ void SimulatedNetwork::BatchArrived(NodeId sender, runtime::ClockStamp stamp,
       Recorder& recorder = wire_.recorder();
       recorder.Fold(Happened::kReceived, self_.value(), HashBytes(message.payload));
       if (recorder.tracing()) {
+        recorder.sink()->Arrived(
+            {Traffic::Kind::kMessage, sender, self_, message.kind.value(), message.payload});
         recorder.Trace(self_, absl::StrCat("recv kind=", message.kind.value(), " from n",
                                            sender.value(), " ", message.payload.size(), "B"));
       }

@@ -7,18 +7,39 @@
 #define RUNTIME_SIMULATED_TRACE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "runtime/strong_id.h"
 
 namespace simulated {
+
+class Universe;
+
+// What one node sends to another, at its departure or its arrival.
+struct Traffic {
+  enum class Kind : uint8_t { kMessage, kRequest, kReply, kError };
+
+  Kind kind;
+  runtime::NodeId from;
+  runtime::NodeId to;
+  uint64_t number;                // The MessageKind, or the call's number at its caller.
+  absl::string_view bytes;        // Empty at the arrival of a reply or an error.
+  absl::string_view method = {};  // Set only for a request.
+};
 
 class TraceSink {
  public:
   virtual ~TraceSink() = default;
   // Receives one line, without a newline.
   virtual void Line(absl::string_view line) = 0;
+  // Names the traced universe, before the first line. The sink may look at it, but not change it.
+  virtual void Attached(Universe*) {}
+  // Lost traffic never arrives, and a duplicated message arrives twice.
+  virtual void Departed(const Traffic&) {}
+  virtual void Arrived(const Traffic&) {}
 };
 
 // Keeps the last lines: the tail that a failure prints.

@@ -111,7 +111,10 @@ class Universe {
   // Folds a value of the scenario's own into the hash.
   void Note(uint64_t value) { recorder_.Fold(Happened::kNoted, 0, value); }
   // The trace goes to `sink`, which outlives the universe or is replaced by null first.
-  void SetTrace(TraceSink* sink) { recorder_.SetSink(sink); }
+  void SetTrace(TraceSink* sink) {
+    recorder_.SetSink(sink);
+    if (sink != nullptr) sink->Attached(this);
+  }
   bool tracing() const { return recorder_.tracing(); }
   void Trace(absl::string_view event) { recorder_.Trace(NodeId(), event); }
 
