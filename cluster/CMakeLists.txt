@@ -11,7 +11,7 @@ add_floor(
     records.cc
     row_numbers.cc
     shard_directory.cc
-    shard_numbers.cc
+    shard_loop.cc shard_loops.cc shard_map_copy.cc shard_numbers.cc
     survivor.cc
     recovery.cc
     recovery_plan.cc

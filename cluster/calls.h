@@ -21,6 +21,8 @@ inline constexpr runtime::Method<wire::HealthRequest, wire::HealthReply> kHealth
     "/isochron.server.Node/Health"};
 inline constexpr runtime::Method<wire::ChangeRequest, wire::ChangeReply> kChange{
     "/isochron.server.Node/Change"};
+inline constexpr runtime::Method<wire::MoveToLoopRequest, wire::MoveToLoopReply> kMoveToLoop{
+    "/isochron.server.Node/MoveToLoop"};
 inline constexpr runtime::Method<wire::ShowRequest, wire::ShowReply> kShow{
     "/isochron.server.Node/Show"};
 inline constexpr runtime::Method<wire::SetEpsilonRequest, wire::SetEpsilonReply> kSetEpsilon{

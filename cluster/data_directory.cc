@@ -2,12 +2,15 @@
 
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/text_format.h>
+#include <leveldb/env.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cluster/records.h"
+#include "runtime/host_table.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
@@ -198,6 +201,22 @@ absl::Status DataDirectory::SaveFounded(const FoundedGroups& groups) {
 
 absl::Status DataDirectory::SaveDirectory(const std::string& bytes) {
   return storage::WriteWholeFile(&files_, path_, kDirectory, WithChecksum(bytes));
+}
+
+std::string FolderOfLoop(const std::string& data, int loop) {
+  return loop == 0 ? data : absl::StrCat(data, "/loop-", loop);
+}
+
+absl::StatusOr<std::vector<int>> ListLoops(leveldb::Env* files, const std::string& data) {
+  std::vector<std::string> names;
+  if (const leveldb::Status listed = files->GetChildren(data, &names); !listed.ok()) {
+    return absl::UnavailableError(listed.ToString());
+  }
+  std::vector<int> loops = {0};
+  for (int loop = 1; loop < runtime::kHostsMax; ++loop) {
+    if (std::ranges::count(names, FolderOfLoop("", loop).substr(1)) > 0) loops.push_back(loop);
+  }
+  return loops;
 }
 
 }  // namespace cluster

@@ -98,6 +98,11 @@ class DataDirectory {
   FoundedGroups founded_;
 };
 
+// The folder with the `log` and the `store` of a shard loop. That of loop 0 is `data` itself.
+std::string FolderOfLoop(const std::string& data, int loop);
+// Returns the loops that have a folder, in order. The first is 0.
+absl::StatusOr<std::vector<int>> ListLoops(leveldb::Env* files, const std::string& data);
+
 }  // namespace cluster
 
 #endif  // CLUSTER_DATA_DIRECTORY_H_

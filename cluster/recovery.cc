@@ -72,6 +72,7 @@ class Recovery {
  private:
   using Piece = RecoveryPlan::Piece;
 
+  Task<absl::Status> OpenNode(std::string path);
   Task<absl::Status> OpenSurvivors();
   std::vector<std::string> SetAside() const;
   // Reads one page of `*rest`, and leaves the remainder there.
@@ -124,14 +125,28 @@ Task<void> Recovery::Close() {
 
 // --- Reading ---
 
+Task<absl::Status> Recovery::OpenNode(std::string path) {
+  leveldb::Env* const files = &world_.files();
+  CO_ASSIGN_OR_RETURN(const std::optional<Identity> identity, DataDirectory::Read(files, path));
+  if (!identity) co_return absl::NotFoundError("it is not the data directory of a node");
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const DataDirectory> data,
+                      DataDirectory::Open(files, path));
+  CO_ASSIGN_OR_RETURN(const std::vector<int> loops, ListLoops(files, path));
+  for (const int loop : loops) {
+    Survivor& survivor = *survivors_.emplace_back(std::make_unique<Survivor>());
+    CO_RETURN_IF_ERROR(co_await survivor.Open(&world_, data, loop));
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> Recovery::OpenSurvivors() {
   for (const std::string& path : options_.from) {
-    Survivor& survivor = *survivors_.emplace_back(std::make_unique<Survivor>());
-    if (const absl::Status opened = co_await survivor.Open(&world_, path); !opened.ok()) {
+    if (const absl::Status opened = co_await OpenNode(path); !opened.ok()) {
       co_return absl::Status(opened.code(),
                              absl::StrCat("cannot recover from ", path, ": ", opened.message()));
     }
-    if (survivor.data().identity().cluster != survivors_.front()->data().identity().cluster) {
+    if (survivors_.back()->data().identity().cluster !=
+        survivors_.front()->data().identity().cluster) {
       co_return absl::InvalidArgumentError(
           absl::StrCat(options_.from.front(), " and ", path, " belong to different clusters"));
     }

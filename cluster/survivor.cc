@@ -65,11 +65,11 @@ std::vector<txn::Resolve> OutcomesIn(const txn::ShardCommand& command) {
   return outcomes;
 }
 
-Task<absl::Status> Survivor::Open(runtime::World* world, std::string path) {
+Task<absl::Status> Survivor::Open(runtime::World* world, std::shared_ptr<const DataDirectory> data,
+                                  int loop) {
   leveldb::Env* const files = &world->files();
-  CO_ASSIGN_OR_RETURN(const std::optional<Identity> identity, DataDirectory::Read(files, path));
-  if (!identity) co_return absl::NotFoundError("it is not the data directory of a node");
-  CO_ASSIGN_OR_RETURN(data_, DataDirectory::Open(files, path));
+  data_ = std::move(data);
+  const std::string path = FolderOfLoop(data_->path(), loop);
   CO_ASSIGN_OR_RETURN(std::string log, storage::NewestGeneration(files, path + "/log"));
   CO_ASSIGN_OR_RETURN(log_, co_await storage::LogStore::Open(world, std::move(log), {}));
   std::vector<storage::RecoveredGroup> in_log = log_->TakeRecovered();

@@ -60,8 +60,9 @@ class Survivor {
   // Returns true to continue reading.
   using EntryVisitor = std::function<absl::StatusOr<bool>(const paxos::AcceptedEntry&)>;
 
-  // Locks the directory. Call Close() afterwards, even after an error.
-  runtime::Task<absl::Status> Open(runtime::World* world, std::string path);
+  // Opens the log and the store of one shard loop. Call Close() afterwards, even after an error.
+  runtime::Task<absl::Status> Open(runtime::World* world, std::shared_ptr<const DataDirectory> data,
+                                   int loop);
   runtime::Task<void> Close();
 
   const DataDirectory& data() const { return *data_; }
@@ -92,7 +93,7 @@ class Survivor {
   absl::StatusOr<bool> Replay(const paxos::AcceptedEntry& accepted, SurvivingReplica* replica);
   void NoteChange(const txn::ShardChange& change, SurvivingReplica* replica);
 
-  std::unique_ptr<DataDirectory> data_;
+  std::shared_ptr<const DataDirectory> data_;
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   std::vector<SurvivingReplica> replicas_;

@@ -35,6 +35,8 @@ add_floor(
     log_meter.cc
     message_batcher.cc
     records.cc
+    replica_move.cc
+    routing.cc
     save_queue.cc
     snapshot_shelf.cc
     support_keeper.cc

@@ -3,6 +3,7 @@
 #define PAXOS_CALLS_H_
 
 #include "paxos/paxos.pb.h"
+#include "paxos/routing.h"
 #include "runtime/rpc.h"
 
 namespace paxos {

@@ -55,8 +55,8 @@ Task<absl::Status> LearnFrom(Group* group, NodeId node) {
     request.set_from(from.value());
     request.set_bytes_max(home.options().fetch_bytes_max);
     CO_ASSIGN_OR_RETURN(const wire::FetchChosenReply reply,
-                        co_await runtime::Call(&home.world().network(), kFetchChosen, node,
-                                               std::move(request), home.options().call_timeout));
+                        co_await CallReplica(&home.world().network(), kFetchChosen, node,
+                                             std::move(request), home.options().call_timeout));
     if (reply.needs_snapshot()) co_return absl::OutOfRangeError("a snapshot is needed");
     CO_ASSIGN_OR_RETURN(std::vector<AcceptedEntry> entries, Decode(from, reply));
     if (!entries.empty()) group->Learn(std::move(entries));
@@ -80,8 +80,8 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
   request.set_snapshot(snapshot);
   request.set_resume_token(std::move(token));
   request.set_not_before(group->replica().applied().value());
-  co_return co_await runtime::Call(&home.world().network(), kFetchSnapshot, node,
-                                   std::move(request), home.options().chunk_timeout());
+  co_return co_await CallReplica(&home.world().network(), kFetchSnapshot, node, std::move(request),
+                                 home.options().chunk_timeout());
 }
 
 // Fetches a chunk with retries, so that a broken connection does not abort the snapshot.
@@ -117,8 +117,8 @@ Task<void> ReleaseSnapshot(Group* group, NodeId node, uint64_t snapshot) {
   request.set_group(group->id().value());
   request.set_snapshot(snapshot);
   request.set_done(true);
-  (void)co_await runtime::Call(&home.world().network(), kFetchSnapshot, node, std::move(request),
-                               home.options().call_timeout);
+  (void)co_await CallReplica(&home.world().network(), kFetchSnapshot, node, std::move(request),
+                             home.options().call_timeout);
 }
 
 // Removes the group's local rows outside the snapshot's range. An interrupted install of another

@@ -37,6 +37,11 @@ HostOptions WithExperiments(HostOptions options, runtime::Experiments& experimen
   return options;
 }
 
+void NoteForwarded(MonotonicTime now, Duration lease, GroupPlace* place) {
+  if (place->forwarded_at + lease < now) place->forwarded_since = now;
+  place->forwarded_at = now;
+}
+
 Duration TickPeriod(const HostOptions& options) {
   return options.tick_period > Duration(0) ? options.tick_period : options.replica.lease / 30;
 }
@@ -52,8 +57,18 @@ runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Host::Open(runtime::World* 
                                                                 truetime::TrueTime* truetime,
                                                                 StateMachineFactory factory,
                                                                 HostOptions options) {
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<Host> host,
+                      co_await Recover(world, truetime, std::move(factory), std::move(options)));
+  host->Start();
+  co_return host;
+}
+
+runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Host::Recover(runtime::World* world,
+                                                                   truetime::TrueTime* truetime,
+                                                                   StateMachineFactory factory,
+                                                                   HostOptions options) {
   auto core = std::make_unique<Core>(world, truetime, std::move(factory), std::move(options));
-  if (absl::Status opened = co_await core->Open(); !opened.ok()) {
+  if (absl::Status opened = co_await core->Recover(); !opened.ok()) {
     co_await core->Close();
     co_return opened;
   }
@@ -68,6 +83,7 @@ runtime::Task<absl::Status> Host::Wipe(runtime::World* world, HostOptions option
   co_return co_await storage::Store::Wipe(world, options.store.directory);
 }
 
+void Host::Start() { core_->StartServing(); }
 runtime::Task<void> Host::Close() { return core_->Close(); }
 
 runtime::Task<absl::StatusOr<std::shared_ptr<Group>>> Host::CreateGroup(
@@ -84,6 +100,14 @@ absl::Status Host::status() const { return core_->status(); }
 storage::LogStore& Host::log() { return core_->log(); }
 storage::Store* Host::store() { return core_->store(); }
 const HostOptions& Host::options() const { return core_->options(); }
+MoveSite& Host::site() { return *core_; }
+
+bool Host::IsScattered(Group* group) const {
+  const GroupPlace& place = group->place();
+  const Duration lease = options().replica.lease;
+  return place.forwarded_at + lease > runtime::Now() &&
+         place.forwarded_at > place.forwarded_since + 2 * lease;
+}
 
 // --- The core ---
 
@@ -100,7 +124,7 @@ Host::Core::Core(runtime::World* world, truetime::TrueTime* truetime, StateMachi
       turn_(this),
       ticker_(this),
       support_(this, this, &scope_),
-      batcher_(&world->network(), &support_, &instruments_),
+      batcher_(&world->network(), &support_, &instruments_, options_.number),
       installs_(options_.snapshots_in_max),
       copy_pace_(options_.copied_bytes_per_second),
       shelf_(this),
@@ -115,6 +139,7 @@ runtime::Task<void> Host::Core::Close() {
   ticker_.Stop();
   for (const std::shared_ptr<Group>& group : groups()) co_await group->End();
   co_await scope_.Close();
+  instruments_.groups.Add(-static_cast<double>(groups_.size()));
   groups_.clear();
   due_.clear();
   shelf_.DropAll();
@@ -291,6 +316,8 @@ void Host::Core::RingAlarms() {
 
 void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
   if (!received_.ParseFromString(payload)) return instruments_.messages_bad.Add();
+  const bool forwarded = sender == world_.node() && received_.forwarded_from() != 0;
+  if (forwarded) sender = runtime::NodeId(received_.forwarded_from());
   const SupportId rests_on = support_.Receive(sender, received_);
   if (saves_->bytes() > options_.save_bytes_max) {
     return instruments_.messages_dropped.Add(received_.messages_size());
@@ -298,6 +325,10 @@ void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
   const Moment moment = Now();
   for (wire::GroupMessage& one : *received_.mutable_messages()) {
     const storage::GroupId id(one.group());
+    if (const std::optional<int> other = OtherHost(id)) {
+      batcher_.Forward(sender, *other, std::move(one));
+      continue;
+    }
     absl::StatusOr<Message> message = DecodeMessage(&one);
     if (!message.ok()) {
       instruments_.messages_bad.Add();
@@ -307,6 +338,7 @@ void Host::Core::Receive(runtime::NodeId sender, const std::string& payload) {
     if (const std::shared_ptr<Group> group = FindGroup(id)) {
       const Removed* const removed = std::get_if<Removed>(&message->body);
       if (removed != nullptr && removed->configuration_slot == kAfterAll) over_.insert(id);
+      if (forwarded) NoteForwarded(moment.monotonic, options_.replica.lease, &group->place());
       support_.Attach(sender, rests_on, &*message);
       group->Receive(sender, *message, moment);
     } else if (over_.contains(id)) {

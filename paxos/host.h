@@ -8,7 +8,8 @@
 //   ...
 //   co_await host->Close();
 //
-// Place:       one per node; made, used and closed on one loop, where all of its groups live.
+// Place:       one or more per node; made, used and closed on one loop, where all of its groups
+//              live. A replica is on one host (routing.h), and can move (replica_move.h).
 // Batching:    in each turn of the loop, all groups share one message per destination and one log
 //              write. One timer serves all groups.
 // Joining:     a replica is created by CreateGroup() or a split, once per group; by recovery from
@@ -51,6 +52,8 @@ class Store;
 
 namespace paxos {
 
+class MoveSite;
+
 class Host {
  public:
   // Opens both stores and starts all recovered groups. `world` and `truetime` must outlive it.
@@ -60,6 +63,12 @@ class Host {
                                                                    truetime::TrueTime* truetime,
                                                                    StateMachineFactory factory,
                                                                    HostOptions options);
+  // Open() in two steps. PX-ONE-HOST: a node recovers all its hosts before it starts any.
+  static runtime::Task<absl::StatusOr<std::unique_ptr<Host>>> Recover(runtime::World* world,
+                                                                      truetime::TrueTime* truetime,
+                                                                      StateMachineFactory factory,
+                                                                      HostOptions options);
+  void Start();
   // Deletes the log and the store of a closed host. Its replicas lose their promises, so they must
   // never vote again: remove them from their groups.
   static runtime::Task<absl::Status> Wipe(runtime::World* world, HostOptions options);
@@ -82,6 +91,10 @@ class Host {
   std::vector<std::shared_ptr<Group>> groups() const;
   // Whether the whole group has ended, and its replica here with it (StateMachine::IsOver()).
   bool IsOver(storage::GroupId group) const;
+  // Whether some member has long been on a host with another number, so that its messages take a
+  // detour. Only the leader hears from all members.
+  bool IsScattered(Group* group) const;
+  MoveSite& site();
 
   // Returns the current failure of the disk, log or store, if any. Reads may still work. DATA_LOSS
   // means that the log is permanently damaged.

@@ -30,7 +30,12 @@ constexpr Duration kBirthRetryPause = std::chrono::milliseconds(50);
 }  // namespace
 
 bool Host::Core::HasLivedHere(GroupId id) const {
-  return groups_.contains(id) || unborn_.contains(id) || ended_.contains(id);
+  return groups_.contains(id) || unborn_.contains(id) || ended_.contains(id) || OtherHost(id);
+}
+
+bool Host::Core::AwaitsChildOf(GroupId parent) const {
+  return std::ranges::any_of(
+      unborn_, [parent](const auto& one) { return one.second.founding.parent == parent; });
 }
 
 // --- Creating the child's log ---
@@ -39,7 +44,7 @@ Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child chil
   const GroupId id = child.group;
   // A replica that joined the parent after the split is not in the child. Ids are never reused.
   if (!child.configuration.IsVoter(self) || HasLivedHere(id)) co_return absl::OkStatus();
-  if (!leaving_.insert(id).second)
+  if (!Enter(id) || !leaving_.insert(id).second)
     co_return absl::UnavailableError("the replica is being created or removed");
   HardState state;
   state.self = self;
@@ -92,17 +97,19 @@ Task<void> Host::Core::BringToLife(GroupId id) {
   }
 }
 
+Task<absl::Status> Host::Core::LoadGroup(storage::RecoveredGroup log) {
+  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
+  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
+  const auto there = std::ranges::find(stored, log.group, &storage::StoredGroup::group);
+  // A replica without stored state fetches a snapshot from the other members.
+  co_return co_await RecoverGroup(std::move(log), there == stored.end() ? nullptr : &*there);
+}
+
 Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
   if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
   // PX-DURABLE: sync first, since the parent may now be removed and could not replay the split.
   CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
-  if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
-  CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
-  const auto there = std::ranges::find(stored, id, &storage::StoredGroup::group);
-  // A child without stored state fetches a snapshot from the other members.
-  storage::RecoveredGroup log = unborn_.at(id).log;
-  CO_RETURN_IF_ERROR(
-      co_await RecoverGroup(std::move(log), there == stored.end() ? nullptr : &*there));
+  CO_RETURN_IF_ERROR(co_await LoadGroup(unborn_.at(id).log));
   const GroupId parent = unborn_.extract(id).mapped().founding.parent;
   world_.log().Write(runtime::Severity::kInfo, "paxos.split_off",
                      {{"group", id.value()}, {"parent", parent.value()}});

@@ -2,7 +2,7 @@
 //
 //   host.cc           the public interface; turns, ticks, messages
 //   host_recovery.cc  opening and crash recovery
-//   host_members.cc   creating, joining and removing replicas; calls from other members
+//   host_members.cc   creating, joining, suspending and removing replicas; calls from members
 //   host_births.cc    splits, and the ownership of keys
 //   host_merges.cc    merges
 //   host_renewals.cc  joint lease renewal, and what a change of support means for the groups
@@ -29,6 +29,8 @@
 #include "paxos/paxos.pb.h"
 #include "paxos/permits.h"
 #include "paxos/records.h"
+#include "paxos/replica_move.h"
+#include "paxos/routing.h"
 #include "paxos/save_queue.h"
 #include "paxos/snapshot_shelf.h"
 #include "paxos/store_rescue.h"
@@ -45,18 +47,19 @@ namespace paxos {
 // An empty message that announces that the sender's disk is full.
 inline constexpr runtime::MessageKind kDiskFullMessages{0x5f};
 
-class Host::Core final : public GroupHome, private SupportKeeper::Listener, private Disk::Listener {
+class Host::Core final : public MoveSite, private SupportKeeper::Listener, private Disk::Listener {
  public:
   Core(runtime::World* world, truetime::TrueTime* truetime, StateMachineFactory factory,
        HostOptions options);
   ~Core();
 
   // --- The host (see host.h) ---
-  runtime::Task<absl::Status> Open();
+  runtime::Task<absl::Status> Recover();
+  void StartServing();
   runtime::Task<void> Close();
   runtime::Task<absl::StatusOr<std::shared_ptr<Group>>> CreateGroup(storage::GroupId id,
                                                                     Configuration configuration);
-  std::shared_ptr<Group> FindGroup(storage::GroupId group) const;
+  std::shared_ptr<Group> FindGroup(storage::GroupId group) const override;
   std::vector<std::shared_ptr<Group>> groups() const;
   bool IsOver(storage::GroupId group) const { return over_.contains(group); }
   absl::Status status() const;
@@ -84,6 +87,16 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
   bool HaveBegun(const std::vector<Child>& children) const override;
   absl::StatusOr<Held> Hold(const Takeover& takeover) override;
   bool HasFullDisk(runtime::NodeId node) const override;
+
+  // --- The MoveSite interface ---
+  SnapshotShelf& shelf() override { return shelf_; }
+  Permits& claims() override { return claims_; }
+  uint64_t takeovers() const override { return takeovers_; }
+  bool AwaitsChildOf(storage::GroupId parent) const override;
+  bool Reserve(storage::GroupId id) override { return leaving_.insert(id).second; }
+  void Vacate(storage::GroupId id) override { scope_.Spawn(RemoveStoredInBackground(id)); }
+  runtime::Task<absl::StatusOr<HardState>> Suspend(std::shared_ptr<Group> group) override;
+  runtime::Task<absl::Status> Resume(storage::RecoveredGroup log) override;
 
  private:
   // Runs after the loop's other ready tasks, so that a busy node saves and sends larger batches.
@@ -127,10 +140,20 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
   runtime::Task<absl::Status> RecoverGroup(storage::RecoveredGroup found,
                                            const storage::StoredGroup* stored);
   runtime::Task<absl::Status> ReadAccepted(storage::RecoveredGroup found, Recovered* recovered);
-  void StartServing();
+  // Erases what a crash during a move has left of replicas that are on another host.
+  runtime::Task<absl::Status> KeepOwnGroups(std::vector<storage::RecoveredGroup>* in_log);
+  // PX-LEASE: a joint renewal may have extended the vote.
+  void ExtendByGiven(Vote* vote) const;
   std::shared_ptr<Group> AddGroup(Group::Start start);
 
   // --- Members (host_members.cc) ---
+  std::optional<int> OtherHost(storage::GroupId id) const {
+    return OtherHostOf(&world_.network(), id.value(), options_.number);
+  }
+  // Enters the group in the node's table. Returns false if another host has it (PX-ONE-HOST).
+  bool Enter(storage::GroupId id, bool ended = false);
+  // Ends a replica, and waits until its saves and the store are durable. Fails only if cancelled.
+  runtime::Task<absl::Status> Quiesce(std::shared_ptr<Group> group);
   void MaybeJoin(runtime::NodeId sender, storage::GroupId group, ReplicaId replica);
   runtime::Task<void> RunJoin(runtime::NodeId sender, storage::GroupId group, ReplicaId replica);
   runtime::Task<absl::Status> Join(runtime::NodeId sender, storage::GroupId group,
@@ -155,6 +178,8 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
     Founding founding;
     bool begins = false;
   };
+  // Adds a replica from its log and from the store, without starting it.
+  runtime::Task<absl::Status> LoadGroup(storage::RecoveredGroup log);
   // Starts the unborn replicas whose parent has left this node.
   void BeginOrphans();
   void BeginThoseOf(storage::GroupId parent, std::optional<Slot> applied);
@@ -162,7 +187,7 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
   runtime::Task<absl::Status> TryBringToLife(storage::GroupId id);
   // Makes other local groups give up the rows in `range` that they no longer own.
   runtime::Task<absl::Status> FreeRows(storage::GroupId claimer, storage::KeyRange range);
-  // Whether a replica of the group is here, or was.
+  // Whether a replica of the group is on this node, or was.
   bool HasLivedHere(storage::GroupId id) const;
 
   // --- Renewals (host_renewals.cc) ---
@@ -235,7 +260,7 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
   std::set<storage::GroupId> ended_;
   // The groups in ended_ that a command has ended on all nodes.
   std::set<storage::GroupId> over_;
-  // Groups being erased or created. No other replica of them may be created meanwhile.
+  // Groups being erased, created or moved. No other replica of them may be created meanwhile.
   std::set<storage::GroupId> leaving_;
   // Join requests by group: nullopt while pending, or else the earliest time to retry.
   std::map<storage::GroupId, std::optional<MonotonicTime>> joins_;
@@ -261,6 +286,7 @@ class Host::Core final : public GroupHome, private SupportKeeper::Listener, priv
   Permits installs_;
   CopyPace copy_pace_;
   Permits claims_{1};
+  uint64_t takeovers_ = 0;
   SnapshotShelf shelf_;
   std::vector<runtime::Network::Registration> registrations_;
   bool closed_ = false;

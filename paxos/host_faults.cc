@@ -117,7 +117,7 @@ bool Host::Core::HasFullDisk(runtime::NodeId node) const {
 
 void Host::Core::AnnounceFullDisk() {
   for (const runtime::NodeId peer : OtherNodes()) {
-    world_.network().Send(peer, kDiskFullMessages, "").IgnoreError();
+    world_.network().Send(peer, KindAtHost(kDiskFullMessages, options_.number), "").IgnoreError();
   }
 }
 

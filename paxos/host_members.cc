@@ -8,6 +8,7 @@
 #include "paxos/host_core.h"
 #include "paxos/records.h"
 #include "runtime/check.h"
+#include "runtime/host_table.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -29,6 +30,15 @@ constexpr Duration kMemberPause = std::chrono::milliseconds(200);
 
 // --- Creating a group ---
 
+bool Host::Core::Enter(GroupId id, bool ended) {
+  runtime::HostTable* const table = world_.network().hosts();
+  if (table == nullptr) return true;
+  runtime::HostTable::Entry& entry = table->FindOrAdd(world_.node(), id.value(), options_.number);
+  if (entry.host != options_.number) return false;
+  entry.ended = ended;
+  return true;
+}
+
 Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
                                                                      Configuration configuration) {
   CO_RETURN_IF_ERROR(configuration.Validate());
@@ -36,7 +46,7 @@ Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
   if (self == nullptr || !self->voter) {
     co_return absl::InvalidArgumentError("a group is created at its voters");
   }
-  if (HasLivedHere(id) || !leaving_.insert(id).second) {
+  if (HasLivedHere(id) || !Enter(id) || !leaving_.insert(id).second) {
     co_return absl::AlreadyExistsError(
         absl::StrCat("a replica of group ", id.value(), " is or was here already"));
   }
@@ -91,7 +101,7 @@ Task<absl::Status> Host::Core::Join(NodeId sender, GroupId id, ReplicaId replica
   request.set_replica(replica.value());
   CO_ASSIGN_OR_RETURN(
       const wire::JoinReply reply,
-      co_await runtime::Call(&world_.network(), kJoin, sender, request, options_.call_timeout));
+      co_await CallReplica(&world_.network(), kJoin, sender, request, options_.call_timeout));
   Group::Start start;
   start.group = id;
   start.recovered.installed = false;
@@ -113,7 +123,7 @@ Task<absl::Status> Host::Core::Join(NodeId sender, GroupId id, ReplicaId replica
                 .ballot = ballot,
                 .held_until = moment.now.latest + options_.replica.lease,
                 .expiry = moment.now.latest + options_.replica.lease};
-  if (groups_.contains(id) || unborn_.contains(id) || !leaving_.insert(id).second) {
+  if (groups_.contains(id) || unborn_.contains(id) || !Enter(id) || !leaving_.insert(id).second) {
     co_return absl::AlreadyExistsError("it is here already");
   }
   storage::LogWrite write{.group = id, .erase = true};
@@ -150,6 +160,38 @@ Task<absl::StatusOr<wire::JoinReply>> Host::Core::ServeJoin(NodeId caller,
 
 // --- Leaving ---
 
+Task<absl::Status> Host::Core::Quiesce(std::shared_ptr<Group> group) {
+  co_await group->End();
+  WatchCandidacy(group);
+  ClearAlarm(group.get());
+  // The group's pending saves must reach the log before its erase record.
+  while (!(co_await saves_->Drain()).ok()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kMemberPause));
+  }
+  // SH-SPLIT: sync the state of child groups first, since only this group's log could rebuild it.
+  while (store() == nullptr || !(co_await store()->SyncApplied()).ok()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kMemberPause));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<HardState>> Host::Core::Suspend(std::shared_ptr<Group> group) {
+  group->Drive(Now());  // This queues all that the kernel has not saved yet.
+  CO_RETURN_IF_ERROR(co_await Quiesce(group));
+  groups_.erase(group->id());
+  instruments_.groups.Add(-1);
+  HardState state = group->replica().hard_state();
+  ExtendByGiven(&state.vote);
+  co_return state;
+}
+
+Task<absl::Status> Host::Core::Resume(storage::RecoveredGroup log) {
+  CO_RETURN_IF_ERROR(co_await LoadGroup(log));
+  leaving_.erase(log.group);
+  groups_.at(log.group)->Begin();
+  co_return absl::OkStatus();
+}
+
 void Host::Core::Erase(GroupId group) {
   if (!closed_ && leaving_.insert(group).second) scope_.Spawn(EraseGroup(group));
 }
@@ -158,17 +200,7 @@ Task<void> Host::Core::EraseGroup(GroupId id) {
   const std::shared_ptr<Group> group = FindGroup(id);
   world_.log().Write(runtime::Severity::kInfo, "paxos.removed",
                      {{"group", id.value()}, {"replica", group->replica().self().value()}});
-  co_await group->End();
-  WatchCandidacy(group);
-  ClearAlarm(group.get());
-  // The group's pending saves must reach the log before its erase record.
-  while (!(co_await saves_->Drain()).ok()) {
-    if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
-  }
-  // SH-SPLIT: sync the state of child groups first, since only this group's log could rebuild it.
-  while (store() == nullptr || !(co_await store()->SyncApplied()).ok()) {
-    if (!(co_await runtime::SleepFor(kMemberPause)).ok()) co_return;
-  }
+  if (!(co_await Quiesce(group)).ok()) co_return;
   const bool over = group->state_machine().IsOver() || over_.contains(id);
   while (!(co_await disk_.log().Write(
                storage::LogWrite{.group = id, .erase = true, .meta = EncodeEndedMeta(over)}))
@@ -177,9 +209,10 @@ Task<void> Host::Core::EraseGroup(GroupId id) {
   }
   groups_.erase(id);
   ended_.insert(id);
+  Enter(id, /*ended=*/true);
   if (over) over_.insert(id);
   BeginThoseOf(id, std::nullopt);
-  instruments_.groups.Set(static_cast<double>(groups_.size()));
+  instruments_.groups.Add(-1);
   co_await RemoveStoredInBackground(id);
 }
 

@@ -7,7 +7,9 @@
 
 #include "paxos/host_core.h"
 #include "paxos/records.h"
+#include "runtime/host_table.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
 
 namespace paxos {
 
@@ -17,11 +19,23 @@ absl::StatusOr<Held> Host::Core::Hold(const Takeover& takeover) {
   const absl::Status later = absl::UnavailableError("the other group is behind here");
   if (unborn_.contains(takeover.group)) return later;
   const std::shared_ptr<Group> group = FindGroup(takeover.group);
-  if (group == nullptr) return absl::NotFoundError("the other group is not here");
+  if (group == nullptr) {
+    const runtime::HostTable* const table = world_.network().hosts();
+    const auto* const entry =
+        table == nullptr ? nullptr : table->Find(world_.node(), takeover.group.value());
+    if (entry == nullptr || entry->ended ||
+        (entry->host == options_.number && !leaving_.contains(takeover.group))) {
+      return absl::NotFoundError("the other group is not here");
+    }
+    // PX-ONE-HOST: the rows are on this node, and no other node may have them in the right store.
+    if (options_.needs_group) options_.needs_group(takeover.group);
+    return later;
+  }
   if (!group->current()) return later;
   if (group->range()->empty()) return absl::NotFoundError("the rows were given away here");
   std::optional<Permits::Permit> permit = claims_.TryTake();
   if (!permit || !group->PauseApplying(takeover.slot)) return later;
+  ++takeovers_;
   return Held{group, *std::move(permit)};
 }
 

@@ -26,6 +26,10 @@ using VacantStateFinder = absl::StatusOr<std::vector<storage::KeyRange>> (*)(sto
                                                                              storage::GroupId);
 
 struct HostOptions {
+  // Tells the hosts of one node apart. Several need a network with a runtime::HostTable.
+  int number = 0;
+  // Called repeatedly while a merge here waits for a group that is on another host.
+  std::function<void(storage::GroupId)> needs_group = nullptr;
   // Shared by all groups, except for `self`.
   ReplicaOptions replica;
   std::string log_directory = "log";

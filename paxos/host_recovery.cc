@@ -21,13 +21,14 @@ constexpr size_t kReadBytesMax = 4 << 20;
 
 }  // namespace
 
-Task<absl::Status> Host::Core::Open() {
+Task<absl::Status> Host::Core::Recover() {
   CO_RETURN_IF_ERROR(co_await disk_.RecoverLog());
   requests_ = world_.random().Next();
   saves_ = std::make_unique<SaveQueue>(
       &log(), &instruments_, &scope_,
       [this](storage::GroupId group, SaveId save) { SaveIsDurable(group, save); });
   std::vector<storage::RecoveredGroup> in_log = disk_.log().TakeRecovered();
+  CO_RETURN_IF_ERROR(co_await KeepOwnGroups(&in_log));
   ReplicaCensus census;
   for (const storage::RecoveredGroup& found : in_log) CO_RETURN_IF_ERROR(census.Add(found));
   CO_ASSIGN_OR_RETURN(const Disk::StoredGroups stored,
@@ -53,12 +54,24 @@ Task<absl::Status> Host::Core::Open() {
                                                there == stored.end() ? nullptr : &there->second));
     }
   }
-  StartServing();
-  BeginOrphans();
   for (const auto& [id, group] : stored) {
-    if (groups_.contains(id)) continue;
-    leaving_.insert(id);
-    scope_.Spawn(RemoveStoredInBackground(id));
+    if (!groups_.contains(id)) leaving_.insert(id);
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Host::Core::KeepOwnGroups(std::vector<storage::RecoveredGroup>* in_log) {
+  for (storage::RecoveredGroup& found : std::exchange(*in_log, {})) {
+    if (found.group != kGivenVotes) {
+      CO_ASSIGN_OR_RETURN(const GroupMeta meta, DecodeGroupMeta(found.meta));
+      // PX-ONE-HOST: two whole copies are equal, because neither has run since. Either may stay.
+      if (meta.arriving || !Enter(found.group, meta.ended)) {
+        world_.experiments().Probe("paxos.move_cut_by_crash");
+        CO_RETURN_IF_ERROR(co_await log().Write({.group = found.group, .erase = true}));
+        continue;
+      }
+    }
+    in_log->push_back(std::move(found));
   }
   co_return absl::OkStatus();
 }
@@ -66,25 +79,25 @@ Task<absl::Status> Host::Core::Open() {
 void Host::Core::StartServing() {
   runtime::Network& network = world_.network();
   registrations_.push_back(network.Receive(
-      kPaxosMessages, &executor_,
+      KindAtHost(kPaxosMessages, options_.number), &executor_,
       [this](runtime::NodeId sender, const std::string& payload) { Receive(sender, payload); }));
   registrations_.push_back(network.Receive(
-      kDiskFullMessages, &executor_,
+      KindAtHost(kDiskFullMessages, options_.number), &executor_,
       [this](runtime::NodeId peer, const std::string&) { full_peers_[peer] = executor_.Now(); }));
-  registrations_.push_back(runtime::Serve<wire::JoinRequest, wire::JoinReply>(
-      &network, kJoin, &executor_, [this](runtime::NodeId caller, wire::JoinRequest request) {
-        return ServeJoin(caller, std::move(request));
-      }));
-  registrations_.push_back(runtime::Serve<wire::FetchChosenRequest, wire::FetchChosenReply>(
-      &network, kFetchChosen, &executor_,
-      [this](runtime::NodeId caller, wire::FetchChosenRequest request) {
-        return ServeFetchChosen(caller, std::move(request));
-      }));
-  registrations_.push_back(runtime::Serve<wire::FetchSnapshotRequest, wire::FetchSnapshotReply>(
-      &network, kFetchSnapshot, &executor_,
-      [this](runtime::NodeId caller, wire::FetchSnapshotRequest request) {
-        return ServeFetchSnapshot(caller, std::move(request));
-      }));
+  registrations_.push_back(ServeReplicas(&network, kJoin, options_.number,
+                                         [this](runtime::NodeId caller, wire::JoinRequest request) {
+                                           return ServeJoin(caller, std::move(request));
+                                         }));
+  registrations_.push_back(
+      ServeReplicas(&network, kFetchChosen, options_.number,
+                    [this](runtime::NodeId caller, wire::FetchChosenRequest request) {
+                      return ServeFetchChosen(caller, std::move(request));
+                    }));
+  registrations_.push_back(
+      ServeReplicas(&network, kFetchSnapshot, options_.number,
+                    [this](runtime::NodeId caller, wire::FetchSnapshotRequest request) {
+                      return ServeFetchSnapshot(caller, std::move(request));
+                    }));
   registrations_.push_back(support_.Start(/*incarnation=*/requests_));
   scope_.Spawn(FindPeers());
   for (const std::shared_ptr<Group>& group : groups()) group->Begin();
@@ -93,9 +106,17 @@ void Host::Core::StartServing() {
   scope_.Spawn(CollectGarbage());
   disk_.StartWatching();
   scope_.Spawn(WatchSetAside());
+  BeginOrphans();
+  for (const storage::GroupId id : leaving_) Vacate(id);
 }
 
 // --- A group ---
+
+void Host::Core::ExtendByGiven(Vote* vote) const {
+  if (vote->holder == ReplicaId()) return;
+  vote->held_until = std::max(vote->held_until, given_.held_until);
+  vote->expiry = std::max(vote->expiry, given_.expiry);
+}
 
 Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
                                             const storage::StoredGroup* stored) {
@@ -105,11 +126,7 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
   start.founding = meta.founding;
   Recovered& recovered = start.recovered;
   recovered.hard_state = std::move(meta.hard_state);
-  if (Vote& vote = recovered.hard_state.vote; vote.holder != ReplicaId()) {
-    // PX-LEASE: a joint renewal may have extended this vote.
-    vote.held_until = std::max(vote.held_until, given_.held_until);
-    vote.expiry = std::max(vote.expiry, given_.expiry);
-  }
+  ExtendByGiven(&recovered.hard_state.vote);
   recovered.truncated_before = std::max(found.truncated_before, Slot(1));
   if (stored != nullptr && !stored->applied.empty()) {
     CO_ASSIGN_OR_RETURN(start.applied, DecodeAppliedState(stored->applied));
@@ -160,7 +177,7 @@ std::shared_ptr<Group> Host::Core::AddGroup(Group::Start start) {
   const storage::GroupId id = start.group;
   auto group = std::make_shared<Group>(this, std::move(start), factory_(id));
   CHECK(groups_.emplace(id, group).second) << "group " << id << " is here already";
-  instruments_.groups.Set(static_cast<double>(groups_.size()));
+  instruments_.groups.Add(1);
   return group;
 }
 

@@ -72,7 +72,7 @@ void Host::Core::RenewTogether() {
   std::map<runtime::NodeId, wire::MessageBatch> batches;
   const auto send = [&](runtime::NodeId node, wire::MessageBatch* batch) {
     support_.Sign(node, batch);
-    (void)world_.network().Send(node, kPaxosMessages, batch->SerializeAsString());
+    batcher_.SendNow(node, *batch).IgnoreError();
     batch->Clear();
   };
   Asked own{request.vote.expiry, {}};
@@ -181,7 +181,7 @@ Task<void> Host::Core::AnswerRenewals(runtime::NodeId leader, wire::Renewed answ
   if (!(co_await SaveGiven()).ok()) co_return;
   wire::MessageBatch batch;
   *batch.mutable_renewed() = std::move(answer);
-  (void)world_.network().Send(leader, kPaxosMessages, batch.SerializeAsString());
+  batcher_.SendNow(leader, batch).IgnoreError();
 }
 
 void Host::Core::NoteGiven(const VoteRequest& vote, const Moment& moment) {

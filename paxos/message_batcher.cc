@@ -5,6 +5,7 @@
 
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
+#include "paxos/routing.h"
 #include "paxos/support_keeper.h"
 
 namespace paxos {
@@ -33,8 +34,11 @@ struct MessageBatcher::Batch {
 };
 
 MessageBatcher::MessageBatcher(runtime::Network* network, SupportKeeper* support,
-                               Instruments* instruments)
-    : network_(*network), support_(*support), instruments_(*instruments) {}
+                               Instruments* instruments, int host)
+    : network_(*network),
+      support_(*support),
+      instruments_(*instruments),
+      kind_(KindAtHost(kPaxosMessages, host)) {}
 MessageBatcher::~MessageBatcher() = default;
 
 void MessageBatcher::Add(runtime::NodeId node, storage::GroupId group, const Message& message) {
@@ -44,6 +48,19 @@ void MessageBatcher::Add(runtime::NodeId node, storage::GroupId group, const Mes
   batch->bytes += WireBytes(message);
   ++added_;
   if (batch->bytes >= kMessageBytesMax) Send(node, batch.get());
+}
+
+void MessageBatcher::Forward(runtime::NodeId sender, int host, wire::GroupMessage message) {
+  wire::MessageBatch batch;
+  batch.set_forwarded_from(sender.value());
+  *batch.add_messages() = std::move(message);
+  const absl::Status sent =
+      network_.Send(network_.self(), KindAtHost(kPaxosMessages, host), batch.SerializeAsString());
+  if (!sent.ok()) instruments_.messages_dropped.Add();
+}
+
+absl::Status MessageBatcher::SendNow(runtime::NodeId node, const wire::MessageBatch& batch) {
+  return network_.Send(node, kind_, batch.SerializeAsString());
 }
 
 void MessageBatcher::Flush() {
@@ -56,8 +73,7 @@ void MessageBatcher::Flush() {
 void MessageBatcher::Send(runtime::NodeId node, Batch* batch) {
   const int count = batch->messages.messages_size();
   support_.Sign(node, &batch->messages);
-  const absl::Status sent =
-      network_.Send(node, kPaxosMessages, batch->messages.SerializeAsString());
+  const absl::Status sent = SendNow(node, batch->messages);
   (sent.ok() ? instruments_.messages_sent : instruments_.messages_dropped).Add(count);
   // Free the memory of a large batch instead of reusing it.
   if (batch->bytes >= kMessageBytesMax) {

@@ -6,10 +6,16 @@
 #include <map>
 #include <memory>
 
+#include "absl/status/status.h"
 #include "paxos/instruments.h"
 #include "paxos/kernel/message.h"
 #include "runtime/network.h"
 #include "storage/ids.h"
+
+namespace isochron::paxos {
+class GroupMessage;
+class MessageBatch;
+}  // namespace isochron::paxos
 
 namespace paxos {
 
@@ -21,10 +27,15 @@ inline constexpr runtime::MessageKind kPaxosMessages{0x50};
 class MessageBatcher {
  public:
   // The arguments must outlive the batcher.
-  MessageBatcher(runtime::Network* network, SupportKeeper* support, Instruments* instruments);
+  MessageBatcher(runtime::Network* network, SupportKeeper* support, Instruments* instruments,
+                 int host);
   ~MessageBatcher();
 
   void Add(runtime::NodeId node, storage::GroupId group, const Message& message);
+  // Passes a message from `sender` to another host of this node. It then rests on no support.
+  void Forward(runtime::NodeId sender, int host, isochron::paxos::GroupMessage message);
+  // Sends a batch at once, to the host with the same number on `node`.
+  absl::Status SendNow(runtime::NodeId node, const isochron::paxos::MessageBatch& batch);
   bool empty() const { return added_ == 0; }
   // Sends all added messages. If the network's queue is full they are dropped, and Paxos
   // retransmits.
@@ -38,6 +49,7 @@ class MessageBatcher {
   runtime::Network& network_;
   SupportKeeper& support_;
   Instruments& instruments_;
+  const runtime::MessageKind kind_;
   std::map<runtime::NodeId, std::unique_ptr<Batch>> batches_;  // Reused between flushes.
   size_t added_ = 0;
 };

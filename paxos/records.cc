@@ -54,11 +54,19 @@ std::string EncodeEndedMeta(bool over) {
   return meta.SerializeAsString();
 }
 
+std::string EncodeArrivingMeta() {
+  wire::GroupMeta meta;
+  meta.set_ended(true);
+  meta.set_arriving(true);
+  return meta.SerializeAsString();
+}
+
 absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const wire::GroupMeta in, Parse<wire::GroupMeta>(bytes, "group's metadata"));
   GroupMeta meta;
   meta.ended = in.ended();
   meta.over = in.over();
+  meta.arriving = in.arriving();
   if (meta.ended) return meta;
   HardState& state = meta.hard_state;
   state.self = ReplicaId(in.self());

@@ -42,6 +42,8 @@ struct GroupMeta {
   bool ended = false;
   // The whole group has ended. Nodes that still have a replica are notified.
   bool over = false;
+  // With `ended`: no tombstone, but an unfinished move from another host of the node.
+  bool arriving = false;
   HardState hard_state;
   std::shared_ptr<const Founding> founding;  // Null if the replica joined later.
 };
@@ -62,6 +64,7 @@ struct AppliedState {
 std::string EncodeGroupMeta(const HardState& hard_state, const Founding* founding);
 // Encodes the tombstone of a removed replica.
 std::string EncodeEndedMeta(bool over);
+std::string EncodeArrivingMeta();
 absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes);
 
 // The latest expiry of a node's jointly renewed votes. Each group's own metadata has the vote's

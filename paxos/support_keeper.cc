@@ -7,6 +7,7 @@
 
 #include "paxos/instruments.h"
 #include "paxos/message_batcher.h"
+#include "paxos/routing.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
@@ -31,6 +32,7 @@ runtime::Task<absl::StatusOr<std::string>> AnswerProbe(runtime::NodeId, std::str
 
 runtime::Network::Registration SupportKeeper::Start(uint64_t incarnation) {
   incarnation_ = incarnation;
+  if (home_.options().number != 0) return {};  // One host answers for the process.
   return home_.world().network().Serve(kProbeMethod, &runtime::Executor::Current(), AnswerProbe);
 }
 
@@ -74,8 +76,9 @@ runtime::Task<void> SupportKeeper::RunRounds() {
 }
 
 void SupportKeeper::Send(runtime::NodeId node, const wire::MessageBatch& batch) {
+  const runtime::MessageKind kind = KindAtHost(kPaxosMessages, home_.options().number);
   // The next round makes up for a lost message.
-  home_.world().network().Send(node, kPaxosMessages, batch.SerializeAsString()).IgnoreError();
+  home_.world().network().Send(node, kind, batch.SerializeAsString()).IgnoreError();
 }
 
 // --- The messages of groups ---

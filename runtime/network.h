@@ -11,7 +11,7 @@
 //              with the same semantics and handlers. The shared lane is cheaper for frequent calls.
 //              It uses the peer's message queue, so a slow receiver delays it and a full queue
 //              returns RESOURCE_EXHAUSTED. Calls are unordered on both lanes.
-// Messages:    each node has one ordered stream to each peer. When the stream is free, the queued
+// Messages:    each loop has one ordered stream to each peer. When the stream is free, the queued
 //              messages are sent as one batch. A message may be lost, and in simulation also
 //              duplicated or reordered, so protocols must resend. A slow receiver applies
 //              back-pressure: Send() returns RESOURCE_EXHAUSTED once `queue_bytes_max` bytes are
@@ -37,6 +37,8 @@
 #include "runtime/time.h"
 
 namespace runtime {
+
+class HostTable;
 
 // The type of a one-way message. Each layer that sends messages defines its own constants.
 using MessageKind = StrongId<struct MessageKindTag, uint32_t>;
@@ -129,6 +131,10 @@ class Network {
   // The measured round trip to the farthest peer, from which timeouts derive (NET-DISTANCE). It is
   // 0 unless the network measures it, as RelayNetwork does.
   virtual Duration round_trip() const { return {}; }
+
+  // Where calls for a group go within a node. It is null if every node has one host. RelayNetwork
+  // has a table.
+  virtual HostTable* hosts() { return nullptr; }
 
   // Installs the clock stamper. It must outlive the network, or be replaced by null first.
   virtual void SetClockStamper(ClockStamper* stamper) = 0;

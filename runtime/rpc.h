@@ -23,18 +23,21 @@ struct Method {
 };
 
 template <typename Request, typename Reply>
+absl::StatusOr<Reply> ParseReply(Method<Request, Reply> method, NodeId peer,
+                                 const std::string& bytes) {
+  Reply reply;
+  if (reply.ParseFromString(bytes)) return reply;
+  return absl::DataLossError(absl::StrCat("node ", peer.value(), " answered ", method.path,
+                                          " with a message that is not a ", reply.GetTypeName()));
+}
+
+template <typename Request, typename Reply>
 Task<absl::StatusOr<Reply>> Call(Network* network, Method<Request, Reply> method, NodeId peer,
                                  Request request, Duration timeout, Lane lane = Lane::kOwn) {
   CO_ASSIGN_OR_RETURN(
       std::string bytes,
       co_await network->Call(peer, method.path, request.SerializeAsString(), timeout, lane));
-  Reply reply;
-  if (!reply.ParseFromString(bytes)) {
-    co_return absl::DataLossError(absl::StrCat("node ", peer.value(), " answered ", method.path,
-                                               " with a message that is not a ",
-                                               reply.GetTypeName()));
-  }
-  co_return reply;
+  co_return ParseReply(method, peer, bytes);
 }
 
 namespace internal {
@@ -54,16 +57,24 @@ Task<absl::StatusOr<std::string>> Handle(
 
 }  // namespace internal
 
+// Serves `method` under another `name`.
+template <typename Request, typename Reply>
+[[nodiscard]] Network::Registration ServeAs(
+    Network* network, std::string name, Method<Request, Reply> method, Executor* executor,
+    std::function<Task<absl::StatusOr<Reply>>(NodeId, Request)> handler) {
+  auto shared = std::make_shared<decltype(handler)>(std::move(handler));
+  return network->Serve(std::move(name), executor,
+                        [shared, path = method.path](NodeId caller, std::string bytes) {
+                          return internal::Handle(shared.get(), path, caller, std::move(bytes));
+                        });
+}
+
 // Serves `method` on `executor` with `handler`.
 template <typename Request, typename Reply>
 [[nodiscard]] Network::Registration Serve(
     Network* network, Method<Request, Reply> method, Executor* executor,
     std::function<Task<absl::StatusOr<Reply>>(NodeId, Request)> handler) {
-  auto shared = std::make_shared<decltype(handler)>(std::move(handler));
-  return network->Serve(method.path, executor,
-                        [shared, path = method.path](NodeId caller, std::string bytes) {
-                          return internal::Handle(shared.get(), path, caller, std::move(bytes));
-                        });
+  return ServeAs(network, method.path, method, executor, std::move(handler));
 }
 
 }  // namespace runtime

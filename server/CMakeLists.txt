@@ -6,7 +6,7 @@ add_floor(
           repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
           console/console.cc console/logins.cc console/sql_box.cc
-          session_loops.cc shard_map_copy.cc probation.cc closed_front.cc
+          session_loops.cc probation.cc closed_front.cc
   PROTOS experiments/faults.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/migration sql/system sql/session sql/wire cluster shardmaster server/http

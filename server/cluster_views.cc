@@ -88,6 +88,10 @@ constexpr ClusterView kClusterViews[] = {
       "safe_time_lag interval, held_back_by text",
       FillFromCluster},
      &NodeViews::Groups},
+    {{15390, "isochron", "shard_loops",
+      "node int8, loop int8, shards int8[], leaders int8, failure text",
+      FillFromCluster, sql::kSinceLevel2},
+     &NodeViews::Loops},
     {{15004, "isochron", "truetime",
       "node int8, state text, earliest timestamptz, latest timestamptz, epsilon interval, "
       "source text, reason text, liars int8[], tainted_commits int8, system_clock timestamptz",

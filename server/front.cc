@@ -24,7 +24,7 @@ sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options)
 Front::Front(FrontBase base, FrontOptions options)
     : base_(std::move(base)),
       options_(std::move(options)),
-      own_views_(base_.world, base_.truetime, base_.shards),
+      own_views_(base_.world, base_.truetime, base_.loops),
       faults_(base_.network_switch, base_.truetime, base_.directory, options_.database.experiments),
       services_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_, &faults_),
       database_(base_.world, base_.truetime, base_.gateway, &services_,
@@ -32,7 +32,7 @@ Front::Front(FrontBase base, FrontOptions options)
       loops_({.world = base_.world,
               .truetime = base_.truetime,
               .directory = base_.directory,
-              .shards = base_.shards,
+              .shards = base_.loops,
               .services = &services_,
               .primary = &database_,
               .gateway = base_.gateway->options()}),

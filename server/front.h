@@ -38,7 +38,7 @@ struct FrontBase {
   truetime::TrueTime* truetime;
   cluster::ShardDirectory* directory;
   shardmaster::ShardMaster* master;
-  txn::ShardServer* shards;
+  cluster::ShardLoops* loops;
   txn::Gateway* gateway;
   NetworkSwitch* network_switch;
   // Returns OK if the node is ready for clients.
@@ -52,8 +52,6 @@ class Front {
   // Starts the session loops and the console. Call it before ServeSql().
   runtime::Task<void> Open();
 
-  // Pass null while the node has no open host.
-  void SetHost(paxos::Host* host) { own_views_.SetHost(host); }
   // These accept clients until Close(). The listeners must outlive this object.
   void ServeSql(runtime::StreamListener* listener) { clients_.Serve(listener); }
   void ServeHttp(runtime::StreamListener* listener) { http_.Serve(listener); }

@@ -23,6 +23,7 @@
 #include "cluster/founder.h"
 #include "cluster/level_keeper.h"
 #include "cluster/shard_directory.h"
+#include "cluster/shard_loops.h"
 #include "paxos/host.h"
 #include "runtime/relay/relay_network.h"
 #include "runtime/task.h"
@@ -51,6 +52,8 @@ struct NodeOptions {
 
   // The node's advertised addresses and zone.
   cluster::NodeRecord self;
+  // The first loops of the world run shards. Any others run sessions.
+  int shard_loops = 1;
   truetime::TrueTimeOptions truetime;
   paxos::HostOptions host;  // The node sets the directory paths itself.
   txn::ShardServerOptions shards;
@@ -86,23 +89,21 @@ class Node {
   runtime::World& world() { return world_; }
   truetime::TrueTime& truetime() { return truetime_; }
   cluster::ShardDirectory& directory() { return directory_; }
-  txn::ShardServer& shards() { return shards_; }
+  cluster::ShardLoops& loops() { return loops_; }
+  // The shards of loop 0.
+  txn::ShardServer& shards() { return loops_.first().shards(); }
   txn::Gateway& gateway() { return gateway_; }
   Front& front() { return front_; }
   shardmaster::ShardMaster& master() { return master_; }
-  // Null unless the node is open.
-  paxos::Host* host() { return host_.get(); }
+  // The host of loop 0. Null unless the node is open.
+  paxos::Host* host() { return loops_.first().host(); }
 
  private:
-  paxos::HostOptions HostOptions() const;
-  paxos::StateMachineFactory Factory();
+  cluster::ShardLoopBase BaseOfLoops();
   FrontBase Base();
-  runtime::Task<absl::Status> OpenHost();
-  runtime::Task<void> HandOver();
-  void PublishShard(storage::GroupId id);
-  // Periodically publishes the local replicas' state to the directory, and creates missing founding
-  // replicas.
-  runtime::Task<void> TellDirectory();
+  runtime::Task<absl::Status> OpenLoops();
+  // Periodically creates the founding replicas that this node has missed.
+  runtime::Task<void> FoundMissing();
   // Saves the directory after changes, and passes the node list to the components that use it.
   runtime::Task<void> FollowDirectory();
 
@@ -114,7 +115,7 @@ class Node {
   truetime::TrueTime truetime_;
   truetime::ClockExchange clock_exchange_;
   cluster::ShardDirectory directory_;
-  txn::ShardServer shards_;
+  cluster::ShardLoops loops_;
   txn::Gateway gateway_;
   cluster::LevelKeeper level_keeper_;
   cluster::Founder founder_;
@@ -124,9 +125,6 @@ class Node {
   RowCounts row_counts_;
   Front front_;
   cluster::Enrolment enrolment_;
-  std::unique_ptr<paxos::Host> host_;
-  // The status that /readyz reports until the host is open.
-  absl::Status starting_ = absl::UnavailableError("the node is starting");
   runtime::TaskScope scope_;
 };
 

@@ -5,12 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "runtime/host_table.h"
 #include "runtime/status_macros.h"
 
 namespace server {
 namespace {
 
 constexpr int kSqlLoopsMax = 256;
+constexpr int kMemoryPerLoopMb = 1024;
 constexpr int kSqlMemoryMin = 16;
 // LevelDB's own limits.
 constexpr int kWriteBufferMax = 1024;
@@ -41,17 +43,25 @@ absl::Status CheckSizeFlags(const SizeFlags& flags) {
     RETURN_IF_ERROR(
         CheckFlagRange("--sql-loops", flags.sql_loops, 1, kSqlLoopsMax, " (0: one per core)"));
   }
+  if (flags.shard_loops != 0) {
+    RETURN_IF_ERROR(CheckFlagRange("--shard-loops", flags.shard_loops, 1, runtime::kHostsMax,
+                                   " (0: one per two cores)"));
+  }
   RETURN_IF_ERROR(CheckFlagRange("--write-buffer", flags.write_buffer, 1, kWriteBufferMax, " MB"));
   return CheckFlagRange("--open-files", flags.open_files, kOpenFilesMin, kOpenFilesMax, "");
 }
 
 int64_t NodeSizes::memory_mb() const {
-  return int64_t{sql_memory_mb} + cache_mb + int64_t{2} * write_buffer_mb;
+  return int64_t{sql_memory_mb} + cache_mb + int64_t{2} * write_buffer_mb * shard_loops;
 }
 
 NodeSizes ChooseSizes(const MachineShare& machine, const SizeFlags& flags) {
   NodeSizes sizes;
   sizes.sql_loops = flags.sql_loops > 0 ? flags.sql_loops : machine.cores;
+  // Each shard loop keeps about one more core busy with its sessions, its log and its store.
+  const int loops = std::min(machine.cores / 2, machine.memory_mb / kMemoryPerLoopMb);
+  sizes.shard_loops =
+      flags.shard_loops > 0 ? flags.shard_loops : std::clamp(loops, 1, runtime::kHostsMax);
   // Statements get half of what the store and the log leave.
   sizes.sql_memory_mb =
       flags.sql_memory.value_or(std::clamp((machine.memory_mb - 256) / 2, kSqlMemoryMin, 1024));

@@ -23,11 +23,13 @@ struct SizeFlags {
   std::optional<int> cache = {};
   std::optional<int> write_buffer = {};
   std::optional<int> open_files = {};
+  int shard_loops = 0;
 };
 // Returns INVALID_ARGUMENT, with the name of the flag, for a value out of range.
 absl::Status CheckSizeFlags(const SizeFlags& flags);
 
 struct NodeSizes {
+  int shard_loops = 1;
   int sql_loops = 0;
   int sql_memory_mb = 0;
   int cache_mb = 0;         // The block cache.

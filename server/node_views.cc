@@ -1,6 +1,7 @@
 #include "server/node_views.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -46,18 +47,50 @@ std::vector<txn::WaitView> WaitsIn(const txn::LockTable& table) {
   return waits;
 }
 
+// Calls `take` with the lock table of each shard that the loop leads.
+template <typename Take>
+void ForEachLockTable(cluster::ShardLoop* loop, Take take) {
+  for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
+    txn::Shard* const shard = loop->shards().FindShard(group->id());
+    const txn::LockTable* const locks =
+        shard == nullptr ? nullptr : shard->participant().lock_table();
+    if (locks != nullptr) take(group->id(), *locks);
+  }
+}
+
 }  // namespace
+
+runtime::Task<std::vector<Row>> NodeViews::OfAllLoops(
+    Rows (NodeViews::*rows_of)(cluster::ShardLoop*) const) const {
+  std::vector<Rows> parts = co_await loops_.OnEach([this, rows_of](cluster::ShardLoop* loop) {
+    return loop->host() == nullptr ? Rows() : (this->*rows_of)(loop);
+  });
+  Rows rows;
+  for (Rows& part : parts) std::ranges::move(part, std::back_inserter(rows));
+  co_return rows;
+}
+
+std::vector<Row> NodeViews::LoopRow(cluster::ShardLoop* loop) const {
+  sql::Array shards;
+  int64_t leaders = 0;
+  for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
+    shards.elements.push_back(GroupNumber(group->id()));
+    if (group->leading()) ++leaders;
+  }
+  const absl::Status status = loop->host()->status();
+  return {{node(), Datum(int64_t{loop->number()}), Datum(std::move(shards)), Datum(leaders),
+           status.ok() ? Datum() : Datum(std::string(status.message()))}};
+}
 
 runtime::Task<std::vector<Row>> NodeViews::Sessions() const {
   if (database_ == nullptr) co_return Rows();
   co_return co_await database_->ReadSessions();
 }
 
-std::vector<Row> NodeViews::Groups() const {
+std::vector<Row> NodeViews::GroupsOf(cluster::ShardLoop* loop) const {
   std::vector<Row> rows;
-  if (host_ == nullptr) return rows;
   const runtime::Timestamp now = truetime_.Now().middle();
-  for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
+  for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
     const paxos::GroupStatus status = group->status();
     const auto& machine = static_cast<const txn::ShardMachine&>(group->state_machine());
     const runtime::Timestamp safe = std::min(status.safe_time, machine.prepared().SafeTime());
@@ -101,20 +134,9 @@ std::vector<Row> NodeViews::TaintedCommits() const {
   return rows;
 }
 
-template <typename Take>
-void NodeViews::ForEachLockTable(Take take) const {
-  if (host_ == nullptr) return;
-  for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
-    txn::Shard* const shard = shards_.FindShard(group->id());
-    const txn::LockTable* const locks =
-        shard == nullptr ? nullptr : shard->participant().lock_table();
-    if (locks != nullptr) take(group->id(), *locks);
-  }
-}
-
-std::vector<Row> NodeViews::Locks() const {
+std::vector<Row> NodeViews::LocksOf(cluster::ShardLoop* loop) const {
   std::vector<Row> rows;
-  ForEachLockTable([&](storage::GroupId group, const txn::LockTable& table) {
+  ForEachLockTable(loop, [&](storage::GroupId group, const txn::LockTable& table) {
     for (const txn::LockView& held : table.ListLocks(kLocksMax)) {
       rows.push_back({node(), GroupNumber(group), Datum(txn::PrintKeys(held.lock.range)),
                       Datum(txn::LockModeName(held.lock.mode)), Datum(ToText(held.transaction)),
@@ -131,10 +153,10 @@ std::vector<Row> NodeViews::Locks() const {
   return rows;
 }
 
-std::vector<Row> NodeViews::LockWaits() const {
+std::vector<Row> NodeViews::LockWaitsOf(cluster::ShardLoop* loop) const {
   std::vector<Row> rows;
   const runtime::MonotonicTime now = runtime::Executor::Current().Now();
-  ForEachLockTable([&](storage::GroupId group, const txn::LockTable& table) {
+  ForEachLockTable(loop, [&](storage::GroupId group, const txn::LockTable& table) {
     for (const txn::WaitView& wait : WaitsIn(table)) {
       const txn::Lock& first = wait.wants.front();
       for (const txn::TransactionId& holder : wait.waits_for) {
@@ -147,14 +169,14 @@ std::vector<Row> NodeViews::LockWaits() const {
   return rows;
 }
 
-// Lists the transactions that hold locks, wait for locks or are prepared on this node.
-std::vector<Row> NodeViews::Transactions() const {
+// Lists the transactions that hold locks, wait for locks or are prepared on this loop.
+std::vector<Row> NodeViews::TransactionsOf(cluster::ShardLoop* loop) const {
   struct Seen {
     std::string state;
     Datum coordinator = {};
   };
   std::map<txn::TransactionId, Seen> seen;
-  ForEachLockTable([&](storage::GroupId group, const txn::LockTable& table) {
+  ForEachLockTable(loop, [&](storage::GroupId group, const txn::LockTable& table) {
     for (const txn::LockView& held : table.ListLocks(kLocksMax)) {
       seen.try_emplace(held.transaction, Seen{held.prepared ? "commits" : "open"});
     }
@@ -162,7 +184,7 @@ std::vector<Row> NodeViews::Transactions() const {
       seen[wait.transaction] = {"waits for a lock"};
     }
     const auto& machine =
-        static_cast<const txn::ShardMachine&>(host_->FindGroup(group)->state_machine());
+        static_cast<const txn::ShardMachine&>(loop->host()->FindGroup(group)->state_machine());
     for (const auto& [id, prepared] : machine.prepared().entries()) {
       seen[id] = {"prepared", GroupNumber(prepared->coordinator)};
     }

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/host.h"
+#include "cluster/shard_loops.h"
 #include "runtime/world.h"
 #include "server/slow_statements.h"
 #include "sql/session/database.h"
@@ -22,37 +22,40 @@ namespace server {
 
 class NodeViews {
  public:
-  NodeViews(runtime::World* world, truetime::TrueTime* truetime, txn::ShardServer* shards)
-      : world_(*world), truetime_(*truetime), shards_(*shards), slow_statements_(world) {}
+  NodeViews(runtime::World* world, truetime::TrueTime* truetime, cluster::ShardLoops* loops)
+      : world_(*world), truetime_(*truetime), loops_(*loops), slow_statements_(world) {}
 
-  void SetHost(paxos::Host* host) { host_ = host; }
   // Sets the database whose sessions are listed.
   void SetDatabase(const sql::Database* database) { database_ = database; }
   SlowStatements& slow_statements() { return slow_statements_; }
 
   using Rows = std::vector<sql::Row>;
 
-  Rows Groups() const;
+  runtime::Task<Rows> Groups() const { return OfAllLoops(&NodeViews::GroupsOf); }
   Rows TrueTime() const;
   Rows TaintedCommits() const;
-  Rows Locks() const;
-  Rows LockWaits() const;
-  Rows Transactions() const;
+  runtime::Task<Rows> Locks() const { return OfAllLoops(&NodeViews::LocksOf); }
+  runtime::Task<Rows> LockWaits() const { return OfAllLoops(&NodeViews::LockWaitsOf); }
+  runtime::Task<Rows> Transactions() const { return OfAllLoops(&NodeViews::TransactionsOf); }
+  runtime::Task<Rows> Loops() const { return OfAllLoops(&NodeViews::LoopRow); }
   Rows Slow() const { return slow_statements_.Rows(); }
   runtime::Task<Rows> Sessions() const;
 
  private:
-  // Calls `take` with the lock table of each shard that this node leads.
-  template <typename Take>
-  void ForEachLockTable(Take take) const;
+  runtime::Task<Rows> OfAllLoops(Rows (NodeViews::*rows_of)(cluster::ShardLoop*) const) const;
+  // These run on `loop`, which is open.
+  Rows GroupsOf(cluster::ShardLoop* loop) const;
+  Rows LocksOf(cluster::ShardLoop* loop) const;
+  Rows LockWaitsOf(cluster::ShardLoop* loop) const;
+  Rows TransactionsOf(cluster::ShardLoop* loop) const;
+  Rows LoopRow(cluster::ShardLoop* loop) const;
 
   sql::Datum node() const { return sql::Datum(int64_t{world_.node().value()}); }
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
-  txn::ShardServer& shards_;
+  cluster::ShardLoops& loops_;
   SlowStatements slow_statements_;
-  paxos::Host* host_ = nullptr;
   const sql::Database* database_ = nullptr;
 };
 

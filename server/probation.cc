@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "cluster/data_directory.h"
 #include "runtime/status_macros.h"
 #include "storage/file_names.h"
 #include "storage/store/whole_file.h"
@@ -98,6 +99,11 @@ absl::StatusOr<std::string> SetClusterAside(leveldb::Env* files, const std::stri
     if (!storage::FileExists(files, absl::StrCat(folder, "/", kProbationFile))) break;
   }
   RETURN_IF_ERROR(storage::MakeDirectory(files, folder));
+  ASSIGN_OR_RETURN(const std::vector<int> loops, cluster::ListLoops(files, data));
+  for (const int loop : loops) {
+    if (loop == 0) continue;
+    RETURN_IF_ERROR(storage::MoveDurably(files, data, folder, cluster::FolderOfLoop(".", loop)));
+  }
   for (const char* const name : {"store", "log", "founded", "directory", "edition", "identity"}) {
     RETURN_IF_ERROR(storage::MoveDurably(files, data, folder, name));
   }

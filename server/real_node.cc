@@ -48,7 +48,7 @@ MachineShare ShareOfMachine(const RealNodeOptions& options) {
 storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
   return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
           .block_cache = storage::NewBlockCache(static_cast<size_t>(sizes.cache_mb) << 20),
-          .open_files_max = sizes.open_files,
+          .open_files_max = sizes.open_files / sizes.shard_loops,
           .compact_period = std::chrono::seconds(2)};
 }
 
@@ -284,7 +284,7 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
     return absl::FailedPreconditionError(
         absl::StrCat("the file ", options.data, "/identity does not name a cluster"));
   }
-  world_options.loops = 1;  // All of a node's shards are on one loop.
+  world_options.loops = sizes.shard_loops;
   world_options.session_loops = sizes.sql_loops;
   world_options.helper_threads = std::max(world_options.helper_threads, 2 * machine.cores);
   world_options.listen_address = options.listen;
@@ -349,6 +349,7 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
   }
   world_->log().Write(runtime::Severity::kInfo, "server.resources",
                       {{"cores", real::CoreCount()},
+                       {"shard_loops", sizes_.shard_loops},
                        {"sql_loops", sizes_.sql_loops},
                        {"sql_memory_mb", sizes_.sql_memory_mb},
                        {"cache_mb", sizes_.cache_mb},
@@ -442,6 +443,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.self = node->self_;
   options.directory.seeds = node->options_.join;
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
+  options.shard_loops = node->sizes_.shard_loops;
   options.host.store = StoreOptionsFor(node->sizes_);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);

@@ -1,8 +1,10 @@
 #include "server/repair.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -67,10 +69,16 @@ std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeyRange
   return names.empty() ? sql::NameKeys(catalog, rows) : names;
 }
 
-class NodeRepair {
+// Repairs the store of one shard loop.
+class LoopRepair {
  public:
-  NodeRepair(leveldb::Env* files, const cluster::DataDirectory* data, storage::LogStore* log)
-      : files_(*files), data_(*data), log_(*log), store_{.directory = data->path() + "/store"} {}
+  LoopRepair(leveldb::Env* files, const cluster::DataDirectory* data, const std::string& folder,
+             storage::LogStore* log, std::optional<sql::Catalog>* catalog)
+      : files_(*files),
+        data_(*data),
+        log_(*log),
+        store_{.directory = folder + "/store"},
+        catalog_(*catalog) {}
 
   Task<absl::StatusOr<RepairReport>> Run(bool accept_data_loss) {
     const std::vector<storage::RecoveredGroup> groups = log_.TakeRecovered();
@@ -198,7 +206,8 @@ class NodeRepair {
       ASSIGN_OR_RETURN(Salvage* const older, Read(report_.set_aside.back()));
       ASSIGN_OR_RETURN(tables, SalvageTables(older));
     }
-    const sql::Catalog catalog(0, tables);
+    if (!catalog_ || catalog_->tables().empty()) catalog_.emplace(0, tables);
+    const sql::Catalog& catalog = *catalog_;
     ASSIGN_OR_RETURN(const storage::Damage recorded, newest->RecordedDamage());
     DescribeRows(catalog, recorded, {});
     for (const Planned& one : planned_) {
@@ -263,6 +272,7 @@ class NodeRepair {
   const cluster::DataDirectory& data_;
   storage::LogStore& log_;
   const storage::StoreOptions store_;
+  std::optional<sql::Catalog>& catalog_;  // The first store that has any tables sets it.
   paxos::ReplicaCensus census_;
   std::string newest_;
   std::map<std::string, std::unique_ptr<Salvage>> salvages_;  // Keyed by store generation.
@@ -279,13 +289,23 @@ Task<absl::StatusOr<RepairReport>> Repair(runtime::World* world, RepairOptions o
     co_return absl::NotFoundError(absl::StrCat(options.data, " is not a node's data directory"));
   }
   CO_ASSIGN_OR_RETURN(const auto data, cluster::DataDirectory::Open(files, options.data));
-  CO_ASSIGN_OR_RETURN(const std::string path,
-                      storage::NewestGeneration(files, options.data + "/log"));
-  CO_ASSIGN_OR_RETURN(const auto log, co_await storage::LogStore::Open(world, path, {}));
-  NodeRepair repair(files, data.get(), log.get());
-  absl::StatusOr<RepairReport> report = co_await repair.Run(options.accept_data_loss);
-  co_await log->Close();
-  co_return report;
+  CO_ASSIGN_OR_RETURN(const std::vector<int> loops, cluster::ListLoops(files, options.data));
+  std::optional<sql::Catalog> catalog;
+  RepairReport all;
+  for (const int loop : loops) {
+    const std::string folder = cluster::FolderOfLoop(data->path(), loop);
+    CO_ASSIGN_OR_RETURN(const std::string path, storage::NewestGeneration(files, folder + "/log"));
+    CO_ASSIGN_OR_RETURN(const auto log, co_await storage::LogStore::Open(world, path, {}));
+    LoopRepair repair(files, data.get(), folder, log.get(), &catalog);
+    absl::StatusOr<RepairReport> report = co_await repair.Run(options.accept_data_loss);
+    co_await log->Close();
+    CO_RETURN_IF_ERROR(report.status());
+    std::ranges::move(report->losses, std::back_inserter(all.losses));
+    std::ranges::move(report->set_aside, std::back_inserter(all.set_aside));
+    std::ranges::move(report->needs_peers, std::back_inserter(all.needs_peers));
+    all.taken_back.merge(report->taken_back);
+  }
+  co_return all;
 }
 
 }  // namespace server

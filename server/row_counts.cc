@@ -29,6 +29,18 @@ namespace {
 
 constexpr runtime::Duration kCountTimeout = std::chrono::seconds(5);
 
+Task<absl::StatusOr<uint64_t>> CountPart(runtime::World* world, cluster::ShardLoop* loop,
+                                         wire::CountRowsRequest::Part part) {
+  storage::Store* const store = loop->host() == nullptr ? nullptr : loop->host()->store();
+  if (store == nullptr) co_return absl::UnavailableError("the node has no store now");
+  CO_ASSIGN_OR_RETURN(storage::View view, store->NewView(GroupId(part.group())));
+  const auto shared = std::make_shared<storage::View>(std::move(view));
+  co_return co_await runtime::RunBlocking(&world->blocking(),
+                                          [shared, range = KeyRange{part.start(), part.end()}] {
+                                            return storage::EstimateRows(std::move(*shared), range);
+                                          });
+}
+
 }  // namespace
 
 struct RowCounts::Question {
@@ -36,8 +48,8 @@ struct RowCounts::Question {
   std::vector<size_t> ranges;  // For each part of the request, the index of its input range.
 };
 
-void RowCounts::Start(paxos::Host* host) {
-  host_ = host;
+void RowCounts::Start(cluster::ShardLoops* loops) {
+  loops_ = loops;
   answering_ = runtime::Serve<wire::CountRowsRequest, wire::CountRowsReply>(
       &world_.network(), cluster::kCountRows, &runtime::Executor::Current(),
       [this](NodeId, wire::CountRowsRequest request) { return Answer(std::move(request)); });
@@ -45,7 +57,7 @@ void RowCounts::Start(paxos::Host* host) {
 
 void RowCounts::Close() {
   answering_ = {};
-  host_ = nullptr;
+  loops_ = nullptr;
 }
 
 absl::StatusOr<std::map<NodeId, RowCounts::Question>> RowCounts::MakeQuestions(
@@ -75,7 +87,7 @@ absl::StatusOr<std::map<NodeId, RowCounts::Question>> RowCounts::MakeQuestions(
 }
 
 Task<absl::StatusOr<std::vector<uint64_t>>> RowCounts::Count(std::vector<KeyRange> ranges) {
-  if (host_ == nullptr) co_return absl::UnavailableError("the node is starting");
+  if (loops_ == nullptr) co_return absl::UnavailableError("the node is starting");
   auto questions = MakeQuestions(ranges);
   CO_RETURN_IF_ERROR(questions.status());
   std::vector<uint64_t> rows(ranges.size());
@@ -103,16 +115,10 @@ Task<absl::Status> RowCounts::Ask(NodeId node, Question question, std::vector<ui
 Task<absl::StatusOr<wire::CountRowsReply>> RowCounts::Answer(wire::CountRowsRequest request) {
   wire::CountRowsReply reply;
   for (const wire::CountRowsRequest::Part& part : request.parts()) {
-    storage::Store* const store = host_ == nullptr ? nullptr : host_->store();
-    if (store == nullptr) co_return absl::UnavailableError("the node has no store now");
-    CO_ASSIGN_OR_RETURN(storage::View view, store->NewView(GroupId(part.group())));
-    const auto shared = std::make_shared<storage::View>(std::move(view));
-    CO_ASSIGN_OR_RETURN(
-        const uint64_t rows,
-        co_await runtime::RunBlocking(&world_.blocking(),
-                                      [shared, range = KeyRange{part.start(), part.end()}] {
-                                        return storage::EstimateRows(std::move(*shared), range);
-                                      }));
+    if (loops_ == nullptr) co_return absl::UnavailableError("the node is stopping");
+    cluster::ShardLoop& loop = loops_->Of(GroupId(part.group()));
+    CO_ASSIGN_OR_RETURN(const uint64_t rows,
+                        co_await runtime::RunOn(loop.executor(), CountPart(&world_, &loop, part)));
     reply.add_rows(rows);
   }
   co_return reply;

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "paxos/host.h"
+#include "cluster/shard_loops.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "sql/frame/shared/counted_tables.h"
@@ -30,8 +30,8 @@ class RowCounts final : public sql::RowCounter {
  public:
   RowCounts(runtime::World* world, const txn::ShardMap* map) : world_(*world), map_(*map) {}
 
-  // Starts serving requests. `host` must stay alive until Close().
-  void Start(paxos::Host* host);
+  // Starts serving requests. `loops` must stay open until Close().
+  void Start(cluster::ShardLoops* loops);
   void Close();
 
   // Fails with UNAVAILABLE if a node does not answer. A retry may pick another replica.
@@ -51,7 +51,7 @@ class RowCounts final : public sql::RowCounter {
 
   runtime::World& world_;
   const txn::ShardMap& map_;
-  paxos::Host* host_ = nullptr;
+  cluster::ShardLoops* loops_ = nullptr;
   runtime::Network::Registration answering_;
 };
 

@@ -38,14 +38,15 @@ class SessionLoops::Services final : public sql::TableShards, public sql::RowCou
 };
 
 struct SessionLoops::Loop {
-  Loop(SessionLoops* owner, ShardMapVersions::VersionPtr first, sql::DatabaseOptions options)
+  Loop(SessionLoops* owner, cluster::ShardMapVersions::VersionPtr first,
+       sql::DatabaseOptions options)
       : map(&owner->maps_, std::move(first)),
-        gateway(owner->base_.world, owner->base_.truetime, &map, owner->base_.shards,
+        gateway(owner->base_.world, owner->base_.truetime, &map, owner->first_server_,
                 owner->base_.gateway),
         database(owner->base_.world, owner->base_.truetime, &gateway, owner->base_.services,
                  std::move(options)) {}
 
-  ShardMapCopy map;
+  cluster::ShardMapCopy map;
   txn::Gateway gateway;
   sql::Database database;
 };
@@ -60,14 +61,15 @@ SessionLoops::~SessionLoops() = default;
 Task<void> SessionLoops::Open() {
   loops_.resize(static_cast<size_t>(base_.world->loop_count()));
   std::vector<Task<sql::Database*>> opening;
-  for (size_t i = 1; i < loops_.size(); ++i) {
+  for (size_t i = base_.shards->event_loops(); i < loops_.size(); ++i) {
     opening.push_back(RunOn(&base_.world->loop(static_cast<int>(i)), OpenLoop(i, maps_.Newest())));
   }
   databases_ = co_await runtime::WhenAll(std::move(opening));
   if (databases_.empty()) databases_.push_back(base_.primary);
 }
 
-Task<sql::Database*> SessionLoops::OpenLoop(size_t index, ShardMapVersions::VersionPtr map) {
+Task<sql::Database*> SessionLoops::OpenLoop(size_t index,
+                                            cluster::ShardMapVersions::VersionPtr map) {
   sql::DatabaseOptions options = base_.primary->options();
   options.primary = base_.primary;
   options.table_shards = services_.get();
@@ -79,7 +81,7 @@ Task<sql::Database*> SessionLoops::OpenLoop(size_t index, ShardMapVersions::Vers
 Task<void> SessionLoops::Close() {
   databases_.clear();
   std::vector<Task<bool>> closing;
-  for (size_t i = 1; i < loops_.size(); ++i) {
+  for (size_t i = base_.shards->event_loops(); i < loops_.size(); ++i) {
     closing.push_back(RunOn(&base_.world->loop(static_cast<int>(i)), CloseLoop(i)));
   }
   co_await runtime::WhenAll(std::move(closing));

@@ -1,7 +1,7 @@
 // SessionLoops: the gateways and Databases of the loops that run a node's SQL sessions.
 //
-// Every loop but loop 0 is a session loop. It has its own gateway, shard map and caches, and
-// reaches the shards and the cluster's services on loop 0 by message. In a world with one loop,
+// The session loops follow the shard loops. Each has its own gateway, shard map and caches, and
+// reaches the shards and the cluster's services by message. In a world without session loops,
 // sessions use the primary Database.
 //
 // Place:       part of the Front, on loop 0. Everything in its base outlives it.
@@ -13,8 +13,9 @@
 #include <vector>
 
 #include "cluster/shard_directory.h"
+#include "cluster/shard_loops.h"
+#include "cluster/shard_map_copy.h"
 #include "runtime/task.h"
-#include "server/shard_map_copy.h"
 #include "sql/session/database.h"
 #include "txn/gateway/gateway.h"
 
@@ -24,7 +25,7 @@ struct SessionLoopsBase {
   runtime::World* world;
   truetime::TrueTime* truetime;
   cluster::ShardDirectory* directory;
-  txn::ShardServer* shards;
+  cluster::ShardLoops* shards;
   sql::ClusterServices* services;
   sql::Database* primary;  // The session loops copy its options.
   txn::GatewayOptions gateway;
@@ -47,13 +48,14 @@ class SessionLoops {
   struct Loop;
 
   // These run on the session loop.
-  runtime::Task<sql::Database*> OpenLoop(size_t index, ShardMapVersions::VersionPtr map);
+  runtime::Task<sql::Database*> OpenLoop(size_t index, cluster::ShardMapVersions::VersionPtr map);
   runtime::Task<bool> CloseLoop(size_t index);
 
   const SessionLoopsBase base_;
-  ShardMapVersions maps_;
+  txn::ShardServer* const first_server_ = &base_.shards->first().shards();
+  cluster::ShardMapVersions maps_;
   const std::unique_ptr<Services> services_;
-  std::vector<std::unique_ptr<Loop>> loops_;  // Indexed by loop; the first is always null.
+  std::vector<std::unique_ptr<Loop>> loops_;  // Indexed by loop; null for the shard loops.
   std::vector<sql::Database*> databases_;
 };
 

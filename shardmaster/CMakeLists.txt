@@ -11,11 +11,13 @@ add_floor(
     kernel/known_loads.cc
     kernel/leads.cc
     kernel/ledger.cc
+    kernel/loops.cc
     kernel/members.cc
     kernel/order.cc
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc
+    loop_changer.cc
     master.cc
     master_records.cc
     master_rows.cc

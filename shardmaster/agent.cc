@@ -7,6 +7,7 @@
 #include "cluster/records.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -22,7 +23,10 @@ using storage::GroupId;
 
 namespace {
 
-Task<absl::Status> Carry(std::shared_ptr<paxos::Group> group, wire::ChangeRequest request) {
+Task<absl::Status> Carry(cluster::ShardLoop* loop, wire::ChangeRequest request) {
+  const std::shared_ptr<paxos::Group> group = loop->FindGroup(GroupId(request.group()));
+  if (group == nullptr) co_return paxos::NoSuchGroup(GroupId(request.group()));
+  if (ChangesKeys(request)) co_return co_await Reshape(&loop->shards(), std::move(request));
   const paxos::ReplicaId replica(request.replica());
   std::optional<storage::Slot> since;
   if (request.has_configured_at()) since = storage::Slot(request.configured_at());
@@ -43,12 +47,9 @@ Task<absl::Status> Carry(std::shared_ptr<paxos::Group> group, wire::ChangeReques
 
 }  // namespace
 
-void ShardAgent::Start(paxos::Host* host, txn::ShardServer* shards,
-                       const truetime::TrueTime* truetime) {
-  truetime_ = truetime;
-  host_ = host;
-  shards_ = shards;
-  gauge_.Start(host);
+void ShardAgent::Start() {
+  GaugeOf(&loops_.first());
+  changer_.Start();
   runtime::Executor* const loop = &runtime::Executor::Current();
   answering_.push_back(runtime::Serve<wire::LeadsRequest, wire::LeadsReply>(
       &world_.network(), cluster::kLeads, loop,
@@ -60,32 +61,73 @@ void ShardAgent::Start(paxos::Host* host, txn::ShardServer* shards,
 
 Task<void> ShardAgent::Close() {
   answering_.clear();
-  co_await gauge_.Close();
+  co_await changer_.Close();
+  for (cluster::ShardLoop* const loop : std::vector(loops_.all())) {
+    co_await runtime::RunOn(loop->executor(), CloseGauge(loop));
+  }
 }
 
-Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
+ShardGauge& ShardAgent::GaugeOf(cluster::ShardLoop* loop) {
+  std::unique_ptr<ShardGauge>& gauge = gauges_.at(loop->number());
+  if (gauge == nullptr) {
+    gauge = std::make_unique<ShardGauge>(&world_);
+    gauge->Start(loop->host());
+  }
+  return *gauge;
+}
+
+Task<bool> ShardAgent::CloseGauge(cluster::ShardLoop* loop) {
+  std::unique_ptr<ShardGauge>& gauge = gauges_.at(loop->number());
+  if (gauge != nullptr) co_await gauge->Close();
+  gauge.reset();
+  co_return true;
+}
+
+wire::LeadsReply ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
   wire::LeadsReply reply;
-  reply.set_time_unsafe(!truetime_->TimeSafe());
-  for (const std::shared_ptr<paxos::Group>& group : host_->groups()) {
+  for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
     if (!group->leading()) continue;
     const std::optional<cluster::ShardRecord> record = cluster::RecordOf(group.get());
     if (!record) continue;
     wire::LeadsReply::Led* const led = reply.add_shards();
     Encode(*record, led->mutable_shard());
-    Encode(gauge_.LoadOf(group.get()), led->mutable_load());
+    Encode(GaugeOf(loop).LoadOf(group.get()), led->mutable_load());
     for (const NodeId node : group->absent()) led->add_absent(node.value());
+    led->set_loop(loop->number());
+    led->set_scattered(loop->host()->IsScattered(group.get()));
+  }
+  return reply;
+}
+
+Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
+  const std::vector<wire::LeadsReply> parts =
+      co_await loops_.OnEach([this](cluster::ShardLoop* loop) { return LeadsOf(loop); });
+  wire::LeadsReply reply;
+  for (const wire::LeadsReply& part : parts) reply.MergeFrom(part);
+  reply.set_time_unsafe(!truetime_.TimeSafe());
+  if (world_.level().Allows(runtime::Level::k2)) reply.set_loops(loops_.event_loops());
+  for (wire::LeadsReply::Led& led : *reply.mutable_shards()) {
+    if (const std::optional<int> target = changer_.TargetOf(GroupId(led.shard().group()))) {
+      led.set_loop(*target);
+      led.set_scattered(true);
+    }
   }
   co_return reply;
 }
 
 Task<absl::StatusOr<wire::ChangeReply>> ShardAgent::Change(wire::ChangeRequest request) {
-  if (ChangesKeys(request)) {
-    CO_RETURN_IF_ERROR(co_await Reshape(shards_, std::move(request)));
+  const GroupId group(request.group());
+  if (request.kind() == wire::ChangeRequest::CHANGE_LOOP) {
+    CO_RETURN_IF_ERROR(co_await changer_.Change(group, static_cast<int>(request.loop())));
     co_return wire::ChangeReply();
   }
-  std::shared_ptr<paxos::Group> group = host_->FindGroup(GroupId(request.group()));
-  if (group == nullptr) co_return paxos::NoSuchGroup(GroupId(request.group()));
-  CO_RETURN_IF_ERROR(co_await Carry(std::move(group), std::move(request)));
+  cluster::ShardLoop& loop = loops_.Of(group);
+  // A merge moves no rows, so both shards must be in one store.
+  const GroupId right(request.other());
+  if (request.kind() == wire::ChangeRequest::MERGE && &loops_.Of(right) != &loop) {
+    CO_RETURN_IF_ERROR(co_await changer_.Change(right, loop.number()));
+  }
+  CO_RETURN_IF_ERROR(co_await runtime::RunOn(loop.executor(), Carry(&loop, std::move(request))));
   co_return wire::ChangeReply();
 }
 

@@ -1,10 +1,12 @@
 // ShardAgent: reports the shards that this node leads to the shard master, and executes the
 // master's orders for them (SH-FENCE).
 //
-// Place:       one per node, on its loop.
+// Place:       one per node, on loop 0.
 #ifndef SHARDMASTER_AGENT_H_
 #define SHARDMASTER_AGENT_H_
 
+#include <array>
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -12,6 +14,7 @@
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "shardmaster/gauge.h"
+#include "shardmaster/loop_changer.h"
 #include "txn/leader/shard_server.h"
 
 namespace isochron::server {
@@ -24,22 +27,30 @@ namespace shardmaster {
 
 class ShardAgent {
  public:
-  explicit ShardAgent(runtime::World* world) : world_(*world), gauge_(world) {}
+  // The arguments must outlive this object.
+  ShardAgent(runtime::World* world, const truetime::TrueTime* truetime, cluster::ShardLoops* loops)
+      : world_(*world), truetime_(*truetime), loops_(*loops), changer_(world, loops) {}
 
-  // Starts serving requests. The arguments must stay alive until Close() completes.
-  void Start(paxos::Host* host, txn::ShardServer* shards, const truetime::TrueTime* truetime);
+  // Starts serving requests. The loops must stay open until Close() completes.
+  void Start();
   runtime::Task<void> Close();
 
  private:
+  // These three run on `loop`.
+  ShardGauge& GaugeOf(cluster::ShardLoop* loop);
+  runtime::Task<bool> CloseGauge(cluster::ShardLoop* loop);
+  isochron::server::LeadsReply LeadsOf(cluster::ShardLoop* loop);
+
   runtime::Task<absl::StatusOr<isochron::server::LeadsReply>> Leads();
   runtime::Task<absl::StatusOr<isochron::server::ChangeReply>> Change(
       isochron::server::ChangeRequest request);
 
   runtime::World& world_;
-  paxos::Host* host_ = nullptr;
-  txn::ShardServer* shards_ = nullptr;
-  const truetime::TrueTime* truetime_ = nullptr;
-  ShardGauge gauge_;
+  const truetime::TrueTime& truetime_;
+  cluster::ShardLoops& loops_;
+  LoopChanger changer_;
+  // Each is made, used and destroyed on its shard loop.
+  std::array<std::unique_ptr<ShardGauge>, runtime::kHostsMax> gauges_;
   std::vector<runtime::Network::Registration> answering_;
 };
 

@@ -3,7 +3,7 @@
 // The shards count their own requests (txn/kernel/load_meter.h). Sizes come from a throttled
 // background scan of one shard at a time, repeated only after substantial writes.
 //
-// Place:       one per node, on the loop of its host.
+// Place:       one per shard loop.
 #ifndef SHARDMASTER_GAUGE_H_
 #define SHARDMASTER_GAUGE_H_
 

@@ -81,9 +81,9 @@ ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directo
       replace_after_(options_.replace_after),
       scope_(runtime::Executor::Current()) {}
 
-void ShardMaster::Start(paxos::Host* host, CatalogSource catalog,
+void ShardMaster::Start(const cluster::ShardLoops* loops, CatalogSource catalog,
                         std::vector<sql::Database*> sessions) {
-  host_ = host;
+  loops_ = loops;
   catalog_ = std::move(catalog);
   answering_ = runtime::Serve<wire::HealthRequest, wire::HealthReply>(
       &world_.network(), cluster::kHealth, &runtime::Executor::Current(),
@@ -101,7 +101,7 @@ Task<void> ShardMaster::Close() {
 // --- The active master ---
 
 bool ShardMaster::AtWork() const {
-  const std::shared_ptr<paxos::Group> first = host_->FindGroup(kFirstShard);
+  const std::shared_ptr<paxos::Group> first = loops_->first().FindGroup(kFirstShard);
   return first != nullptr && first->leading();
 }
 
@@ -349,6 +349,8 @@ Task<Picture> ShardMaster::TakePicture() {
          .standing = answers ? Picture::Standing::kAlive : Picture::Standing::kSilent,
          .can_lead = answers && !replies[i]->time_unsafe()});
     if (!answers) continue;
+    picture.nodes.back().loops =
+        std::clamp(static_cast<int>(replies[i]->loops()), 1, runtime::kHostsMax);
     for (const wire::LeadsReply::Led& led : replies[i]->shards()) {
       const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
       if (!shard.ok()) continue;
@@ -361,7 +363,9 @@ Task<Picture> ShardMaster::TakePicture() {
                                 .configured_at = shard->configured_at,
                                 .leader = nodes[i],
                                 .load = Decode(led.load()),
-                                .absent = {led.absent().begin(), led.absent().end()}});
+                                .absent = {led.absent().begin(), led.absent().end()},
+                                .loop = static_cast<int>(led.loop()),
+                                .scattered = led.scattered()});
     }
   }
   std::ranges::sort(picture.shards, {}, [](const Picture::Shard& shard) {
@@ -472,7 +476,7 @@ Task<absl::StatusOr<wire::HealthReply>> ShardMaster::Answer(bool with_load) {
   reply.set_rising(meter_.rising());
   if (with_load) {
     Encode(meter_.Load(), reply.mutable_load());
-    reply.set_disk_failing(host_->store() == nullptr || absl::IsResourceExhausted(host_->status()));
+    reply.set_disk_failing(loops_->IsDiskFailing());
   }
   for (const auto& [node, health] : health_) {
     wire::HealthReply::Suspicion* const suspicion = reply.add_suspicions();

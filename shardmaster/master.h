@@ -24,7 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/shard_directory.h"
-#include "paxos/host.h"
+#include "cluster/shard_loops.h"
 #include "runtime/event.h"
 #include "runtime/network.h"
 #include "runtime/processor_time.h"
@@ -80,9 +80,10 @@ class ShardMaster {
   ShardMaster(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
               ShardMasterOptions options);
 
-  // Starts the background work and serves requests. `host` and the databases of the
+  // Starts the background work and serves requests. `loops` and the databases of the
   // node's sessions must stay alive until Close() completes.
-  void Start(paxos::Host* host, CatalogSource catalog, std::vector<sql::Database*> sessions);
+  void Start(const cluster::ShardLoops* loops, CatalogSource catalog,
+             std::vector<sql::Database*> sessions);
   runtime::Task<void> Close();
 
   // Asks all nodes in parallel for the shards that they lead.
@@ -145,7 +146,7 @@ class ShardMaster {
   txn::Gateway& gateway_;
   const ShardMasterOptions options_;
   MasterRows rows_;
-  paxos::Host* host_ = nullptr;
+  const cluster::ShardLoops* loops_ = nullptr;
   CatalogSource catalog_;
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;

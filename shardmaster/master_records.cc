@@ -16,6 +16,8 @@ wire::ChangeRequest::Kind Encode(Order::Kind kind) {
       return wire::ChangeRequest::LEAD;
     case Order::Kind::kSplit:
       return wire::ChangeRequest::SPLIT;
+    case Order::Kind::kChangeLoop:
+      return wire::ChangeRequest::CHANGE_LOOP;
     case Order::Kind::kMerge:
       return wire::ChangeRequest::MERGE;
   }
@@ -89,6 +91,7 @@ wire::ChangeRequest ToRequest(const Order& order) {
   request.set_node(order.node.value());
   request.set_replica(order.replica.value());
   request.set_generation(order.generation);
+  request.set_loop(order.loop);
   request.set_key(order.at);
   request.set_other(order.other.value());
   request.set_other_generation(order.other_generation);

@@ -126,6 +126,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Limit on copying shards to this node, in MB/s; 0: no limit");
   add("--keep-versions", &options_.keep_versions,
       "Seconds for which old row versions stay readable; no snapshot can last longer");
+  add("--shard-loops", &options_.sizes.shard_loops,
+      "Number of event loops for shards, each with a log and a store; 0: one per two cores");
   add("--sql-loops", &options_.sizes.sql_loops,
       "Number of event loops for SQL sessions; 0: one per core");
   add("--sql-memory", &options_.sizes.sql_memory,

@@ -55,7 +55,7 @@ std::optional<runtime::Duration> ReadIdleTime() {
 }  // namespace
 
 struct RealWorld::Parts {
-  // One compaction thread per loop is enough, because a loop has at most one store.
+  // One compaction thread per loop is enough, because a loop rarely has several stores.
   explicit Parts(RealWorldOptions given) : options(std::move(given)), files(LoopCount(options)) {}
 
   // Must handle partly initialised members, because Create() returns at the first error.
@@ -175,7 +175,7 @@ absl::StatusOr<std::unique_ptr<RealWorld>> RealWorld::Create(RealWorldOptions op
   runtime::Random seeds(parts->options.seed.value_or(SeedFromSystem()));
   for (int i = 0; i < loops + parts->options.session_loops; ++i) {
     parts->loops.push_back(
-        std::make_unique<Loop>(seeds.Next(), i < loops ? nullptr : &parts->cores));
+        std::make_unique<Loop>(seeds.Next(), i < loops ? nullptr : &parts->cores, i));
     RETURN_IF_ERROR(parts->loops.back()->Start());
   }
   parts->helpers = std::make_unique<HelperThreads>(parts->options.helper_threads);

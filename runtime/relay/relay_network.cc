@@ -44,9 +44,10 @@ Network::Registration Both(Network::Registration first, Network::Registration se
 
 }  // namespace
 
-RelayNetwork::RelayNetwork(World* base)
+RelayNetwork::RelayNetwork(World* base, int shard_loops)
     : ForwardingWorld(base),
       direct_(base->network()),
+      shard_loops_(shard_loops),
       forwarded_(base->metrics().GetCounter("isochron_forwarded_total",
                                             "Calls and messages forwarded for other nodes", {})),
       routes_(base, [this](NodeId peer, NodeId hop, Lane lane, Duration timeout) {
@@ -79,6 +80,7 @@ Task<Reply> RelayNetwork::Call(NodeId peer, std::string method, std::string requ
                 .payload = std::move(request)};
   if (peer == self()) return CallThrough(peer, std::move(call));
   if (Executor::CurrentOrNull() == &loop(0)) return CallPeer(std::move(call));
+  if (shard_loops_ > 1 && routes_.all_direct()) return CallThrough(peer, std::move(call));
   return RunOn(&loop(0), CallPeer(std::move(call)));
 }
 
@@ -106,6 +108,13 @@ Task<bool> RelayNetwork::Ping(NodeId peer, NodeId hop, Lane lane, Duration timeo
 }
 
 absl::Status RelayNetwork::Send(NodeId peer, MessageKind kind, std::string payload) {
+  if (routes_.all_direct()) return direct_.Send(peer, kind, std::move(payload));
+  if (Executor* const here = Executor::CurrentOrNull(); shard_loops_ > 1 && here != &loop(0)) {
+    loop(0).Post([this, peer, kind, bytes = std::move(payload)]() mutable {
+      Send(peer, kind, std::move(bytes)).IgnoreError();
+    });
+    return absl::OkStatus();
+  }
   const NodeId hop = NextHop(peer);
   if (hop == peer) return direct_.Send(peer, kind, std::move(payload));
   const Envelope message{

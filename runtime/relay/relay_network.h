@@ -8,8 +8,10 @@
 // Forwarding:  a relay uses only its direct link, so nothing circles. It has no queue of its own.
 //              Clock stamps cover one hop each.
 // Cost:        traffic on a working link is unchanged, byte for byte.
-// Concurrency: loop 0, but Call() works on any loop. Close() comes before the destructor, unless
-//              the node crashes.
+// Loops:       loop 0 keeps the routes, and watches the calls that pass it. If the node has several
+//              shard loops, the other loops bypass it for as long as all routes are direct.
+// Concurrency: loop 0, but Call(), Send(), Serve() and Receive() work on any loop. Close() comes
+//              before the destructor, unless the node crashes.
 #ifndef RUNTIME_RELAY_RELAY_NETWORK_H_
 #define RUNTIME_RELAY_RELAY_NETWORK_H_
 
@@ -20,6 +22,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/forwarding_world.h"
+#include "runtime/host_table.h"
 #include "runtime/network.h"
 #include "runtime/relay/envelope.h"
 #include "runtime/relay/routes.h"
@@ -29,7 +32,7 @@ namespace runtime {
 class RelayNetwork final : public Network, private ForwardingWorld {
  public:
   // Starts to forward for other nodes. `base` must outlive this object.
-  explicit RelayNetwork(World* base);
+  explicit RelayNetwork(World* base, int shard_loops = 1);
   Task<void> Close();
 
   // Returns a World that equals the base world but uses this network.
@@ -50,6 +53,7 @@ class RelayNetwork final : public Network, private ForwardingWorld {
   Task<absl::Status> Writable(NodeId peer) override { return direct_.Writable(NextHop(peer)); }
   Registration Receive(MessageKind kind, Executor* executor, MessageHandler handler) override;
   Duration round_trip() const override { return routes_.round_trip(); }
+  HostTable* hosts() override { return &hosts_; }
   void SetClockStamper(ClockStamper* stamper) override { direct_.SetClockStamper(stamper); }
 
  private:
@@ -64,6 +68,8 @@ class RelayNetwork final : public Network, private ForwardingWorld {
   void ForwardMessage(NodeId sender, std::string bytes);
 
   Network& direct_;
+  const int shard_loops_;
+  HostTable hosts_;
   Counter& forwarded_;
   Routes routes_;
   std::vector<Registration> registrations_;

@@ -162,12 +162,12 @@ void Routes::Switch(Route* route, std::optional<NodeId> winner) {
   const NodeId before = std::exchange(route->hop, hop);
   if (hop == before) return;
   if (hop == peer) {
-    relayed_peers_.Add(-1);
+    relayed_peers_.Set(--relayed_);
     world_.log().Write(Severity::kInfo, "network.relay_ended",
                        {{"peer", peer.value()}, {"reachable", winner.has_value()}});
     return;
   }
-  if (before == peer) relayed_peers_.Add(1);
+  if (before == peer) relayed_peers_.Set(++relayed_);
   world_.log().Write(Severity::kWarning, "network.relayed",
                      {{"peer", peer.value()}, {"relay", hop.value()}});
 }

@@ -10,8 +10,8 @@
 // Calls:       when a relay wins, the calls on other hops end, except on a lane that has answered.
 // Recovery:    a relayed route is probed repeatedly until the direct link wins again.
 // Distance:    answered calls measure the round trip to each peer. A probe's times grow with it.
-// Concurrency: one loop, except round_trip(). Close() comes before the destructor, unless the node
-//              crashes.
+// Concurrency: one loop, except round_trip() and all_direct(). Close() comes before the destructor,
+//              unless the node crashes.
 #ifndef RUNTIME_RELAY_ROUTES_H_
 #define RUNTIME_RELAY_ROUTES_H_
 
@@ -73,6 +73,7 @@ class Routes {
   // Whether `peer` is another member.
   bool Covers(NodeId peer) const;
   NodeId NextHop(NodeId peer) const;
+  bool all_direct() const { return relayed_ == 0; }
   // The round trip to the farthest peer.
   Duration round_trip() const { return round_trip_; }
 
@@ -106,6 +107,7 @@ class Routes {
   Gauge& relayed_peers_;
   std::vector<NodeId> peers_;       // Sorted by node id.
   std::map<NodeId, Route> routes_;  // Never erased: calls and monitors point into it.
+  std::atomic<int> relayed_ = 0;
   std::atomic<Duration> round_trip_{};
   MonotonicTime summed_up_at_ = MonotonicTime::Min();  // When `round_trip_` was computed.
   TaskScope monitors_;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/leads.h"
 #include "shardmaster/kernel/ledger.h"
+#include "shardmaster/kernel/loops.h"
 #include "shardmaster/kernel/members.h"
 #include "shardmaster/kernel/relief.h"
 #include "shardmaster/kernel/sizes.h"
@@ -100,6 +101,7 @@ std::vector<Order> Decide(const Picture& picture) {
   round.ForEachIdle(RepairMembers);
   round.ForEachIdle(SplitShard);
   round.ForEachIdle(PlaceLead);
+  round.ForAll(LevelLoops);
   round.ForEachIdle(FollowClients);
   round.ForAll(GatherTeams);
   round.ForAll(RelieveBusyNodes);

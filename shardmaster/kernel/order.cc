@@ -21,6 +21,8 @@ const char* KindName(Order::Kind kind) {
       return "split";
     case Order::Kind::kMerge:
       return "merge";
+    case Order::Kind::kChangeLoop:
+      return "change loop";
   }
   return "?";
 }
@@ -38,6 +40,8 @@ std::string ToText(const Order& order, absl::string_view at) {
       return at.empty() ? text : absl::StrCat(text, " at ", at);
     case Order::Kind::kMerge:
       return absl::StrCat(text, " with shard ", order.other.value());
+    case Order::Kind::kChangeLoop:
+      return absl::StrCat(text, " to ", order.loop);
   }
   return text;
 }

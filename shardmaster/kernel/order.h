@@ -22,16 +22,18 @@ struct Order {
     kLead,
     kSplit,
     kMerge,
+    kChangeLoop,
   };
 
   Kind kind;
   storage::GroupId group;
-  // The node of the affected replica. Unused for kSplit and kMerge.
+  // The node of the affected replica. Unused for kSplit, kMerge and kChangeLoop.
   runtime::NodeId node = {};
   paxos::ReplicaId replica = {};  // For kPromote, kRemove and kLead.
   storage::Key at = {};           // For kSplit: the first key of the new shard.
   storage::GroupId other = {};    // For kMerge: the right neighbour that `group` absorbs.
   uint64_t other_generation = 0;
+  int loop = 0;  // For kChangeLoop.
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.

@@ -50,6 +50,7 @@ struct Picture {
     // False if the node did not answer in this round, or has trouble with its clock or disk.
     bool can_lead = true;
     NodeLoad load = {};
+    int loops = 1;  // Its event loops for shards.
   };
   struct Shard {
     storage::GroupId group;
@@ -65,6 +66,9 @@ struct Picture {
     bool unused = false;
     // An operator has just moved its leader or a replica, so its load does not move it.
     bool held = false;
+    // The shard loop of its replicas. If it is `scattered`, some of them have yet to go there.
+    int loop = 0;
+    bool scattered = false;
   };
   // A key range with its own rules, which therefore gets its own shards.
   struct Place {

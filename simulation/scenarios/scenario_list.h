@@ -33,6 +33,7 @@ void RunTransactionLiarScenario(simulated::Universe* universe);
 void RunBrokenLinkScenario(simulated::Universe* universe);
 void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
+void RunSqlLoopsScenario(simulated::Universe* universe);
 void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlPassingFaultsScenario(simulated::Universe* universe);

@@ -45,6 +45,7 @@
 #include "simulation/frame/steering.h"
 #include "simulation/paxos/paxos_harms.h"
 #include "simulation/scenarios/scenario_list.h"
+#include "simulation/servers/loop_shuffler.h"
 #include "simulation/servers/schema_leftovers.h"
 #include "simulation/servers/session_connection.h"
 #include "simulation/story/testimony.h"
@@ -137,7 +138,8 @@ runtime::Task<absl::Status> SplitAndMerge(Random random, SessionConnector* conne
   co_return absl::OkStatus();
 }
 
-void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
+void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with,
+             std::vector<Aim> aims = {}) {
   SessionConnector connector(universe);
   checker::HistoryRecorder history = TimedRecorder(universe);
   Random& random = universe->random();
@@ -160,7 +162,10 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
     cluster->Begin(meddler->Work());
   }
   cluster->Begin(bank.Work(3600s));
-  Live(universe, cluster, &bank, [&meddler] {
+  std::optional<Steering> steering;
+  if (!aims.empty()) steering.emplace(universe, std::move(aims));
+  Live(universe, cluster, &bank, [&meddler, &steering] {
+    if (steering) steering->Stop();
     if (meddler) meddler->Stop();
   });
   universe->Note(bank.figures().transfers);
@@ -179,6 +184,17 @@ void RunSqlBankScenario(Universe* universe) {
 void RunSqlRebalanceScenario(Universe* universe) {
   ServerCluster cluster(universe, ServerCluster::Master::kRestless);
   RunBank(universe, &cluster, /*meddled_with=*/true);
+}
+
+void RunSqlLoopsScenario(Universe* universe) {
+  const int loops = OneOf<int>(&universe->random(), {2, 3});
+  ServerCluster cluster(universe, ServerCluster::Master::kRestless, ServerCluster::Copies::kDrawn,
+                        loops);
+  LoopShuffler shuffler(universe, loops, kChaos + kCalm);
+  RunBank(universe, &cluster, /*meddled_with=*/true,
+          {{.probes = {"paxos.wait.in_two_logs"},
+            .harms = Only({"crash"}, ProcessHarms(universe)),
+            .every = 8s}});
 }
 
 void RunSqlReplaceScenario(Universe* universe) {

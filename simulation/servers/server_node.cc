@@ -65,8 +65,17 @@ ServerNode::ServerNode(simulated::Universe* universe, simulated::NodeWorld* worl
   scope_.Spawn(Main());
 }
 
+std::vector<std::shared_ptr<paxos::Group>> ServerNode::groups() const {
+  std::vector<std::shared_ptr<paxos::Group>> all;
+  if (!open_) return all;
+  for (const cluster::ShardLoop* const loop : node_->loops().all()) {
+    for (auto& group : loop->host()->groups()) all.push_back(std::move(group));
+  }
+  return all;
+}
+
 bool ServerNode::healthy() const {
-  return open_ && node_->truetime().TimeSafe() && node_->host()->status().ok();
+  return open_ && node_->truetime().TimeSafe() && node_->loops().status().ok();
 }
 
 Task<void> ServerNode::Main() {
@@ -131,7 +140,7 @@ Task<absl::StatusOr<std::unique_ptr<cluster::DataDirectory>>> ServerNode::OpenDa
 
 Task<void> ServerNode::Watch() {
   while (!reopen_) {
-    const absl::Status status = node_->host()->status();
+    const absl::Status status = node_->loops().status();
     if (absl::IsDataLoss(status)) StartAgain(status);
     if (!(co_await runtime::SleepFor(kServerLookEvery)).ok()) co_return;
   }
@@ -164,8 +173,8 @@ bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
 std::string ServerNode::Describe() {
   if (!open_) return " not open";
   std::string text = absl::StrCat(" clock ", truetime::ClockStateName(node_->truetime().state()),
-                                  ", host ", node_->host()->status().ToString());
-  for (const std::shared_ptr<paxos::Group>& group : node_->host()->groups()) {
+                                  ", host ", node_->loops().status().ToString());
+  for (const std::shared_ptr<paxos::Group>& group : groups()) {
     const paxos::GroupStatus status = group->status();
     absl::StrAppend(&text, ", group ", group->id().value(), " ", paxos::RoleName(status.role),
                     group->leading() ? " serving" : "", " leader ", status.leader.value(),
@@ -177,9 +186,10 @@ std::string ServerNode::Describe() {
 std::string ServerNode::PendingWork() const {
   if (!open_) return " not open;";
   std::string text;
-  for (const std::shared_ptr<paxos::Group>& group : node_->host()->groups()) {
+  for (const std::shared_ptr<paxos::Group>& group : groups()) {
     const auto* const machine = dynamic_cast<const txn::ShardMachine*>(&group->state_machine());
-    text += PendingWorkOf(group->id(), machine, node_->shards().FindShard(group->id()));
+    text += PendingWorkOf(group->id(), machine,
+                          node_->shards().ServerOf(group->id()).FindShard(group->id()));
   }
   return text;
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cluster/founding.h"
 #include "runtime/simulated/memory_scratch.h"
@@ -51,6 +52,8 @@ class ServerNode final : public HostProgram {
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
   // Starts a task that may use node(), which must not be null. It is cancelled when that closes.
   void SpawnWhileOpen(runtime::Task<void> task) { sessions_->Spawn(std::move(task)); }
+  // The replicas of all shard loops.
+  std::vector<std::shared_ptr<paxos::Group>> groups() const;
   bool healthy() const override;
   // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);

@@ -13,7 +13,7 @@ namespace simulation {
 namespace {
 
 template <typename Leaders>
-void AddIfLeader(const NodeSight& node, txn::Shard* shard, Leaders* leaders) {
+void AddIfLeader(const HostSight& node, txn::Shard* shard, Leaders* leaders) {
   if (shard == nullptr || !shard->participant().ballot()) return;
   const std::shared_ptr<paxos::Group> group = node.host->FindGroup(shard->participant().group());
   if (group != nullptr) leaders->push_back({group.get(), &shard->participant()});
@@ -23,12 +23,17 @@ void AddIfLeader(const NodeSight& node, txn::Shard* shard, Leaders* leaders) {
 
 NodeSight LookAtNode(const simulated::NodeWorld& node) {
   if (TransactionNode* const program = FindTransactionNode(node)) {
-    return {program->host(), &program->shards(), {&program->gateway().core()}};
+    NodeSight sight{.gateways = {&program->gateway().core()}};
+    if (program->host() != nullptr) sight.hosts.push_back({program->host(), &program->shards()});
+    return sight;
   }
   const ServerNode* const program = FindServerNode(node);
   server::Node* const server = program == nullptr ? nullptr : program->node();
   if (server == nullptr) return {};
-  NodeSight sight{server->host(), &server->shards(), {&server->gateway().core()}};
+  NodeSight sight{.gateways = {&server->gateway().core()}};
+  for (cluster::ShardLoop* const loop : server->loops().all()) {
+    sight.hosts.push_back({loop->host(), &loop->shards()});
+  }
   for (sql::Database* const database : server->front().session_databases()) {
     const txn::GatewayCore* const gateway = &database->core().gateway().core();
     if (gateway != sight.gateways.front()) sight.gateways.push_back(gateway);
@@ -56,8 +61,10 @@ std::vector<LeaderSight> AllLeaders(const simulated::Universe& universe) {
   std::vector<LeaderSight> leaders;
   for (const auto& [id, world] : universe.nodes()) {
     const NodeSight node = LookAtNode(*world);
-    if (node.host == nullptr) continue;
-    for (const auto& [group, shard] : node.shards->all()) AddIfLeader(node, shard.get(), &leaders);
+    for (const HostSight& host : node.hosts) {
+      for (const auto& [group, shard] : host.shards->all())
+        AddIfLeader(host, shard.get(), &leaders);
+    }
   }
   return leaders;
 }
@@ -67,7 +74,8 @@ absl::InlinedVector<LeaderSight, 2> LeadersOf(const simulated::Universe& univers
   absl::InlinedVector<LeaderSight, 2> leaders;
   for (const auto& [id, world] : universe.nodes()) {
     const NodeSight node = LookAtNode(*world);
-    if (node.host != nullptr) AddIfLeader(node, node.shards->FindShard(group), &leaders);
+    for (const HostSight& host : node.hosts)
+      AddIfLeader(host, host.shards->FindShard(group), &leaders);
   }
   return leaders;
 }

@@ -16,9 +16,12 @@
 
 namespace simulation {
 
+struct HostSight {
+  paxos::Host* host;
+  txn::ShardServer* shards;
+};
 struct NodeSight {
-  paxos::Host* host = nullptr;  // Null unless the node is open.
-  txn::ShardServer* shards = nullptr;
+  absl::InlinedVector<HostSight, 4> hosts = {};  // Empty unless the node is open.
   absl::InlinedVector<const txn::GatewayCore*, 4> gateways = {};
 };
 NodeSight LookAtNode(const simulated::NodeWorld& node);

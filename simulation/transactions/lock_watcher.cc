@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -127,28 +128,34 @@ void LockWatcher::Core::Watch() {
   Node& node = nodes_[world->node()];
   const bool restarted =
       std::exchange(node.incarnation, world->incarnation()) != world->incarnation();
-  if (!restarted && sight.host == nullptr && world->running()) {
+  if (!restarted && sight.hosts.empty() && world->running()) {
     // The node is stopping. Its leaders serve until they have handed over.
     for (const auto& [id, leader] : node.leaders) guards_.Forget(id, leader.ballot);
   }
-  if (restarted || sight.host == nullptr) node.leaders.clear();
-  if (sight.host != nullptr) WatchLeaders(sight, &node);
+  if (restarted || sight.hosts.empty()) node.leaders.clear();
+  if (!sight.hosts.empty()) WatchLeaders(sight, &node);
   WatchLedgers(sight, &node);
 }
 
 void LockWatcher::Core::WatchLeaders(const NodeSight& sight, Node* node) {
-  // Both maps are in the order of groups.
+  absl::InlinedVector<std::tuple<GroupId, txn::Shard*, paxos::Host*>, 16> leading;
+  for (const auto& [host, shards] : sight.hosts) {
+    for (const auto& [id, shard] : shards->all()) {
+      if (shard->participant().ballot()) leading.emplace_back(id, shard.get(), host);
+    }
+  }
+  std::ranges::sort(leading, {}, [](const auto& one) { return std::get<GroupId>(one); });
+  // Both lists are in the order of groups.
   auto next = node->leaders.begin();
-  for (const auto& [id, shard] : sight.shards->all()) {
+  for (const auto& [id, shard, host] : leading) {
     const std::optional<paxos::Ballot>& ballot = shard->participant().ballot();
-    if (!ballot) continue;
     while (next != node->leaders.end() &&
            (next->first < id || (next->first == id && next->second.ballot != *ballot))) {
       NoteEnd(next->second);
       next = node->leaders.erase(next);
     }
     if (next == node->leaders.end() || next->first != id) {
-      const std::shared_ptr<paxos::Group> group = sight.host->FindGroup(id);
+      const std::shared_ptr<paxos::Group> group = host->FindGroup(id);
       if (group == nullptr) continue;
       next = node->leaders.emplace_hint(next, id,
                                         Leader{*ballot, {group.get(), &shard->participant()}});

@@ -47,7 +47,7 @@ bool MajorityHasAdopted(simulated::Universe* universe, storage::GroupId id,
   for (const paxos::Member& member : configuration.members()) {
     const ServerNode* const node = FindServerNode(universe->node(member.node));
     if (node == nullptr || node->node() == nullptr || node->node()->host() == nullptr) continue;
-    const std::shared_ptr<paxos::Group> group = node->node()->host()->FindGroup(id);
+    const std::shared_ptr<paxos::Group> group = node->node()->loops().Of(id).FindGroup(id);
     if (group != nullptr && group->status().configuration == configuration) {
       adopted.insert(member.replica);
     }
@@ -57,7 +57,8 @@ bool MajorityHasAdopted(simulated::Universe* universe, storage::GroupId id,
 
 }  // namespace
 
-ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copies copies)
+ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copies copies,
+                             int shard_loops)
     : universe_(*universe) {
   Random& random = universe_.random();
   const simulated::UniverseOptions& asked = universe_.options();
@@ -67,6 +68,7 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
   const auto shards = static_cast<int>(random.Uniform(1, 3));
   founding_.plan = cluster::PlanFounding(&random, nodes, shards, kReplicas);
   DrawOptions(master);
+  node_options_.shard_loops = shard_loops;
   if (copies == Copies::kEverywhere) {
     node_options_.host.log_retained_bytes = paxos::HostOptions().log_retained_bytes;
   }
@@ -78,12 +80,15 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
 }
 
 void ServerCluster::AddNode(NodeId id) {
-  const auto program = [this](runtime::World& world) {
+  const int shard_loops = id == NodeId(3) ? 1 : node_options_.shard_loops;
+  const auto program = [this, shard_loops](runtime::World& world) {
+    server::NodeOptions options = node_options_;
+    options.shard_loops = shard_loops;
     return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
-                                        &founding_, node_options_);
+                                        &founding_, std::move(options));
   };
   const int session_loops = OneOf<int>(&universe_.random(), {1, 2, 2});
-  frame_.AddNode(id, {.loops = 1 + session_loops, .program = program});
+  frame_.AddNode(id, {.loops = shard_loops + session_loops, .program = program});
 }
 
 void ServerCluster::DrawOptions(Master master) {

@@ -38,9 +38,10 @@ class ServerCluster {
     kEverywhere,
   };
   // Picks the node count, shard count, network delay and settings at random. `universe` must
-  // outlive the cluster and run no event after its destruction.
+  // outlive the cluster and run no event after its destruction. Node 3 has only one event loop for
+  // shards, and the others have `shard_loops`.
   explicit ServerCluster(simulated::Universe* universe, Master master = Master::kUsual,
-                         Copies copies = Copies::kDrawn);
+                         Copies copies = Copies::kDrawn, int shard_loops = 1);
   ServerCluster(const ServerCluster&) = delete;
   ServerCluster& operator=(const ServerCluster&) = delete;
 

@@ -11,7 +11,7 @@ namespace storage {
 
 class LogMetrics {
  public:
-  explicit LogMetrics(runtime::Metrics& metrics);
+  explicit LogMetrics(runtime::Metrics& metrics, int number = 0);
 
   void ShowState(LogState state);
 

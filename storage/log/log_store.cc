@@ -80,7 +80,7 @@ class LogStore::Core {
       : world_(world),
         directory_(std::move(directory)),
         options_(WithExperiments(options, world->experiments())),
-        metrics_(world->metrics()),
+        metrics_(world->metrics(), options.number),
         cache_(options_.cache_bytes_max),
         committer_(world, directory_, options_, &index_, &cache_, &metrics_),
         cleaner_(world, directory_, options_, &index_, &committer_) {}

@@ -5,7 +5,7 @@
 //   CO_RETURN_IF_ERROR(co_await log->Write({.group = g, .meta = ballot, .entries = {{slot, v}}}));
 //   ... now the promise may be sent ...
 //
-// Place:       one per node, used on one loop by all groups. It owns its directory and uses
+// Place:       one per host, used on one loop by its groups. It owns its directory and uses
 //              World::files(). It avoids LevelDB, which cannot distinguish a torn tail from a
 //              flipped bit in synced data: a vote must never be forgotten (PX-DURABLE).
 // Durable:     Write() returns OK only after an fsync. One fsync runs at a time; writes that arrive
@@ -103,6 +103,8 @@ struct LogStoreOptions {
   size_t queue_bytes_max = 32 << 20;
   // Recently written bytes that Read() need not fetch from the disk.
   size_t cache_bytes_max = 32 << 20;
+  // The gauges of a node's further logs have this number as the label `loop`.
+  int number = 0;
 };
 
 class LogStore {

@@ -44,7 +44,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         truetime-leap
         sql-constraints sql-levels
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
-        sql-rights
+        sql-rights sql-loops
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)

@@ -8,11 +8,13 @@
 #ifndef TXN_CALLS_CALLS_H_
 #define TXN_CALLS_CALLS_H_
 
+#include <cstdint>
 #include <functional>
 #include <type_traits>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "paxos/routing.h"
 #include "runtime/network.h"
 #include "runtime/rpc.h"
 #include "runtime/status_macros.h"
@@ -70,13 +72,14 @@ runtime::Task<absl::StatusOr<Reply>> CallNode(runtime::Network* network,
   if constexpr (HasCells<Reply>) request.set_may_shelve(true);
   constexpr runtime::Lane kLane =
       std::is_same_v<Request, proto::StageRequest> ? runtime::Lane::kOwn : runtime::Lane::kShared;
+  [[maybe_unused]] const uint64_t group = request.group();
   absl::StatusOr<Reply> reply =
-      co_await runtime::Call(network, method, node, std::move(request), timeout, kLane);
+      co_await paxos::CallReplica(network, method, node, std::move(request), timeout, kLane);
   if (reply.ok() && reply->has_refusal()) co_return ToStatus(Decode(reply->refusal()));
   if constexpr (HasCells<Reply>) {
     if (reply.ok() && reply->shelf() != 0) {
-      CO_RETURN_IF_ERROR(
-          co_await FetchShelved(network, node, reply->shelf(), reply->mutable_cells(), timeout));
+      CO_RETURN_IF_ERROR(co_await FetchShelved(network, node, group, reply->shelf(),
+                                               reply->mutable_cells(), timeout));
     }
   }
   co_return reply;

@@ -55,9 +55,10 @@ void ValueShelf::DropAbandoned() {
 }
 
 runtime::Task<absl::Status> FetchShelved(runtime::Network* network, runtime::NodeId node,
-                                         uint64_t ticket, ValueShelf::Cells* cells,
+                                         uint64_t group, uint64_t ticket, ValueShelf::Cells* cells,
                                          runtime::Duration timeout) {
   proto::FetchRequest request;
+  request.set_group(group);
   request.set_shelf(ticket);
   proto::FetchReply reply;
   absl::string_view rest;
@@ -67,7 +68,8 @@ runtime::Task<absl::Status> FetchShelved(runtime::Network* network, runtime::Nod
     value.reserve(cell.shelved_bytes());
     while (value.size() < cell.shelved_bytes()) {
       if (rest.empty()) {
-        CO_ASSIGN_OR_RETURN(reply, co_await runtime::Call(network, kFetch, node, request, timeout));
+        CO_ASSIGN_OR_RETURN(reply,
+                            co_await paxos::CallReplica(network, kFetch, node, request, timeout));
         rest = reply.slice();
         if (rest.empty()) co_return Refuse(Refusal::Kind::kNotNow, "a large reply has expired");
         request.set_offset(request.offset() + rest.size());

@@ -48,7 +48,7 @@ class ValueShelf {
 
 // Fills in the values that `node` has shelved. `timeout` applies to each slice.
 runtime::Task<absl::Status> FetchShelved(runtime::Network* network, runtime::NodeId node,
-                                         uint64_t ticket, ValueShelf::Cells* cells,
+                                         uint64_t group, uint64_t ticket, ValueShelf::Cells* cells,
                                          runtime::Duration timeout);
 
 }  // namespace txn

@@ -44,8 +44,7 @@ GatewayCore::GatewayCore(runtime::World* world, truetime::TrueTime* truetime, Sh
               {.attempt_max = options.attempt_max,
                .backoff_min = options.backoff_min,
                .backoff_max = options.backoff_max}),
-      replicas_(world, truetime, map, &caller_, local == nullptr ? nullptr : &local->reads(),
-                options),
+      replicas_(world, truetime, map, &caller_, local, options),
       last_sequence_(FirstSequence(world)),
       releases_(Executor::Current()),
       upkeep_(Executor::Current()) {

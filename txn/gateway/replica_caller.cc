@@ -15,6 +15,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/second_try.h"
+#include "txn/leader/shard_server.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -85,6 +86,11 @@ absl::StatusOr<ReplicaRows> FromReply(const ReplicaRead& read, proto::ReadReply 
 
 Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
 
+Task<absl::StatusOr<ReplicaRows>> ReadLocally(ShardServer* local, ReplicaRead read) {
+  ShardServer& server = local->ServerOf(read.group);
+  return runtime::RunOn(server.loop(), server.reads().Read(std::move(read)));
+}
+
 }  // namespace
 
 // The state of one round of hedged requests. Lives in the frame of Hedged().
@@ -99,9 +105,10 @@ struct ReplicaCaller::Race {
 
 bool ReplicaCaller::Leads(GroupId group) const {
   if (local_ == nullptr) return false;
-  // The shards belong to loop 0. Another loop uses its hint, and the replica refuses a wrong one.
-  if (&Executor::Current() != &world_.loop(0)) return leaders_.LeaderOf(group) == world_.node();
-  return local_->Leads(group);
+  ShardServer& server = local_->ServerOf(group);
+  // Any loop but that of the shard uses its hint, and the replica refuses a wrong one.
+  if (&Executor::Current() != server.loop()) return leaders_.LeaderOf(group) == world_.node();
+  return server.reads().Leads(group);
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
@@ -109,7 +116,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
   // A leader on this node nearly always answers at once, which needs no race and no timer.
   if (Leads(read.group) && (newest || read.wanted.program == nullptr)) {
     read.wait_max = newest ? deadline - Now() : Duration(0);
-    absl::StatusOr<ReplicaRows> rows = co_await runtime::RunOn(&world_.loop(0), local_->Read(read));
+    absl::StatusOr<ReplicaRows> rows = co_await ReadLocally(local_, read);
     if (rows.ok()) {
       leaders_.Learn(read.group, rows->leader);
       co_return rows;
@@ -261,8 +268,8 @@ Task<void> ReplicaCaller::Run(Race* race, Nearest::Candidate candidate, Monotoni
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Ask(NodeId node, ReplicaRead read,
                                                      Duration timeout) {
   if (node == world_.node() && local_ != nullptr) {
-    absl::StatusOr<ReplicaRows> rows = co_await runtime::WithTimeout(
-        timeout, runtime::RunOn(&world_.loop(0), local_->Read(std::move(read))));
+    absl::StatusOr<ReplicaRows> rows =
+        co_await runtime::WithTimeout(timeout, ReadLocally(local_, std::move(read)));
     if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
     co_return rows;
   }

@@ -28,11 +28,13 @@
 
 namespace txn {
 
+class ShardServer;
+
 class ReplicaCaller {
  public:
   // The pointer arguments must outlive this object. `local` may be null.
   ReplicaCaller(runtime::World* world, truetime::TrueTime* truetime, const ShardMap* map,
-                GroupCaller* leaders, ReplicaReads* local, const GatewayOptions& options)
+                GroupCaller* leaders, ShardServer* local, const GatewayOptions& options)
       : world_(*world),
         truetime_(*truetime),
         map_(*map),
@@ -70,7 +72,7 @@ class ReplicaCaller {
   truetime::TrueTime& truetime_;
   const ShardMap& map_;
   GroupCaller& leaders_;
-  ReplicaReads* const local_;
+  ShardServer* const local_;
   const GatewayOptions options_;
   Nearest nearest_;
 };

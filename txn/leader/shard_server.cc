@@ -49,8 +49,9 @@ UnderWay FindUnderWay(Participant* participant, const KeyRange& range) {
 class ShardServer::Core {
  public:
   Core(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
-       ShardServerOptions options)
+       ShardServerOptions options, int host)
       : options_(std::move(options)),
+        host_number_(host),
         world_(*world),
         truetime_(*truetime),
         caller_(world, map, options_.calls),
@@ -104,6 +105,7 @@ class ShardServer::Core {
   Task<void> RunPeriodicWork();
 
   const ShardServerOptions options_;
+  const int host_number_;
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   runtime::World& world_;
   truetime::TrueTime& truetime_;
@@ -235,8 +237,8 @@ Task<absl::StatusOr<Reply>> ShardServer::Core::Handle(Core* core, Answer answer,
 
 template <typename Request, typename Reply, typename Answer>
 void ShardServer::Core::Serve(runtime::Method<Request, Reply> method, Answer answer) {
-  served_.push_back(runtime::Serve<Request, Reply>(
-      &world_.network(), method, &runtime::Executor::Current(),
+  served_.push_back(paxos::ServeReplicas(
+      &world_.network(), method, host_number_,
       [this, answer](NodeId, Request request) -> Task<absl::StatusOr<Reply>> {
         return Handle<Request, Reply, Answer>(this, answer, std::move(request));
       }));
@@ -396,8 +398,8 @@ void ShardServer::Core::ServeAll() {
   Serve(kReclaim, &AnswerReclaim);
   Serve(kStage, &AnswerStage);
   Serve(kAwaitInstall, &AnswerAwaitInstall);
-  served_.push_back(runtime::Serve<proto::FetchRequest, proto::FetchReply>(
-      &world_.network(), kFetch, &runtime::Executor::Current(),
+  served_.push_back(paxos::ServeReplicas(
+      &world_.network(), kFetch, host_number_,
       [this](NodeId, proto::FetchRequest request) { return AnswerFetch(std::move(request)); }));
 }
 
@@ -426,8 +428,9 @@ Task<void> ShardServer::Core::RunPeriodicWork() {
 // --- ShardServer ---
 
 ShardServer::ShardServer(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
-                         ShardServerOptions options)
-    : core_(std::make_unique<Core>(world, truetime, map, std::move(options))) {}
+                         ShardServerOptions options, int host)
+    : core_(std::make_unique<Core>(world, truetime, map, std::move(options), host)),
+      network_(world->network()) {}
 
 ShardServer::~ShardServer() = default;
 
@@ -451,13 +454,25 @@ Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
   return core_->Merge(group, order);
 }
 
+void ShardServer::AddSibling(int host, ShardServer* sibling) { siblings_.at(host) = sibling; }
+
+ShardServer& ShardServer::ServerOf(GroupId group) {
+  const std::optional<int> host = paxos::OtherHostOf(&network_, group.value(), 0);
+  ShardServer* const sibling = host ? siblings_.at(*host).load() : nullptr;
+  return sibling == nullptr ? *this : *sibling;
+}
+
+runtime::Executor* ShardServer::loop() const { return core_->loop(); }
+
 Task<absl::StatusOr<LockedRows>> ShardServer::Access(LockedRead read) {
-  return runtime::RunOn(core_->loop(), core_->Access(std::move(read)));
+  Core& core = *ServerOf(read.group).core_;
+  return runtime::RunOn(core.loop(), core.Access(std::move(read)));
 }
 
 Task<absl::Status> ShardServer::Release(GroupId group, TransactionId id,
                                         runtime::Timestamp committed) {
-  return runtime::RunOn(core_->loop(), core_->Release(group, id, committed));
+  Core& core = *ServerOf(group).core_;
+  return runtime::RunOn(core.loop(), core.Release(group, id, committed));
 }
 
 const std::map<GroupId, std::shared_ptr<Shard>>& ShardServer::all() const { return core_->all(); }

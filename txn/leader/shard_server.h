@@ -1,4 +1,4 @@
-// ShardServer: owns a node's shards, creates their state machines, and serves requests from
+// ShardServer: owns a host's shards, creates their state machines, and serves requests from
 // gateways and other shards.
 //
 //   ShardServer shards(&world, &truetime, &map, {});
@@ -9,12 +9,14 @@
 //   co_await host->Close();
 //   co_await shards.Close();
 //
-// Place:       one per node, on the loop of its Paxos host. The host closes first. The world, the
+// Place:       one per Paxos host, on its loop. The host closes first. The world, the
 //              clock and the map must outlive the server.
-// Concurrency: one loop, except for Access() and Release().
+// Concurrency: one loop, except for ServerOf(), loop(), Access() and Release().
 #ifndef TXN_LEADER_SHARD_SERVER_H_
 #define TXN_LEADER_SHARD_SERVER_H_
 
+#include <array>
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -22,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/state_machine.h"
+#include "runtime/host_table.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
@@ -33,8 +36,9 @@ namespace paxos {
 class Host;
 }
 namespace runtime {
+class Network;
 class World;
-}
+}  // namespace runtime
 namespace truetime {
 class TrueTime;
 }
@@ -50,7 +54,7 @@ class ShardMap;
 class ShardServer {
  public:
   ShardServer(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
-              ShardServerOptions options);
+              ShardServerOptions options, int host = 0);
   // Requires that Close() has finished, or that the node has crashed.
   ~ShardServer();
   ShardServer(const ShardServer&) = delete;
@@ -72,6 +76,12 @@ class ShardServer {
   runtime::Task<absl::Status> Split(storage::GroupId group, SplitOrder order);
   runtime::Task<absl::Status> Merge(storage::GroupId group, MergeOrder order);
 
+  // The server of host 0 knows the node's others, which must live as long as its gateways.
+  void AddSibling(int host, ShardServer* sibling);
+  // Returns the server that has the group's replica, or this one if none has.
+  ShardServer& ServerOf(storage::GroupId group);
+  runtime::Executor* loop() const;
+
   // The methods Access and Release of txn/service.proto, for this node's gateways. They need no
   // message, and any loop may call them. Errors are refusals.
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
@@ -87,6 +97,8 @@ class ShardServer {
  private:
   class Core;
   const std::unique_ptr<Core> core_;
+  runtime::Network& network_;
+  std::array<std::atomic<ShardServer*>, runtime::kHostsMax> siblings_ = {};
 };
 
 }  // namespace txn

@@ -1,6 +1,6 @@
 // MessageSender: sends this node's one-way messages and shared-lane calls to one peer.
 //
-// Place:       one per peer, owned by the network. Each node sends on a connection that it opened,
+// Place:       one per peer and loop, owned by the network. It opens a connection of its own,
 //              so each direction has its own queue, back-pressure and reconnection.
 // States:      idle -> connecting -> connected -> (broken) waiting -> connecting ...
 //              The first Send() or Call() leaves idle. After that the sender always reconnects.

@@ -11,6 +11,7 @@
 #include "runtime/real/network/peer_stream.h"
 #include "runtime/real/network/served_stream.h"
 #include "runtime/real/threads/socket_watch.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
@@ -39,6 +40,16 @@ Task<absl::StatusOr<char>> FirstLetter(int socket) {
   }
 }
 
+// Gives the stream back, because its slot must be released on the listener's loop.
+Task<std::unique_ptr<PeerStream>> ServeOnThisLoop(const Serving* serving,
+                                                  std::unique_ptr<PeerStream> stream) {
+  if (stream->JoinLoop().ok()) {
+    co_await ServedStream::Serve(std::make_shared<ServedStream>(serving), stream.get());
+  }
+  stream->LeaveLoop();
+  co_return stream;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<PeerListener>> PeerListener::Open(const std::string& address,
@@ -47,7 +58,9 @@ absl::StatusOr<std::unique_ptr<PeerListener>> PeerListener::Open(const std::stri
   return std::unique_ptr<PeerListener>(new PeerListener(std::move(sockets), std::move(options)));
 }
 
-void PeerListener::Start(Loop* loop, ForGrpc for_grpc) {
+void PeerListener::Start(std::vector<Loop*> loops, ForGrpc for_grpc) {
+  loops_ = std::move(loops);
+  Loop* const loop = loops_.front();
   for_grpc_ = std::move(for_grpc);
   loop->Post([this, loop] {
     tasks_.emplace(*loop);
@@ -96,7 +109,9 @@ Task<absl::Status> PeerListener::Serve(SocketListener::Accepted accepted,
       std::unique_ptr<PeerStream> stream,
       co_await PeerStream::Answer(&options_.serving->introduction, std::move(socket)));
   options_.connected(stream->caller());
-  co_await ServedStream::Serve(std::make_shared<ServedStream>(options_.serving), std::move(stream));
+  Loop* const loop = loops_[stream->caller_loop() % loops_.size()];
+  stream->LeaveLoop();
+  stream = co_await runtime::RunOn(loop, ServeOnThisLoop(options_.serving, std::move(stream)));
   co_return absl::OkStatus();
 }
 

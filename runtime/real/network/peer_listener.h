@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -42,7 +43,8 @@ class PeerListener {
 
   int port() const { return sockets_->port(); }
 
-  void Start(Loop* loop, ForGrpc for_grpc);
+  // Accepts on the first of `loops`. Each of them serves the streams from its like on the peers.
+  void Start(std::vector<Loop*> loops, ForGrpc for_grpc);
 
  private:
   PeerListener(std::unique_ptr<SocketListener> sockets, PeerListenerOptions options)
@@ -60,6 +62,7 @@ class PeerListener {
   const std::unique_ptr<SocketListener> sockets_;
   const PeerListenerOptions options_;
   ConnectionLimit limit_;
+  std::vector<Loop*> loops_;
   ForGrpc for_grpc_;
   std::optional<runtime::TaskScope> tasks_;
 };

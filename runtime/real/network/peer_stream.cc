@@ -15,6 +15,7 @@
 #include "runtime/deadline.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/peer.pb.h"
+#include "runtime/real/threads/loop.h"
 #include "runtime/status_macros.h"
 
 namespace real {
@@ -81,6 +82,7 @@ Hello Introduce(const Introduction& self) {
   Hello hello;
   hello.set_version(kVersion);
   hello.set_node(self.self.value());
+  hello.set_loop(Loop::Current().number());
   hello.set_cluster(self.cluster);
   hello.set_edition(self.edition);
   hello.set_release(runtime::ReleaseNumber());
@@ -159,6 +161,7 @@ Task<absl::StatusOr<std::unique_ptr<PeerStream>>> PeerStream::Answer(
   answer.set_reason(std::string(refusal.message()));
   CO_RETURN_IF_ERROR(co_await stream->Write(&answer));
   CO_RETURN_IF_ERROR(refusal);
+  stream->caller_loop_ = caller.loop();
   stream->caller_ = runtime::NodeId(caller.node());
   stream->socket_->MarkAuthenticated();
   stream->socket_->set_silence_max(std::nullopt);

@@ -91,6 +91,11 @@ class PeerStream {
   uint32_t peer_edition() const { return peer_edition_; }
   // The node that connected. Valid only for a stream created by Answer().
   runtime::NodeId caller() const { return caller_; }
+  uint32_t caller_loop() const { return caller_loop_; }
+
+  // Moves the stream to another loop. See ByteStream.
+  void LeaveLoop() { socket_->LeaveLoop(); }
+  absl::Status JoinLoop() { return socket_->JoinLoop(); }
 
  private:
   explicit PeerStream(std::unique_ptr<SocketStream> socket);
@@ -111,6 +116,7 @@ class PeerStream {
   Protection protection_ = Protection::kUnknown;
   uint32_t peer_edition_ = 0;
   runtime::NodeId caller_;
+  uint32_t caller_loop_ = 0;
 };
 
 }  // namespace real

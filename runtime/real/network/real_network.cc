@@ -55,10 +55,9 @@ absl::Status RealNetwork::Listen(const RealNetworkOptions& options, runtime::Log
                                       [this](runtime::NodeId peer) { PeerIsUp(peer); }};
   ASSIGN_OR_RETURN(listener_, PeerListener::Open(options.listen_address, listening));
   ASSIGN_OR_RETURN(server_, GrpcServer::Start(&serving_));
-  listener_->Start(loops_.front(),
-                   [this](const FileDescriptor& listener, FileDescriptor caller, bool tls) {
-                     server_->Take(listener, std::move(caller), tls);
-                   });
+  listener_->Start(loops_, [this](const FileDescriptor& listener, FileDescriptor caller, bool tls) {
+    server_->Take(listener, std::move(caller), tls);
+  });
   return absl::OkStatus();
 }
 
@@ -120,40 +119,40 @@ std::shared_ptr<grpc::Channel> RealNetwork::MakeChannel(const std::string& addre
 
 void RealNetwork::SetPeer(runtime::NodeId peer, std::string address) {
   if (peer == self_) return;
-  MessageSender* redirected = nullptr;
+  std::vector<std::shared_ptr<MessageSender>> redirected;
   {
     MutexLock lock(&mutex_);
     Peer& known = peers_[peer];
-    if (known.sender != nullptr && known.address == address) return;
+    if (!known.senders.empty() && known.address == address) return;
     known.address = address;
-    if (known.sender == nullptr) {
-      Loop* const loop = loops_[peer.value() % loops_.size()];
-      known.sender = std::make_shared<MessageSender>(&senders_, loop, peer, std::move(address));
-      return;
+    redirected = known.senders;
+    for (size_t i = known.senders.size(); i < loops_.size(); ++i) {
+      known.senders.push_back(std::make_shared<MessageSender>(&senders_, loops_[i], peer, address));
     }
-    redirected = known.sender.get();
   }
-  redirected->Redirect(std::move(address));
+  for (const auto& sender : redirected) sender->Redirect(address);
 }
 
 void RealNetwork::PeerIsUp(runtime::NodeId peer) {
-  MessageSender* sender = nullptr;
+  std::vector<std::shared_ptr<MessageSender>> senders;
   {
     MutexLock lock(&mutex_);
     const auto found = peers_.find(peer);
     if (found == peers_.end()) return;
-    sender = found->second.sender.get();
+    senders = found->second.senders;
     // A gRPC channel that has failed refuses calls until it has reconnected, whereas a new one
     // queues them. Without keys, the next call makes a new one. Calls in progress keep the old one.
     found->second.keys = nullptr;
   }
-  sender->ReconnectNow();
+  for (const auto& sender : senders) sender->ReconnectNow();
 }
 
 absl::StatusOr<MessageSender*> RealNetwork::FindSenderTo(runtime::NodeId peer) {
+  const uint32_t loop =
+      runtime::Executor::CurrentOrNull() == nullptr ? 0 : Loop::Current().number();
   MutexLock lock(&mutex_);
   const auto found = peers_.find(peer);
-  if (found != peers_.end()) return found->second.sender.get();
+  if (found != peers_.end()) return found->second.senders[loop % loops_.size()].get();
   return absl::NotFoundError(absl::StrCat("no address is known for node ", peer.value()));
 }
 
@@ -165,7 +164,7 @@ std::shared_ptr<const ClientCallTarget> RealNetwork::TargetOf(runtime::NodeId pe
     MutexLock lock(&mutex_);
     const Peer& known = peers_[peer];
     // While the shared lane is connected, a peer that is slow to answer is busy and not dead.
-    patient = known.sender->protection() != Protection::kUnknown;
+    patient = known.senders.front()->protection() != Protection::kUnknown;
     if (known.keys == keys && known.patient == patient && known.target->address == known.address) {
       return known.target;
     }

@@ -92,8 +92,9 @@ class RealNetwork final : public runtime::Network {
     // The gRPC channel, made by the first call that needs it, and the keys that it uses.
     std::shared_ptr<const ClientCallTarget> target;
     Keyring::Keys keys;
-    bool patient = false;                   // Whether that channel allows for a slow handshake.
-    std::shared_ptr<MessageSender> sender;  // Lives as long as the network.
+    bool patient = false;  // Whether that channel allows for a slow handshake.
+    // One for each of `loops_`. They live as long as the network, and connect when first used.
+    std::vector<std::shared_ptr<MessageSender>> senders;
   };
 
   RealNetwork(const RealNetworkOptions& options, const RealNetworkWorld& world,
@@ -102,6 +103,7 @@ class RealNetwork final : public runtime::Network {
 
   // Ends the reconnection delay of both lanes to a peer that has just connected to this node.
   void PeerIsUp(runtime::NodeId peer);
+  // Returns the sender of the current loop. A session loop uses that of some other loop.
   absl::StatusOr<MessageSender*> FindSenderTo(runtime::NodeId peer);
   // The keys of the protection that the shared lane has negotiated with the sender's peer.
   runtime::Task<absl::StatusOr<Keyring::Keys>> AgreedKeys(MessageSender* sender,

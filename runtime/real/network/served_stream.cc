@@ -56,11 +56,10 @@ class ServedStream::Begun final : public RemoteWaiter {
 
 size_t ServedStream::Cost(const Reply& reply) { return kReplyOverhead + reply.payload.size(); }
 
-Task<void> ServedStream::Serve(std::shared_ptr<ServedStream> served,
-                               std::unique_ptr<PeerStream> connection) {
+Task<void> ServedStream::Serve(std::shared_ptr<ServedStream> served, PeerStream* connection) {
   std::vector<Task<absl::Status>> both_ways;
-  both_ways.push_back(served->ReadBatches(connection.get()));
-  both_ways.push_back(served->WriteReplies(connection.get()));
+  both_ways.push_back(served->ReadBatches(connection));
+  both_ways.push_back(served->WriteReplies(connection));
   co_await runtime::WhenAny(std::move(both_ways));
   served->Close();
 }

@@ -39,10 +39,8 @@ class ServedStream final : public std::enable_shared_from_this<ServedStream> {
   // Must be constructed on the connection's loop.
   explicit ServedStream(const Serving* serving) : serving_(serving), loop_(&Loop::Current()) {}
 
-  // Serves the connection until it ends or the task is cancelled. The task closes the connection on
-  // its own loop, even if a handler on another loop keeps `served` alive.
-  static runtime::Task<void> Serve(std::shared_ptr<ServedStream> served,
-                                   std::unique_ptr<PeerStream> connection);
+  // Serves the connection until it ends or the task is cancelled.
+  static runtime::Task<void> Serve(std::shared_ptr<ServedStream> served, PeerStream* connection);
 
  private:
   // Stores an error as code and message, because copies of an absl::Status share their memory.

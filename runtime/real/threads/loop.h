@@ -48,11 +48,14 @@ class Loop final : public runtime::Executor {
   using Work = absl::AnyInvocable<void()>;
 
   // `seed` seeds the loop's random number stream. With `cores`, this is a session loop.
-  explicit Loop(uint64_t seed, Cores* cores = nullptr) : cores_(cores), random_(seed) {}
+  explicit Loop(uint64_t seed, Cores* cores = nullptr, uint32_t number = 0)
+      : cores_(cores), number_(number), random_(seed) {}
   ~Loop() override;
 
   // The loop whose work this thread is running. CHECKs that there is one.
   static Loop& Current();
+  // Its index among the loops of its world.
+  uint32_t number() const { return number_; }
 
   // Opens the loop's file descriptors and starts its thread. Returns RESOURCE_EXHAUSTED if they
   // cannot be opened.
@@ -136,6 +139,7 @@ class Loop final : public runtime::Executor {
   void WakeThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Cores* const cores_;  // Null unless this is a session loop.
+  const uint32_t number_;
 
   Mutex mutex_;
   Condition released_;

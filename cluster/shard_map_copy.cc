@@ -1,4 +1,4 @@
-#include "server/shard_map_copy.h"
+#include "cluster/shard_map_copy.h"
 
 #include <utility>
 #include <vector>
@@ -7,7 +7,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 
-namespace server {
+namespace cluster {
 
 using runtime::Task;
 using storage::GroupId;
@@ -77,4 +77,4 @@ Task<absl::Status> ShardMapCopy::Adopt(Task<absl::StatusOr<VersionPtr>> fetch) {
   co_return absl::OkStatus();
 }
 
-}  // namespace server
+}  // namespace cluster

@@ -1,9 +1,9 @@
-// ShardMapCopy: a session loop's copy of the shard map, which the directory keeps on loop 0.
+// ShardMapCopy: another loop's copy of the shard map, which the directory keeps on loop 0.
 //
 // The copy follows the directory after a short delay. That is safe, because each shard refuses keys
 // outside its range, and Refresh() then fetches the newest version.
-#ifndef SERVER_SHARD_MAP_COPY_H_
-#define SERVER_SHARD_MAP_COPY_H_
+#ifndef CLUSTER_SHARD_MAP_COPY_H_
+#define CLUSTER_SHARD_MAP_COPY_H_
 
 #include <cstdint>
 #include <map>
@@ -17,7 +17,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/shard_map.h"
 
-namespace server {
+namespace cluster {
 
 // Makes one immutable version of the map for each revision of the directory, on its loop.
 class ShardMapVersions {
@@ -29,7 +29,7 @@ class ShardMapVersions {
   };
   using VersionPtr = std::shared_ptr<const Version>;
 
-  explicit ShardMapVersions(cluster::ShardDirectory* directory) : directory_(*directory) {}
+  explicit ShardMapVersions(ShardDirectory* directory) : directory_(*directory) {}
 
   runtime::Executor* loop() const { return loop_; }
   VersionPtr Newest();
@@ -41,7 +41,7 @@ class ShardMapVersions {
 
  private:
   runtime::Executor* const loop_ = &runtime::Executor::Current();
-  cluster::ShardDirectory& directory_;
+  ShardDirectory& directory_;
   VersionPtr newest_;
 };
 
@@ -70,6 +70,6 @@ class ShardMapCopy final : public txn::ShardMap {
   runtime::TaskScope following_{runtime::Executor::Current()};
 };
 
-}  // namespace server
+}  // namespace cluster
 
-#endif  // SERVER_SHARD_MAP_COPY_H_
+#endif  // CLUSTER_SHARD_MAP_COPY_H_
