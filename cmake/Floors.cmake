@@ -9,7 +9,8 @@ set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
     sql/catalog sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
     sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
-    cluster shardmaster server/http server workload/checker workload simulation cli)
+    cluster shardmaster server/http server workload/checker workload simulation/explorer
+    simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The sources in ISOCHRON_HOT_FOLDERS are optimised even within a cold floor.

@@ -39,9 +39,10 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
     string(JOIN , bugs latest-not-held replies-not-judged acknowledged-before-sync address-as-a-key
            forgotten-means-aborted merge-join-matches-nulls)
     add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only ${bugs})
+    add_test(NAME planted.explorer COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer)
     set_tests_properties(
-      planted.slice
-      PROPERTIES LABELS "planted;long" TIMEOUT 1200 RUN_SERIAL TRUE)
+      planted.slice planted.explorer
+      PROPERTIES LABELS "planted;long" TIMEOUT 3600 RUN_SERIAL TRUE)
   endif()
 endif()
 
@@ -67,6 +68,7 @@ add_subdirectory(cli)
 add_subdirectory(cluster)
 add_subdirectory(demo)
 add_subdirectory(fuzz)
+add_subdirectory(models)
 add_subdirectory(paxos)
 add_subdirectory(releases)
 add_subdirectory(runtime)

@@ -1,5 +1,7 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
+add_subdirectory(explorer)
+
 add_isochron_test(
   simulation_test
   SOURCES
