@@ -77,10 +77,15 @@ add_floor(
     shell/sql_help.cc
     shell/variables.cc
     terminal/keyboard.cc
+    explore_flags.cc
+    application/application_files.cc
+    application/application_flags.cc
+    application/application_report.cc
+    application/simulate_application.cc
     terminal/result_json.cc
     terminal/workbook.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
-         simulation
+         simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})

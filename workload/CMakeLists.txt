@@ -32,6 +32,10 @@ add_floor(
     sql_editions.cc
     sql_coordination.cc
     sql_connection.cc
+    script/expression.cc
+    script/functions.cc
+    script/script.cc
+    script/value.cc
     tpcc/conditions.cc
     tpcc/draws.cc
     tpcc/mix.cc

@@ -16,9 +16,17 @@ namespace workload {
 
 // The result of one statement. Values are text, and nullopt is NULL.
 struct SqlResult {
+  struct Column {
+    std::string name;
+    bool boolean = false;
+  };
+
   std::vector<std::vector<std::optional<std::string>>> rows = {};
   // Rows that were inserted, updated or deleted.
   uint64_t changed = 0;
+  // Only a simulated session reports these two.
+  std::vector<Column> columns = {};
+  std::string tag = {};
 };
 
 class SqlConnection {

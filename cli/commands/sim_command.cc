@@ -15,7 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "cli/application/simulate_application.h"
 #include "cli/command.h"
+#include "cli/explore_flags.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
@@ -93,7 +95,10 @@ absl::StatusOr<simulation::ClusterShape> ShapeOf(const SimFlags& flags, const Si
 absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
   SimPlan plan;
   ASSIGN_OR_RETURN(plan.seeds, ParseSeeds(flags.seeds));
-  ASSIGN_OR_RETURN(const std::vector<std::string> names, ParseNames(flags.scenarios));
+  std::vector<std::string> names;  // A user's application has none.
+  if (!flags.scenarios.empty()) {
+    ASSIGN_OR_RETURN(names, ParseNames(flags.scenarios));
+  }
   for (const std::string& name : names) {
     const simulation::Scenario* scenario = simulation::FindScenarioOrPlay(name);
     if (scenario == nullptr) {
@@ -109,10 +114,10 @@ absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
       plan.without.insert(rule);
     }
   }
-  if (!flags.trace.empty() && (plan.seeds.first != plan.seeds.last || plan.scenarios.size() != 1)) {
+  if (!flags.trace.empty() && (plan.seeds.first != plan.seeds.last || plan.scenarios.size() > 1)) {
     return absl::InvalidArgumentError("--trace is for one scenario and one seed");
   }
-  if (flags.story && plan.scenarios.size() != 1)
+  if (flags.story && plan.scenarios.size() > 1)
     return absl::InvalidArgumentError("a story is about one scenario");
   ASSIGN_OR_RETURN(plan.shape, ShapeOf(flags, plan));
   return plan;
@@ -205,11 +210,18 @@ class SimCommand final : public Command {
         ->excludes("--json", "--trace", "--without");
     sim->add_option("--svg", flags_.svg, "Like --story, and also draw the story into this file")
         ->excludes("--json", "--trace");
+    application_.Describe(sim);
+    explore_.Describe(sim);
     return sim;
   }
 
   int Run() override {
+    if (explore_.given()) return explore_.Run(flags_.without, flags_.json);
     if (flags_.list) return List();
+    if (application_.given()) {
+      const absl::StatusOr<int> exit = RunWorkload();
+      return exit.ok() ? *exit : Refuse(exit.status());
+    }
     if (const absl::Status filled = FillInFlags(); !filled.ok()) return Refuse(filled);
     if (flags_.scenarios.empty()) {
       return Refuse(absl::InvalidArgumentError(
@@ -332,7 +344,30 @@ class SimCommand final : public Command {
     return result.violation.ok() ? kExitOk : kExitFailed;
   }
 
+  absl::StatusOr<int> RunWorkload() {
+    if (seeds_->empty()) flags_.seeds = "1-20";
+    ASSIGN_OR_RETURN(const SimPlan plan, Understand(flags_));
+    std::ofstream file;
+    if (!flags_.trace.empty() && flags_.trace != "-") file.open(flags_.trace);
+    if (!file) return absl::InvalidArgumentError("cannot write " + flags_.trace);
+    StreamTrace trace(file.is_open() ? &file : &std::cout);
+    const ApplicationCampaign campaign{.seeds = plan.seeds,
+                                       .each = {.shape = plan.shape,
+                                                .without = plan.without,
+                                                .trace = flags_.trace.empty() ? nullptr : &trace},
+                                       .twice = flags_.twice,
+                                       .verbose = flags_.verbose,
+                                       .json = flags_.json};
+    ASSIGN_OR_RETURN(const ApplicationVerdict verdict, SimulateApplication(application_, campaign));
+    if (verdict.story && !flags_.svg.empty() &&
+        !(std::ofstream(flags_.svg) << DrawStoryAsSvg(*verdict.story) << std::flush))
+      return absl::InvalidArgumentError("cannot write " + flags_.svg);
+    return verdict.exit;
+  }
+
   SimFlags flags_;
+  ApplicationFlags application_;
+  ExploreFlags explore_;
   const CLI::Option* seeds_ = nullptr;
 };
 

@@ -39,12 +39,15 @@ absl::Status Broken() { return absl::UnavailableError("the connection to the ser
 // Collects a query's results in the form that a client receives.
 class ResultKeeper final : public sql::ResultSink {
  public:
-  explicit ResultKeeper(const sql::Session* session) : session_(*session) {}
+  ResultKeeper(const sql::Session* session, std::optional<std::string> copy_data)
+      : session_(*session), copy_data_(std::move(copy_data)) {}
 
   std::vector<SqlResult> Take() { return std::move(results_); }
 
   Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
     columns_ = std::move(columns);
+    for (const sql::OutputColumn& column : columns_)
+      result_.columns.push_back({column.name, SameKind(column.type, sql::kBooleanType)});
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
@@ -60,14 +63,16 @@ class ResultKeeper final : public sql::ResultSink {
   Task<absl::Status> Complete(std::string tag) override {
     // The row count is the last word of a tag such as "INSERT 0 3".
     if (!absl::SimpleAtoi(tag.substr(tag.rfind(' ') + 1), &result_.changed)) result_.changed = 0;
+    result_.tag = std::move(tag);
     results_.push_back(std::exchange(result_, {}));
     co_return absl::OkStatus();
   }
 
-  // The simulated workloads do not use COPY.
-  Task<absl::Status> BeginCopyIn(CopyFormat) override { co_return sql::NotSupported("COPY"); }
+  Task<absl::Status> BeginCopyIn(CopyFormat) override {
+    co_return copy_data_ ? absl::OkStatus() : sql::NotSupported("COPY");
+  }
   Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
-    co_return sql::NotSupported("COPY");
+    co_return std::exchange(copy_data_, std::nullopt);
   }
   Task<absl::Status> BeginCopyOut(CopyFormat) override { co_return sql::NotSupported("COPY"); }
   Task<absl::Status> PutCopyData(std::string) override { co_return sql::NotSupported("COPY"); }
@@ -75,6 +80,7 @@ class ResultKeeper final : public sql::ResultSink {
 
  private:
   const sql::Session& session_;
+  std::optional<std::string> copy_data_;
   std::vector<sql::OutputColumn> columns_;
   SqlResult result_;
   std::vector<SqlResult> results_;
@@ -99,22 +105,40 @@ class Attendance {
   SessionLine& line_;
 };
 
+void CancelStatement(const std::shared_ptr<SessionLine>& line) {
+  if (line->session == nullptr) return;
+  line->session_loop->Post([line] {
+    if (line->session != nullptr) line->session->Cancel();
+  });
+}
+
 }  // namespace
 
+void HangUp(const std::shared_ptr<SessionLine>& line) {
+  if (std::exchange(line->client_left, true)) return;
+  CancelStatement(line);
+  line->question.Set("");
+}
+
 Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> line) {
-  sql::Session session(database, {.user = "simulated"});
+  sql::SessionOptions options{.user = "simulated"};
+  if (line->login)
+    options = {.settings = *line->login, .defaults = co_await database->CatalogIfInReach()};
+  sql::Session session(database, std::move(options));
+  CHECK(session.opened().ok()) << session.opened();
   const Attendance attendance(line.get(), &session);
   while (!line->client_left && (co_await line->question.Wait()).ok()) {
     // A query still runs if the client leaves after sending it.
     std::string text = line->question.Take();
     line->question = {};
-    ResultKeeper results(&session);
+    ResultKeeper results(&session, std::exchange(line->copy_data, std::nullopt));
     const absl::Status done = co_await session.Run(std::move(text), &results);
     CHECK_EQ(sql::InternalErrorCount(), 0u) << "a statement broke an invariant: " << done;
+    if (!done.ok()) co_await session.Failed();
+    line->in_block = session.state() != sql::TransactionState::kIdle;
     if (done.ok()) {
       line->answer.Set(results.Take());
     } else {
-      co_await session.Failed();
       line->answer.Set(sql::SqlError(sql::ReportOf(done)));
     }
   }
@@ -128,12 +152,12 @@ class SessionConnection final : public workload::SqlConnection {
  public:
   SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random, bool steady)
       : line_(std::move(line)), random_(random), steady_(steady) {}
-  ~SessionConnection() override { Leave(); }
+  ~SessionConnection() override { HangUp(line_); }
 
   Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
     absl::StatusOr<std::vector<SqlResult>> answer = Broken();
     if (!line_->client_left) answer = co_await Ask(std::move(text));
-    if (absl::IsUnavailable(answer.status()) && line_->dead) Leave();
+    if (absl::IsUnavailable(answer.status()) && line_->dead) HangUp(line_);
     co_return answer;
   }
 
@@ -144,12 +168,12 @@ class SessionConnection final : public workload::SqlConnection {
     line_->question.Set(std::move(text));
     if (!steady_ && random_.Chance(kCancels)) {
       const Duration soon = random_.Exponential(2 * kDelay);
-      if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) Cancel();
+      if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) CancelStatement(line_);
     }
     const Duration patience =
         !steady_ && random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
     if (!(co_await runtime::WithTimeout(patience, Heard(line_))).ok()) {
-      Leave();
+      HangUp(line_);
       co_return Broken();
     }
     SessionLine::Answer answer = line_->answer.Take();
@@ -160,20 +184,6 @@ class SessionConnection final : public workload::SqlConnection {
 
   static Task<absl::Status> Heard(std::shared_ptr<SessionLine> line) {
     co_return co_await line->answer.Wait();
-  }
-
-  void Cancel() {
-    if (line_->session == nullptr) return;
-    line_->session_loop->Post([line = line_] {
-      if (line->session != nullptr) line->session->Cancel();
-    });
-  }
-
-  // Disconnects and cancels the running statement, as a real server does when its client is gone.
-  void Leave() {
-    if (std::exchange(line_->client_left, true)) return;
-    Cancel();
-    line_->question.Set("");
   }
 
   const std::shared_ptr<SessionLine> line_;

@@ -8,7 +8,9 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -26,15 +28,23 @@ namespace simulation {
 
 struct SessionLine {
   using Answer = absl::StatusOr<std::vector<workload::SqlResult>>;
+  using Settings = std::vector<std::pair<std::string, std::string>>;
 
+  // If set, the session begins as after a real login: with these settings and the stored defaults.
+  std::optional<Settings> login;
+  std::optional<std::string> copy_data;  // For a COPY FROM STDIN in the next question.
   simulated::Completion<std::string> question;
   simulated::Completion<Answer> answer;
   // Null while no session is attached.
   sql::Session* session = nullptr;
   runtime::Executor* session_loop = nullptr;
+  bool in_block = false;  // Whether the last answer has left a transaction block open.
   bool client_left = false;
   bool dead = false;  // The session has ended permanently.
 };
+
+// Disconnects and cancels the running statement, as a real server does when its client is gone.
+void HangUp(const std::shared_ptr<SessionLine>& line);
 
 // The server's end: runs queries until the client leaves or the task is cancelled.
 runtime::Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> line);

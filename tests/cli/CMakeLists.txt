@@ -13,6 +13,7 @@ add_test(
 set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
 
 add_node_test(cli.shell_session shell_session_test.py)
+add_node_test(cli.application application_test.py)
 add_node_test(cli.config config_test.py)
 add_node_test(cli.import import_test.py)
 add_node_test(cli.tpcc tpcc_test.py)

@@ -77,6 +77,11 @@ class Packages(unittest.TestCase):
         self.assertIn("2001 | Grace   |  125.00 | 300.00", shown)
         self.assertIn("2020-01-01 05:45:00", shown)
         run(*isochron, "sim", "--scenario", "bank", "--seeds", "1-1")
+        example = f"/{prefix}/share/isochron/examples/booking"
+        shown = run(*isochron, "sim", "--schema", f"{example}/schema.sql", "--seeds", "1",
+                    "--workload", f"{example}/book.sql",
+                    "--invariants", f"{example}/invariants.sql")
+        self.assertIn("the invariants held", shown)
 
     def test_the_tarball_needs_only_glibc(self):
         run("tar", "-C", self.root, "-xf", self.tarball)

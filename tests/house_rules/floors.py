@@ -18,7 +18,8 @@ ROOMS = {
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
-    "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered"],
+    "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered",
+                   "application"],
 }
 
 # Each key may be included only by the listed floors, and by tests.

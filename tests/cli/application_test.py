@@ -1,0 +1,194 @@
+"""`isochron sim --workload` runs a user's files, and `--explore` prints what it has covered.
+
+Usage: application_test.py ISOCHRON
+"""
+
+import json
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ISOCHRON = str(Path(sys.argv.pop(1)).resolve())
+EXAMPLE = Path(__file__).resolve().parents[2] / "examples/booking"
+FILES = "--schema schema.sql --workload book.sql --invariants invariants.sql "
+BRIEFLY = FILES + "--seeds 1 --duration 1s --clients 1 --rate 2 "
+TABLE = "CREATE TABLE t (k bigint, v text);"
+
+
+class Application(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(EXAMPLE, self.folder, dirs_exist_ok=True)
+
+    def write(self, **files):
+        for name, text in files.items():
+            (self.folder / f"{name}.sql").write_text(text)
+
+    def sim(self, flags, status=0):
+        done = subprocess.run(
+            [ISOCHRON, "sim", *shlex.split(flags)],
+            cwd=self.folder, capture_output=True, text=True, timeout=300,
+        )
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        if status == 2:
+            return done.stderr
+        return json.loads(done.stdout) if "--json" in flags else done.stdout
+
+    def test_the_example_breaks_at_read_committed_and_its_seed_replays(self):
+        output = self.sim(FILES + "--isolation 'read committed' --svg story.svg", 1)
+        story = output[output.index("breaks an invariant") :]
+        self.assertIn("No room is booked twice", story)
+        self.assertEqual(sum(line.endswith("  taken = 0") for line in story.splitlines()), 2)
+        self.assertIn("INSERT INTO bookings", (self.folder / "story.svg").read_text())
+        replay = output.split("Replay: isochron sim")[1]
+        self.assertIn(story, self.sim(replay + " --trace trace.txt --twice", 1))
+        self.assertIn("COMMIT -> COMMIT", (self.folder / "trace.txt").read_text())
+
+    def test_the_example_holds_at_the_default_level_and_outages_are_measured(self):
+        result = self.sim(FILES + "--seeds 1-2 --duration 3s --faults crash,pause --json")
+        self.assertGreater(result["states_checked"], 100)
+        self.assertGreater(result["scripts"][0]["retries"], 0)
+        outages = {one["fault"]: one for one in result["outages"]}
+        self.assertEqual(set(outages), {"none", "crash", "pause"})
+        self.assertLess(outages["none"]["one_client_ms"], 200)
+        paused = outages["pause"]
+        self.assertGreater(paused["one_client_ms"], paused["lasted_ms"] - 250)
+
+    def test_a_level_that_the_schema_sets_counts(self):
+        self.write(
+            level="ALTER DATABASE isochron SET default_transaction_isolation = 'read committed'"
+        )
+        self.assertIn("booked twice", self.sim(FILES + "--schema level.sql", 1))
+
+    def test_round_trips_and_latency_between_regions(self):
+        self.write(
+            schema="CREATE TABLE t (k int PRIMARY KEY, v int) WITH (leader_zone = 'a');"
+            "INSERT INTO t SELECT generate_series(0, 2), 0",
+            book="SELECT 1; UPDATE t SET v = v + 1 WHERE k = :client_id",
+        )
+        result = self.sim(
+            "--schema schema.sql --workload book.sql --seeds 1 --duration 1s --clients 3 --json "
+            "--regions a,b,c --round-trips a:b=40ms,a:c=40ms,b:c=40ms"
+        )
+        constant, update = result["scripts"][0]["statements"]
+        self.assertEqual(set(constant["round_trips"]), {0})
+        self.assertEqual(set(update["round_trips"]), {1, 2})
+        self.assertTrue(40 < update["latency_ms"]["p50"] < 100, update)
+
+    def test_a_state_that_lasts_for_one_commit_is_seen(self):
+        self.write(
+            schema=TABLE,
+            book="INSERT INTO t VALUES (1); DELETE FROM t;",
+            invariants="SELECT count(*) = 0 AS empty FROM t",
+        )
+        self.assertIn("empty = f", self.sim(BRIEFLY + "--json", 1)["violation"])
+
+    def test_a_blind_retry_applies_a_transaction_twice(self):
+        self.write(
+            schema=TABLE,
+            book="\\set k random(1, 1e15)\nINSERT INTO t VALUES (:k)",
+            invariants="SELECT k FROM t GROUP BY k HAVING count(*) > 1",
+        )
+        flags = FILES + "--faults lost-replies --duration 3s "
+        self.sim(flags + "--seeds 1")
+        self.assertIn("it has committed, but", self.sim(flags + "--retry-unknown", 1))
+
+    def test_every_meta_command(self):
+        self.write(
+            schema=TABLE + "\n\\restrict x\nCOPY t FROM stdin;\n1\tit's;\n2\tb\n\\.\n"
+            "CREATE TABLE seen (v text); INSERT INTO t VALUES (:given, 'c');",
+            book=r"""/* A comment; */
+                \SET a 1 + \
+                   :given
+                SELECT 1 \; SELECT count(*) AS n, true AS b FROM t \gset t_
+                SELECT k AS last FROM t ORDER BY k \; SELECT 0 AS a WHERE false \aset
+                \setshell s expr :a + 10
+                \shell touch touched
+                \sleep :a ms
+                \sleep 5us
+                \startpipeline
+                \if not :t_b
+                  INSERT INTO seen VALUES ('if');
+                \elif :t_n = 3
+                  \if 0
+                    INSERT INTO seen VALUES ('inner');
+                  \endif
+                  INSERT INTO seen VALUES (':a :last :s :scale'::text); -- A comment.
+                \else
+                  INSERT INTO seen VALUES ('else');
+                \endif
+                INSERT INTO seen VALUES ('end')
+                \endpipeline""",
+            never="SELECT nonsense",
+            invariants="SELECT v FROM seen ORDER BY v",
+        )
+        result = self.sim(BRIEFLY + "-D given=4 --workload never.sql@0 --json", 1)
+        self.assertTrue(result["violation"].endswith(": v = 5 4 15 1; v = end"), result)
+        self.assertTrue((self.folder / "touched").exists())
+
+    def test_files_from_other_editors(self):
+        expected = self.sim(BRIEFLY)
+        for name, encoding, end in (
+            ("book", "utf-16", "\r\n"),
+            ("schema", "utf-8-sig", "\r"),
+            ("invariants", "utf-8", " \n"),
+        ):
+            path = self.folder / f"{name}.sql"
+            path.write_bytes(path.read_text().replace("\n", end).encode(encoding))
+        self.assertEqual(self.sim(BRIEFLY), expected)
+
+    def test_a_script_that_always_fails_does_not_pass(self):
+        self.write(book="INSERT INTO rooms VALUES (1, 'again')")
+        self.assertIn("Every run of book.sql ended with an error", self.sim(BRIEFLY, 1))
+
+    def test_mistakes_name_their_line(self):
+        for name, text, message in (
+            ("book", "\\if 1", "has no \\endif"),
+            ("book", "\\else", "has no \\if"),
+            ("book", "\\gset", "must follow a query"),
+            ("book", "\\setrandom a 1 2", "no command \\setrandom"),
+            ("book", "\\sleep 1 h", "us, ms or s"),
+            ("book", "SELECT 'a;\nSELECT 1;", "never closed"),
+            ("book", "SELECT :missing", "syntax error"),
+            ("book", "SELECT id FROM rooms \\gset", "needs one row and got 3"),
+            ("book", "BEGIN;", "ends within a transaction"),
+            ("book", "\\shell false", "the command failed"),
+            ("schema", "CREATE TABLE t (k nothing)", "does not exist"),
+            ("schema", "\\connect other", "only SQL"),
+            ("invariants", "SELECT count(*) FROM bookings", "true or no rows"),
+            ("invariants", "DELETE FROM rooms", "read-only"),
+        ):
+            with self.subTest(text):
+                self.setUp()
+                self.write(**{name: "-- A comment.\n" + text})
+                error = self.sim(BRIEFLY, 2)
+                self.assertIn(f"{name}.sql:2: ", error)
+                self.assertIn(message, error)
+
+    def test_wrong_flags(self):
+        for flags, message in (
+            ("--schema schema.sql", "--workload"),
+            ("--workload absent.sql", "absent.sql"),
+            (FILES + "--faults flood", "no fault 'flood'"),
+            (FILES + "--isolation chaos", "read-committed"),
+            (FILES + "--rate 0", "--rate"),
+            (FILES + "--trace t.txt", "one seed"),
+            (FILES + "--scenario bank", "excludes"),
+            ("--explore nothing", "two-failovers"),
+            ("--explore --seeds 3", "excludes --seeds"),
+            ("--explore --without TT-BOUND", "PX-LEASE"),
+        ):
+            self.assertIn(message, self.sim(flags, 2))
+
+    def test_the_explorer_states_its_bounds_and_the_way_to_a_violation(self):
+        self.assertIn("Crashes: 1", self.sim("--explore learner --json")["bounds"])
+        output = self.sim("--explore pipeline --without PX-WITHIN-LEASE", 1)
+        self.assertRegex(output, r"\d\. replica 1 tries to propose 100 ahead\n\nPX-WITHIN-LEASE")
+
+
+if __name__ == "__main__":
+    unittest.main()
