@@ -7,6 +7,7 @@ add_isochron_test(
   SOURCES
     acceptor_test.cc
     node.cc
+    parts_test.cc
     paxos_paper_test.cc
     scenario_test.cc
     spanner_paper_test.cc
