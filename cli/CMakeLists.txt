@@ -18,6 +18,7 @@ add_floor(
     commands/repair_command.cc
     commands/shards_command.cc
     commands/sim_command.cc
+    story_flags.cc
     commands/sql_command.cc
     commands/start_command.cc
     commands/tpcc_command.cc

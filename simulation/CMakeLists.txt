@@ -23,7 +23,10 @@ add_floor(
           servers/schema_leftovers.cc servers/server_node.cc servers/loop_shuffler.cc servers/session_connection.cc
           steered/aimed_harms.cc steered/lease_watcher.cc steered/schema_moments.cc
           steered/server_moments.cc steered/transaction_moments.cc
-          story/narrator.cc story/plays.cc story/stage.cc story/story.cc story/testimony.cc
+          story/camera.cc story/captions.cc story/clock_plays.cc story/group_stage.cc
+          story/layout.cc story/narrator.cc story/paxos_plays.cc story/plays.cc
+          story/scripted_plays.cc story/sql_plays.cc story/stage.cc story/story_html.cc
+          story/story_svg.cc story/story_text.cc story/testimony.cc
           transactions/deadlock_watcher.cc transactions/guard_truth.cc transactions/ledger_node.cc
           transactions/lock_sights.cc transactions/lock_watcher.cc transactions/server_cluster.cc
           transactions/shard_operator.cc transactions/shard_watcher.cc
@@ -31,4 +34,12 @@ add_floor(
           transactions/transaction_node.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/coordination sql/session sql/catalog server workload
-  PACKAGES leveldb::leveldb)
+  PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)
+
+file(GLOB story_files CONFIGURE_DEPENDS story/*.txt story/page/*)
+add_custom_command(
+  OUTPUT embedded.cc
+  COMMAND ${CMAKE_COMMAND} -DOUTPUT=embedded.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/story/embed.cmake
+  DEPENDS ${story_files} story/embed.cmake ${CMAKE_SOURCE_DIR}/docs/protocol.md
+  COMMENT "Embedding the files of the stories")
+target_sources(simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)

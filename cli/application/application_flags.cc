@@ -64,7 +64,7 @@ void ApplicationFlags::Describe(CLI::App* sim) {
       sim->add_option("--workload", workloads_,
                       "Transactions in pgbench's script format: FILE or FILE@WEIGHT")
           ->group(kApplicationGroup)
-          ->excludes("--scenario", "--show", "--story", "--list", "--probes");
+          ->excludes("--scenario", "--show", "--story", "--at", "--list", "--probes");
   const auto add = [&](const char* name, auto& value, const char* help) {
     return sim->add_option(name, value, help)->group(kApplicationGroup)->needs(workload);
   };

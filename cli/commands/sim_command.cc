@@ -19,6 +19,7 @@
 #include "cli/command.h"
 #include "cli/explore_flags.h"
 #include "cli/parse.h"
+#include "cli/story_flags.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
 #include "runtime/simulated/trace.h"
@@ -34,19 +35,15 @@ namespace {
 
 // How many of the last events a failure shows with --verbose.
 constexpr size_t kTailLines = 40;
-// The seeds that --show searches unless --seeds is given.
-constexpr char kSearchedSeeds[] = "1-5000";
 
 struct SimFlags {
   std::string scenarios;
   std::string seeds = "1-100";
   std::string without;
   std::string trace;
-  std::string show;
-  std::string svg;
   std::string delay;
   int nodes = 0;
-  bool story = false;
+  StoryFlags story;
   bool twice = false;
   bool verbose = false;
   bool probes = false;
@@ -117,7 +114,7 @@ absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
   if (!flags.trace.empty() && (plan.seeds.first != plan.seeds.last || plan.scenarios.size() > 1)) {
     return absl::InvalidArgumentError("--trace is for one scenario and one seed");
   }
-  if (flags.story && plan.scenarios.size() > 1)
+  if (flags.story.wanted() && plan.scenarios.size() > 1)
     return absl::InvalidArgumentError("a story is about one scenario");
   ASSIGN_OR_RETURN(plan.shape, ShapeOf(flags, plan));
   return plan;
@@ -131,10 +128,7 @@ int List() {
   for (const simulation::RuleSwitch& rule : simulation::RuleSwitches()) {
     std::printf("%-16s %s\n", rule.name, rule.lets_in);
   }
-  std::printf("\nplays, which are scripted scenarios (--scenario NAME --story):\n");
-  for (const simulation::Play& play : simulation::Plays()) {
-    std::printf("%-16s %s\n", play.scenario.name, play.scenario.summary);
-  }
+  ListStories();
   return kExitOk;
 }
 
@@ -203,13 +197,7 @@ class SimCommand final : public Command {
                   "List the rare paths that were reached, and how often");
     sim->add_flag("--json", flags_.json, "A JSON object for each scenario");
     sim->add_flag("--list", flags_.list, "Name the scenarios and the rules that have a switch");
-    sim->add_flag("--story", flags_.story,
-                  "Tell one run in sentences and a diagram: the first seed that fails, or the last")
-        ->excludes("--json", "--trace");
-    sim->add_option("--show", flags_.show, "Tell the story of what goes wrong without this rule")
-        ->excludes("--json", "--trace", "--without");
-    sim->add_option("--svg", flags_.svg, "Like --story, and also draw the story into this file")
-        ->excludes("--json", "--trace");
+    flags_.story.Describe(sim);
     application_.Describe(sim);
     explore_.Describe(sim);
     return sim;
@@ -231,7 +219,7 @@ class SimCommand final : public Command {
     if (!plan.ok()) return Refuse(plan.status());
     if (!flags_.trace.empty()) return Trace(*plan);
     WatchForInterrupts();
-    if (flags_.story) return Tell(*plan);
+    if (flags_.story.wanted()) return Tell(*plan);
     int exit = kExitOk;
     for (const simulation::Scenario* scenario : plan->scenarios) {
       if (!RunScenario(*scenario, *plan)) exit = kExitFailed;
@@ -243,37 +231,14 @@ class SimCommand final : public Command {
  private:
   // Sets the flags that other flags imply.
   absl::Status FillInFlags() {
-    if (!flags_.show.empty()) flags_.without = flags_.show;
-    flags_.story = flags_.story || !flags_.show.empty() || !flags_.svg.empty();
-    if (flags_.story && seeds_->empty()) flags_.seeds = flags_.show.empty() ? "1" : kSearchedSeeds;
-    if (!flags_.scenarios.empty() || flags_.without.empty()) return absl::OkStatus();
-    RETURN_IF_ERROR(simulation::CheckRuleHasSwitch(flags_.without));
-    flags_.scenarios = simulation::ScenarioThatShows(flags_.without)->name;
-    return absl::OkStatus();
+    if (flags_.story.wanted() && seeds_->empty()) flags_.seeds = flags_.story.default_seeds();
+    return flags_.story.Imply(&flags_.scenarios, &flags_.without);
   }
 
-  // With --show, the violation is the expected result.
-  int Tell(const SimPlan& plan) {
-    std::ofstream svg;
-    if (!flags_.svg.empty()) svg.open(flags_.svg);
-    if (!svg) return Refuse(absl::InvalidArgumentError("cannot write " + flags_.svg));
+  int Tell(const SimPlan& plan) const {
     const simulation::Scenario& scenario = *plan.scenarios.front();
-    uint64_t seed = plan.seeds.first;
-    while (seed < plan.seeds.last &&
-           RunSeed(scenario, seed, plan.without, nullptr, plan.shape).violation.ok()) {
-      if (Interrupted()) return kExitFailed;
-      if (IsTerminal()) absl::FPrintF(stderr, "%s, seed %d\r", scenario.name, seed);
-      ++seed;
-    }
-    const simulation::Story story = TellStory(scenario, seed, plan.without, plan.shape);
-    absl::PrintF("%s\n  replay: %s\n", DrawStoryAsText(story), ReplayCommand(scenario, seed, plan));
-    if (!plan.without.empty()) {
-      absl::PrintF("  with all rules: isochron sim --scenario %s --seeds %d --story\n",
-                   scenario.name, seed);
-    }
-    if (svg.is_open() && !(svg << DrawStoryAsSvg(story) << std::flush))
-      return Refuse(absl::InvalidArgumentError("cannot write " + flags_.svg));
-    return story.violated == flags_.show.empty() ? kExitFailed : kExitOk;
+    const auto replay = [&](uint64_t seed) { return ReplayCommand(scenario, seed, plan); };
+    return flags_.story.Tell({scenario, plan.seeds, plan.without, plan.shape, replay});
   }
 
   // Whether all seeds passed.
@@ -359,9 +324,7 @@ class SimCommand final : public Command {
                                        .verbose = flags_.verbose,
                                        .json = flags_.json};
     ASSIGN_OR_RETURN(const ApplicationVerdict verdict, SimulateApplication(application_, campaign));
-    if (verdict.story && !flags_.svg.empty() &&
-        !(std::ofstream(flags_.svg) << DrawStoryAsSvg(*verdict.story) << std::flush))
-      return absl::InvalidArgumentError("cannot write " + flags_.svg);
+    if (verdict.story) RETURN_IF_ERROR(flags_.story.Write({*verdict.story}));
     return verdict.exit;
   }
 

@@ -31,22 +31,27 @@ std::string Summarize(const SessionLine::Answer& answer) {
 
 }  // namespace
 
-Stage::Stage(simulated::Universe* universe, runtime::Duration lease, bool wound_wait,
-             runtime::Level level)
-    : universe_(*universe) {
+Stage::Stage(simulated::Universe* universe, StageOptions options)
+    : Voice(universe), universe_(*universe) {
+  Hide("paxos");
+  Hide(kSystemShard);
   universe_.experiments().SetBuggify(false);
   founding_.plan = cluster::PlanFounding(&universe_.random(), 3, /*shards=*/1, /*replicas=*/3);
-  founding_.plan.level = level;
+  founding_.plan.level = options.level;
   options_.front.clients.secret = std::string(32, 's');
   options_.front.database.experiments = true;
   options_.front.database.compute_time = [] { return 100us; };  // No statement is slow by chance.
-  options_.host.replica.lease = lease;
-  options_.host.replica.renew_every = lease / 3;
-  options_.host.support_length = 0s;  // The plays show the leases of the paper.
-  // A keep-alive would report a lost lock at a moment that the play does not control.
-  options_.gateway.keep_alive_every = 30s;
-  options_.shards.participant.silence_max = 90s;
-  options_.shards.participant.wound_wait = wound_wait;
+  options_.host.replica.lease = options.lease;
+  options_.host.replica.renew_every = options.lease / 3;
+  if (!options.real_timers) {
+    options_.host.support_length = 0s;  // The plays show the leases of the paper.
+    // A keep-alive would report a lost lock at a moment that the play does not control.
+    options_.gateway.keep_alive_every = 30s;
+    options_.shards.participant.silence_max = 90s;
+  }
+  if (options.small_buffers)
+    options_.gateway.write_bytes_max = options_.gateway.lock_bytes_max = 4096;
+  options_.shards.participant.wound_wait = options.wound_wait;
   options_.master.look_every = 1h;
   const auto program = [this](runtime::World& world) {
     return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
@@ -156,17 +161,6 @@ void Stage::Expect(Client* client, const std::string& label, std::string sql,
   if (got == answer) return;
   universe_.Fail(
       absl::StrCat("SQL: ", client->name, " gets ", got, " for '", label, "', not ", answer));
-}
-
-void Stage::Say(const std::string& sentence) { universe_.Trace("stage says|" + sentence); }
-
-void Stage::ShowArrow(const std::string& from, const std::string& to, const std::string& label) {
-  if (from.empty() || to.empty()) return;
-  universe_.Trace(absl::StrCat("stage arrow|", from, "|", to, "|", label));
-}
-
-void Stage::ShowFault(uint32_t node, const std::string& label) {
-  universe_.Trace(absl::StrCat("stage fault|node ", node, "|", label));
 }
 
 }  // namespace simulation

@@ -16,11 +16,23 @@
 #include "runtime/simulated/universe.h"
 #include "simulation/frame/cluster_frame.h"
 #include "simulation/servers/server_node.h"
+#include "simulation/story/voice.h"
 
 namespace simulation {
 
-class Stage {
+struct StageOptions {
+  runtime::Duration lease = std::chrono::seconds(3);
+  bool wound_wait = false;
+  runtime::Level level = runtime::kNewestLevel;
+  bool real_timers = false;    // Whether supports and keep-alives run as in production.
+  bool small_buffers = false;  // Whether a few dozen rows make a large transaction.
+};
+
+class Stage : public Voice {
  public:
+  // The shard of the catalog. A story hides it, unless the play shows it.
+  static constexpr char kSystemShard[] = "shard 1";
+
   struct Client {
     std::string name;  // A client without a name is not shown.
     uint32_t node;
@@ -28,8 +40,7 @@ class Stage {
     std::optional<std::string> answer = {};
   };
 
-  explicit Stage(simulated::Universe* universe, runtime::Duration lease = std::chrono::seconds(3),
-                 bool wound_wait = false, runtime::Level level = runtime::kNewestLevel);
+  explicit Stage(simulated::Universe* universe, StageOptions options = {});
 
   // Runs a statement that the story does not show. Repeats it until it succeeds.
   void Arrange(const std::string& sql);
@@ -44,7 +55,6 @@ class Stage {
   runtime::Duration lease() const { return options_.host.replica.lease; }
 
   Client* Connect(std::string name, uint32_t node);
-  // The diagram shows snapshot reads only after a `label` that starts with "read".
   void Send(Client* client, const std::string& label, std::string sql);
   // Returns the last value that the statements selected, or "ok", "error SQLSTATE", "connection
   // lost", or after a few seconds "no answer".
@@ -52,11 +62,6 @@ class Stage {
   std::string Run(Client* client, const std::string& label, std::string sql);
   // Like Run(), and fails the play if the answer differs.
   void Expect(Client* client, const std::string& label, std::string sql, const std::string& answer);
-
-  // Adds a sentence to the story. The first one starts the diagram.
-  void Say(const std::string& sentence);
-  void ShowArrow(const std::string& from, const std::string& to, const std::string& label);
-  void ShowFault(uint32_t node, const std::string& label);
 
  private:
   runtime::Task<void> Ask(Client* client, std::string sql);

@@ -1,4 +1,4 @@
-// Story: one simulated run, retold for a person in a few sentences and a sequence diagram.
+// Story: one simulated run, retold for a person in a few sentences, a diagram and a film.
 #ifndef SIMULATION_STORY_STORY_H_
 #define SIMULATION_STORY_STORY_H_
 
@@ -6,28 +6,24 @@
 #include <string>
 #include <vector>
 
+#include "simulation/story/film.h"
+
 namespace simulation {
-
-// One row of the diagram: an arrow between two lanes, or a note on one if `from` equals `to`.
-struct StoryEvent {
-  enum class Kind : uint8_t { kMessage, kClient, kNote, kFault };
-
-  Kind kind = Kind::kMessage;
-  double seconds = 0;  // Virtual time. For an arrow, this is the moment of sending.
-  std::string from;    // A lane, such as "node 2" or "Alice".
-  std::string to;
-  std::string label;
-};
 
 struct Story {
   std::string title;
   std::vector<std::string> sentences;
-  std::vector<StoryEvent> events;  // Sorted by time.
+  std::vector<StoryEvent> events;  // The rows of the diagram, sorted by time.
   bool violated = false;           // If set, the last sentence is the violation.
+  Film film = {};
+  uint64_t hash = 0;      // The hash of the filmed run.
+  std::string rule = {};  // The wording of the rule that the story is about, if any.
 };
 
 std::string DrawStoryAsText(const Story& story);
 std::string DrawStoryAsSvg(const Story& story);
+// Returns a page that plays the films, and needs no other file.
+std::string DrawStoriesAsHtml(const std::vector<Story>& stories);
 
 }  // namespace simulation
 

@@ -13,6 +13,13 @@ add_node_test(demo.reference reference_test.py)
 add_node_test(demo.course pages_test.py course/*.md)
 add_node_test(demo.rules stories_test.py RulesTest)
 add_node_test(demo.assignments assignments_test.py)
+add_node_test(demo.story_page story_page_test.py)
+add_node_test(demo.lab_gaps labs_test.py GapsTest)
+foreach(lab paxos two_phase_commit safe_time)
+  add_node_test(demo.lab_${lab} labs_test.py JudgeTest.test_${lab})
+  # A judge has a time limit.
+  set_tests_properties(demo.lab_${lab} PROPERTIES LABELS "demo;long" RUN_SERIAL TRUE)
+endforeach()
 set_tests_properties(demo.console_faults demo.course demo.rules PROPERTIES LABELS "demo;long")
 # A demo takes the default ports, and needs them back when it restarts a node.
 set_tests_properties(demo.console_page demo.console_faults demo.ten_minutes demo.course

@@ -12,6 +12,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/sleep.h"
 #include "simulation/rules.h"
+#include "simulation/story/narrator.h"
 #include "simulation/story/plays.h"
 
 namespace simulation {
@@ -68,6 +69,15 @@ TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
   options.twice = true;
   const CampaignResult result = RunCampaign(*FindScenario("runtime"), options);
   EXPECT_FALSE(result.failure.has_value()) << result.failure->violation;
+}
+
+TEST(CampaignTest, FilmingDoesNotChangeARun) {
+  for (const char* name : {"election", "phone-call", "truetime", "paxos"}) {
+    const Scenario& scenario = *FindScenarioOrPlay(name);
+    const Story story = TellStory(scenario, 1, {});
+    EXPECT_FALSE(story.film.clocks.empty()) << name;
+    EXPECT_EQ(story.hash, RunSeed(scenario, 1, {}, nullptr).hash) << name;
+  }
 }
 
 class RuleSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};

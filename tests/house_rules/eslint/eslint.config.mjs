@@ -5,6 +5,6 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   { rules: { eqeqeq: ['error', 'smart'], 'no-var': 'error', 'prefer-const': 'error' } },
-  { files: ['server/**'], languageOptions: { globals: globals.browser } },
+  { files: ['server/**', 'simulation/**'], languageOptions: { globals: globals.browser } },
   { files: ['tests/**'], languageOptions: { globals: globals.node } },
 ];

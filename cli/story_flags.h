@@ -1,0 +1,55 @@
+// The flags with which `isochron sim` tells one run as a story: in text, a picture or a page.
+#ifndef CLI_STORY_FLAGS_H_
+#define CLI_STORY_FLAGS_H_
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cli/command.h"
+#include "cli/parse.h"
+#include "simulation/scenario.h"
+#include "simulation/story/story.h"
+
+namespace cli {
+
+// The runs among which a story is sought.
+struct StorySearch {
+  const simulation::Scenario& scenario;
+  SeedRange seeds;
+  const std::set<std::string>& without;
+  const simulation::ClusterShape& shape;
+  std::function<std::string(uint64_t seed)> replay_command;
+};
+
+class StoryFlags {
+ public:
+  void Describe(CLI::App* sim);
+
+  bool wanted() const { return story_ || !(show_ + svg_ + html_ + at_).empty(); }
+  const char* default_seeds() const { return show_.empty() ? "1" : "1-5000"; }
+  // Sets the values of --scenario and --without that these flags imply.
+  absl::Status Imply(std::string* scenarios, std::string* without);
+  // Prints the story and writes its files. Returns the exit status.
+  int Tell(const StorySearch& search) const;
+  // Writes the files of --svg and --html. The picture has the first story.
+  absl::Status Write(const std::vector<simulation::Story>& stories) const;
+
+ private:
+  bool story_ = false;
+  std::string show_;
+  std::string svg_;
+  std::string html_;
+  std::string at_;
+  bool tour_ = false;  // Whether the page gets all plays about Paxos.
+};
+
+// Prints the plays, and the rules that have no switch.
+void ListStories();
+
+}  // namespace cli
+
+#endif  // CLI_STORY_FLAGS_H_
