@@ -10,7 +10,8 @@ add_floor(
           store/manifest.cc store/manifest_twins.cc store/memory_overlay.cc store/range_scan.cc
           store/range_snapshot.cc store/range_survey.cc store/range_work.cc store/read_errors.cc
           store/snapshot_chunk.cc store/store.cc store/store_compaction.cc store/stored_groups.cc
-          store/stored_key.cc store/stretch_finder.cc store/view.cc store/whole_file.cc
+          store/stored_key.cc store/stretch_finder.cc store/view.cc
+          store/version_scan.cc store/whole_file.cc
           store/write_chain.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

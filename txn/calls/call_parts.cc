@@ -5,6 +5,25 @@
 #include <utility>
 
 namespace txn::wire {
+namespace {
+
+absl::StatusOr<RowsFound> DecodeVersions(const storage::VersionQuery& query, Cells* cells,
+                                         const std::optional<KeyRange>& rest) {
+  if (cells->size() % 2 != 0) return absl::DataLossError("a replica sent half of a version");
+  const auto take = [](proto::Cell* cell) {
+    return cell->has_value() ? std::optional(std::move(*cell->mutable_value())) : std::nullopt;
+  };
+  RowsFound found;
+  for (int i = 0; i < cells->size(); i += 2) {
+    proto::Cell* const cell = cells->Mutable(i);
+    found.history.versions.push_back({std::move(*cell->mutable_key()), Timestamp(cell->timestamp()),
+                                      take(cell), take(cells->Mutable(i + 1))});
+  }
+  if (rest) found.history.ContinueAt(query, rest->start);
+  return found;
+}
+
+}  // namespace
 
 void Encode(paxos::Ballot ballot, proto::Ballot* out) {
   out->set_round(ballot.round);
@@ -60,6 +79,27 @@ ScanQuery Decode(const proto::Scan& in) {
                        .bytes_max = in.bytes_max()});
 }
 
+void Encode(const storage::VersionQuery& query, proto::VersionScan* out) {
+  for (const KeyRange& range : query.ranges) Encode(range, out->add_ranges());
+  out->set_after(query.after.nanoseconds());
+  out->set_with_previous(query.with_previous);
+  out->set_rows_max(query.rows_max);
+  out->set_bytes_max(query.bytes_max);
+  out->set_first_key_through(query.first_key_through.nanoseconds());
+}
+
+absl::StatusOr<storage::VersionQuery> Decode(const proto::VersionScan& in) {
+  std::vector<KeyRange> ranges;
+  for (const proto::KeyRange& range : in.ranges()) ranges.push_back(Decode(range));
+  if (!InOrder(ranges)) return absl::InvalidArgumentError("malformed ranges of a version scan");
+  return storage::VersionQuery{.ranges = std::move(ranges),
+                               .after = Timestamp(in.after()),
+                               .with_previous = in.with_previous(),
+                               .rows_max = std::min(in.rows_max(), kScanRowsMax),
+                               .bytes_max = std::min(in.bytes_max(), kScanBytesMax),
+                               .first_key_through = Timestamp(in.first_key_through())};
+}
+
 ScanQuery WithinLimits(ScanQuery scan) {
   scan.rows_max = std::clamp<size_t>(scan.rows_max, 1, kScanRowsMax);
   scan.bytes_max = std::min(scan.bytes_max, kScanBytesMax);
@@ -80,10 +120,20 @@ void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest) {
     one.set_timestamp(row.timestamp.nanoseconds());
   }
   *rest = std::move(found.scanned.rest);
+  for (storage::KeyVersion& version : found.history.versions) {
+    proto::Cell& one = *cells->Add();
+    one.set_key(std::move(version.key));
+    one.set_timestamp(version.timestamp.nanoseconds());
+    if (version.value) one.set_value(*std::move(version.value));
+    proto::Cell& replaced = *cells->Add();
+    if (version.previous) replaced.set_value(*std::move(version.previous));
+  }
+  if (found.history.rest) *rest = found.history.rest->ranges.front();
 }
 
 absl::StatusOr<RowsFound> Decode(const RowsWanted& wanted, Cells* cells,
                                  std::optional<KeyRange> rest) {
+  if (wanted.versions) return DecodeVersions(*wanted.versions, cells, rest);
   if (!wanted.scan && static_cast<size_t>(cells->size()) != wanted.get.size()) {
     return absl::DataLossError("a replica answered other keys than were asked for");
   }

@@ -28,6 +28,9 @@ absl::Status Decode(const proto::StagedWrites& in, Prepare* prepare);
 
 void Encode(const ScanQuery& scan, proto::Scan* out);
 ScanQuery Decode(const proto::Scan& in);
+void Encode(const storage::VersionQuery& query, proto::VersionScan* out);
+// Returns INVALID_ARGUMENT unless the ranges are sorted and disjoint.
+absl::StatusOr<storage::VersionQuery> Decode(const proto::VersionScan& in);
 
 // Hard limits on one scan, whatever the request asks for.
 inline constexpr size_t kScanRowsMax = 100'000;

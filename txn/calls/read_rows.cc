@@ -64,7 +64,7 @@ class RowReader {
 
   bool MayBeBrief() const {
     // A program may compute for any length of time, even on one row.
-    return left_.program == nullptr && left_.get.size() <= kFewKeys &&
+    return !left_.may_take_long() && left_.get.size() <= kFewKeys &&
            (!left_.scan || left_.scan->rows_max <= kFirstPageRowsMax);
   }
   bool done() const { return left_.empty(); }
@@ -73,6 +73,10 @@ class RowReader {
   // A brief step fails with DEADLINE_EXCEEDED at a large row, or after many deleted ones.
   absl::Status Step(bool brief) {
     read_.view().set_brief(brief);
+    if (left_.versions) {
+      ASSIGN_OR_RETURN(found_.history,
+                       storage::ScanVersions(&read_.view(), *left_.versions, read_.at()));
+    }
     if (!left_.get.empty()) {
       ASSIGN_OR_RETURN(found_.cells, read_.Get(left_.get));
       left_.get.clear();
@@ -122,6 +126,7 @@ std::vector<KeyRange> RowsWanted::ranges() const {
   ranges.reserve(get.size() + 1);
   for (const Key& key : get) ranges.push_back(PointRange(key));
   if (scan) ranges.push_back(scan->range);
+  if (versions) ranges.insert(ranges.end(), versions->ranges.begin(), versions->ranges.end());
   return ranges;
 }
 

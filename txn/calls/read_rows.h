@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/blocking.h"
 #include "runtime/task.h"
+#include "storage/store/version_scan.h"
 #include "storage/store/view.h"
 #include "txn/calls/row_program.h"
 #include "txn/kernel/rows.h"
@@ -20,15 +21,19 @@ struct RowsWanted {
   std::vector<Key> get = {};
   std::optional<ScanQuery> scan = {};
   RowProgramPtr program = {};  // Applied to the scanned rows. Null returns them unchanged.
+  std::optional<storage::VersionQuery> versions = {};  // Excludes all of the above.
 
   // Returns the ranges of all keys that the request reads.
   std::vector<KeyRange> ranges() const;
-  bool empty() const { return get.empty() && !scan; }
+  bool empty() const { return get.empty() && !scan && !versions; }
+  // Whether the time of the read depends on more than the size of its result.
+  bool may_take_long() const { return program != nullptr || versions.has_value(); }
 };
 
 struct RowsFound {
   std::vector<std::optional<storage::Cell>> cells = {};  // One for each key of `get`.
   storage::ScanResult scanned = {};
+  storage::VersionPage history = {};
 };
 
 runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,

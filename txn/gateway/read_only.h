@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "storage/store/version_scan.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/transaction.h"
 
@@ -69,6 +70,10 @@ class ReadOnly {
   // limits apply to the program's input.
   virtual runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query,
                                                            RowProgramPtr program) = 0;
+  // Returns a page of the committed versions above `query.after` and up to the snapshot's
+  // timestamp, from at most one shard (TX-CHANGES). The cluster must be at level 2.
+  virtual runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
+      storage::VersionQuery query) = 0;
 
  protected:
   ReadOnly() = default;

@@ -72,6 +72,7 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
   }
   wire::SetWanted(read.wanted, &request);
   if (read.wanted.program != nullptr) request.set_program(read.wanted.program->ToBytes());
+  if (read.wanted.versions) wire::Encode(*read.wanted.versions, request.mutable_versions());
   request.set_wait_max(read.wait_max.count());
   return request;
 }
@@ -208,7 +209,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
                                                         Duration attempt_max) {
   runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   const Duration patience =
-      options_.hedge_after * (read.wanted.program != nullptr ? kProgramPatience : 1);
+      options_.hedge_after * (read.wanted.may_take_long() ? kProgramPatience : 1);
   Race race{.read = std::move(read), .attempt_max = attempt_max};
   runtime::TaskScope scope(Executor::Current(), cancel);
   size_t next = 0;
@@ -288,7 +289,7 @@ void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime as
   const std::optional<Refusal> refusal = RefusalOf(rows.status());
   if (!rows.ok() && !refusal) return nearest_.Silent(node, now);
   // The time that a program has run says nothing about the distance.
-  if (rows.ok() ? read.wanted.program == nullptr : read.wait_max == Duration(0))
+  if (rows.ok() ? !read.wanted.may_take_long() : read.wait_max == Duration(0))
     nearest_.Answered(node, now - asked, now);
   leaders_.Learn(read.group, rows.ok() ? rows->leader : refusal->leader);
   Timestamp safe = Timestamp::Min();

@@ -50,7 +50,7 @@ void SnapshotReads::CountUse(GroupId group) {
 }
 
 Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
-  CountUse(read.group);
+  if (!read.wanted.versions) CountUse(read.group);
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
   if (!timestamp_) timestamp_ = rows.timestamp;
   co_return rows;
@@ -228,6 +228,29 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgr
                                                             /*alone=*/true, core_.Deadline()));
   std::optional<KeyRange> rest = Unread(query, stretch);
   co_return ScanPage{.rows = std::move(stretch.rows), .rest = std::move(rest)};
+}
+
+Task<absl::StatusOr<storage::VersionPage>> SnapshotReads::ScanVersions(
+    storage::VersionQuery query) {
+  if (query.ranges.empty()) co_return storage::VersionPage();
+  const MonotonicTime deadline = core_.Deadline();
+  for (;;) {
+    const std::optional<ShardLocation> location = core_.map().Find(query.ranges.front().start);
+    if (!location) co_return ReadError(NoShard(query.ranges.front()));
+    CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(location->group, /*alone=*/false));
+    read.wanted.versions = query.Within({location->range});
+    absl::StatusOr<ReplicaRows> found = co_await Read(std::move(read), deadline);
+    if (IsWrongRange(found.status())) {
+      const absl::Status known = co_await core_.Refresh(location->group, found.status(), deadline);
+      if (!known.ok()) co_return ReadError(known);
+      continue;
+    }
+    if (!found.ok()) co_return ReadError(found.status());
+    storage::VersionPage page = std::move(found->found.history);
+    const Key next = page.rest ? page.rest->ranges.front().start : location->range.end;
+    if (page.rest || !next.empty()) page.ContinueAt(query, next);
+    co_return page;
+  }
 }
 
 std::optional<KeyRange> SnapshotReads::Unread(const ScanQuery& query, const Stretch& stretch) {

@@ -34,6 +34,8 @@ class SnapshotReads final : public ReadOnly {
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query) override;
   runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query, RowProgramPtr program) override;
+  runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
+      storage::VersionQuery query) override;
 
  private:
   using Rows = std::map<Key, std::optional<std::string>>;

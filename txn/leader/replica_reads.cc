@@ -142,7 +142,10 @@ absl::StatusOr<Timestamp> ReplicaReads::ChooseNewest(const GroupPtr& group,
 Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRead read) {
   CO_RETURN_IF_ERROR(group->CheckOnlyCopy());
   const std::vector<KeyRange> ranges = read.wanted.ranges();
-  for (const KeyRange& range : ranges) MachineOf(group).load().Count(range.start);
+  // A split would not relieve a shard of the polls of a change stream.
+  if (!read.wanted.versions) {
+    for (const KeyRange& range : ranges) MachineOf(group).load().Count(range.start);
+  }
   Timestamp at = read.timestamp;
   std::optional<paxos::Ballot> ballot;
   if (read.at == ReplicaRead::At::kNewest) {
@@ -167,6 +170,11 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
                         .installing = true});
   }
   CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, applied));
+  if (std::optional<storage::VersionQuery>& query = read.wanted.versions) {
+    CO_RETURN_IF_ERROR(rows.view().CheckHorizon(query->after));
+    query = query->Within(MachineOf(group).recent_keys().WrittenBetween(query->after, at));
+    if (query->ranges.empty()) query.reset();
+  }
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await ReadRows(&world_.blocking(), std::move(rows),
                                                          std::move(read.wanted)));
   // PX-STALL: the rows are certain to be the newest only if the lease still holds after the read.

@@ -360,6 +360,9 @@ Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
   }
   CO_ASSIGN_OR_RETURN(read.wanted, wire::TakeWanted(&request));
   CO_ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(*programs, request.program()));
+  if (request.has_versions()) {
+    CO_ASSIGN_OR_RETURN(read.wanted.versions, wire::Decode(request.versions()));
+  }
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
   proto::ReadReply reply;
   reply.set_timestamp(rows.timestamp.nanoseconds());

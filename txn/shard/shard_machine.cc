@@ -154,6 +154,7 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot a
   recent_rows_.Clear();
   for (const auto& [id, prepared] : state_.prepared()) prepared_.Add(prepared);
   last_commit_ = timestamp;
+  recent_keys_.Restart(last_commit_);
   ShowDescriptor();
   co_return absl::OkStatus();
 }
@@ -231,7 +232,10 @@ void ShardMachine::Show(const Parted& change) {
 
 void ShardMachine::Show(const Ended& change) {
   if (change.was_prepared) prepared_.Remove(change.id);
-  if (change.installing != nullptr) prepared_.Add(change.installing);
+  if (change.installing != nullptr) {
+    prepared_.Add(change.installing);
+    recent_keys_.Add(ExclusiveRanges(*change.installing), *change.outcome.committed);
+  }
   if (change.writes_lost) {
     world_.log().Write(runtime::Severity::kError, "txn.writes_lost",
                        {{"group", group_.value()}, {"transaction", ToText(change.id)}});
@@ -248,6 +252,7 @@ void ShardMachine::Show(const Installed& change) {
 }
 
 void ShardMachine::ShowRows(const Ended& change) {
+  recent_keys_.Add(*change.written, *change.outcome.committed);
   for (const Write& write : *change.written) {
     CHECK(!stops_on_damage_ || !prepared_.IsWritten(write.key))
         << "TX-LOCKS: " << change.id << " was committed with " << PrintKeys(PointRange(write.key))
@@ -266,6 +271,7 @@ void ShardMachine::ShowDescriptor() {
   recent_rows_.Clear();
   // The commit times of newly gained keys are unknown, so treat the keys as just written.
   last_commit_ = std::max(last_commit_, applied_);
+  recent_keys_.Restart(last_commit_);
   if (listener_ != nullptr) listener_->RangeChanged(descriptor_);
 }
 

@@ -29,6 +29,7 @@
 #include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/kernel/prepared_table.h"
+#include "txn/kernel/recent_keys.h"
 #include "txn/kernel/recent_rows.h"
 #include "txn/shard/commands.h"
 #include "txn/shard/shard_read.h"
@@ -139,6 +140,7 @@ class ShardMachine final : public paxos::StateMachine {
 
   // The request statistics of this replica.
   LoadMeter& load() { return load_; }
+  RecentKeys& recent_keys() { return recent_keys_; }
 
   // --- paxos::StateMachine ---
 
@@ -202,6 +204,7 @@ class ShardMachine final : public paxos::StateMachine {
   Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
   std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.
   RecentRows recent_rows_;
+  RecentKeys recent_keys_;
   bool leading_ = false;
   LoadMeter load_;
   absl::Status trouble_;  // The last decoding error, kept so that it is logged only once.
