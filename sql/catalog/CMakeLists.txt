@@ -12,6 +12,8 @@ add_floor(
     object_tree.cc
     oids.cc
     privileges.cc
+    publication.cc
+    publication_records.cc
     rights.cc
     rights_records.cc
     definition_records.cc

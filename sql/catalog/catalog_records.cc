@@ -10,6 +10,7 @@
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
 #include "sql/catalog/partition_records.h"
+#include "sql/catalog/publication_records.h"
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
 #include "sql/catalog/search_records.h"
@@ -189,6 +190,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
     EncodeRowSecurity(security, out->mutable_row_security());
   }
   EncodePartitioning(table, out);
+  EncodeReplication(table, out);
 }
 
 void EncodeRecord(const Object& object, proto::Table* out) {
@@ -223,6 +225,8 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     EncodeRoutine(*routine, out->mutable_routine());
   } else if (IsSearchObject(object)) {
     EncodeSearchObject(object, out->mutable_text_search());
+  } else if (const auto* const publication = object.As<Publication>()) {
+    EncodePublication(*publication, out->mutable_publication());
   } else if (const auto* const role = object.As<Role>()) {
     EncodeRole(*role, out->mutable_role());
   }
@@ -438,12 +442,13 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   table.row_security = DecodeRowSecurity(in.row_security());
   for (const proto::Trigger& each : in.triggers()) table.triggers.push_back(DecodeTrigger(each));
   if (in.has_interleave_in()) table.interleave_in = TableId(in.interleave_in());
+  DecodeReplication(in, &table);
   RETURN_IF_ERROR(DecodePartitioning(in, &table));
   return table;
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kLargeObject));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kPublication));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -515,6 +520,8 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     static_cast<RoutineBody&>(*routine) = DecodeRoutine(in.routine());
   } else if (IsSearchObject(*object)) {
     DecodeSearchObject(in.text_search(), object.get());
+  } else if (auto* const publication = object->As<Publication>()) {
+    DecodePublication(in.publication(), publication);
   } else if (auto* const role = object->As<Role>()) {
     DecodeRole(in.role(), role);
   }

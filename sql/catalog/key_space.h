@@ -48,6 +48,7 @@ enum class SystemRows : uint8_t {
   kNotifications = 13,   // The recent messages of NOTIFY.
   kSchemaLeases = 14,    // The ends of the nodes' schema leases.
   kStatistics = 15,      // The statistics of tables, for the planner.
+  kSlots = 40,           // One row per replication slot.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.

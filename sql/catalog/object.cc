@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/table.h"
 #include "sql/catalog/text_search.h"
@@ -22,6 +23,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<SchemaDefinition>(whole);
     case Object::Kind::kExtension:
       return CopyOrMake<ExtensionDefinition>(whole);
+    case Object::Kind::kPublication:
+      return CopyOrMake<Publication>(whole);
     case Object::Kind::kCollation:
       return CopyOrMake<CollationDefinition>(whole);
     case Object::Kind::kDatabase:

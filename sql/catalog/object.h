@@ -77,6 +77,7 @@ struct Object {
     kSearchDictionary,  // These two are in text_search.h.
     kSearchConfiguration,
     kLargeObject,  // Only a head. It is stored with the object's bytes, and not in the catalog.
+    kPublication,  // In publication.h.
   };
 
   ObjectId id;

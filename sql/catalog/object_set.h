@@ -36,6 +36,7 @@ enum class NameSpace : uint8_t {
   kCollation,
   kSearchDictionary,
   kSearchConfiguration,
+  kPublication,
 };
 
 struct ObjectName {

@@ -68,6 +68,8 @@ ObjectClass ListingOf(const Object& object) {
       return ObjectClass::kSchema;
     case Object::Kind::kExtension:
       return ObjectClass::kExtension;
+    case Object::Kind::kPublication:
+      return ObjectClass::kPublication;
     case Object::Kind::kCollation:
       return ObjectClass::kCollation;
     case Object::Kind::kDatabase:

@@ -68,6 +68,7 @@ enum class ObjectClass : uint16_t {
   kSearchConfiguration = 3602,
   kSearchTemplate = 3764,
   kPolicy = 3256,
+  kPublication = 6104,
 };
 
 // Whether comments of this class are in pg_shdescription rather than pg_description.

@@ -63,6 +63,8 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kLargeObject, "large object"};
     case Object::Kind::kExtension:  // These kinds have an owner, but no privileges.
       return {AclKind::kColumn, "extension"};
+    case Object::Kind::kPublication:
+      return {AclKind::kColumn, "publication"};
     case Object::Kind::kCollation:
       return {AclKind::kColumn, "collation"};
     case Object::Kind::kSearchDictionary:

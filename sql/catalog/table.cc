@@ -106,6 +106,7 @@ std::vector<ObjectId> Table::UsedObjects() const {
   if (partition) ids.insert(partition->parent);
   if (sequence && sequence->owner_table) ids.insert(*sequence->owner_table);
   for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
+  for (const Listing& listing : replication.listings) ids.insert(listing.publication);
   for (const Trigger& trigger : triggers) {
     if (trigger.function != ObjectId()) ids.insert(trigger.function);
     if (trigger.from_table != TableId()) ids.insert(trigger.from_table);

@@ -100,6 +100,7 @@ struct Index {
   bool nulls_not_distinct = false;
   std::string parent = {};  // In a partition, the index of the parent to which it is attached.
   bool invalid = false;     // In a partitioned table: some partition has no valid index attached.
+  bool replica_identity = false;  // Read it through ReplicaIdentityIndex() (publication.h).
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -199,6 +200,30 @@ struct RowSecurity {
   std::vector<Policy> policies = {};  // Sorted by name.
 };
 
+// A table's entry in a publication that names it (publication.h).
+struct Listing {
+  ObjectId publication;
+  std::vector<ColumnId> columns = {};  // Sorted. Empty for all columns.
+  Definition filter = {};
+  uint32_t oid = 0;
+
+  // Tells it from the table's other listings.
+  std::string name() const { return std::to_string(publication.value()); }
+  bool whole() const { return columns.empty() && filter.empty(); }
+};
+
+// What change streams need to know about a table.
+struct Replication {
+  // The letters of pg_class.relreplident. They are stored.
+  enum class Identity : uint8_t { kDefault = 'd', kNothing = 'n', kFull = 'f', kIndex = 'i' };
+
+  Identity identity = Identity::kDefault;
+  std::vector<Listing> listings = {};
+  // TRUNCATE and a rewrite both give a table new indexes. This count tells them apart.
+  uint64_t truncations = 0;
+  bool restarted_identity = false;  // The last TRUNCATE had RESTART IDENTITY.
+};
+
 // The body of a stored table or a materialized view. It is empty for all other kinds.
 struct TableStorage {
   enum class OnCommit : uint8_t { kPreserveRows, kDeleteRows, kDrop };
@@ -237,6 +262,7 @@ struct Table : Object, TableStorage {
   std::optional<SequenceDefinition> sequence = {};
   Type type = {};  // For a composite type, an enum or a domain: the type that it defines.
   RowSecurity row_security = {};
+  Replication replication = {};
 
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
   // Returns the objects that the definition refers to by id, each once. It may include this one.
@@ -263,7 +289,7 @@ struct Table : Object, TableStorage {
 };
 
 // Calls visit(kind, name, definition) for each definition of a Table or a const Table. `name` is
-// that of the column, the check, the index, the trigger or the policy.
+// that of the column, the check, the index, the trigger, the policy or the listing.
 enum class DefinitionKind : uint8_t {
   kDefault,
   kGeneration,
@@ -271,6 +297,7 @@ enum class DefinitionKind : uint8_t {
   kPredicate,
   kTrigger,
   kPolicy,
+  kRowFilter,
   kQuery
 };
 template <typename AnyTable, typename Visit>
@@ -290,6 +317,8 @@ void ForEachDefinition(AnyTable& table, const Visit& visit) {
     offer(DefinitionKind::kPolicy, policy.name, policy.visible);
     offer(DefinitionKind::kPolicy, policy.name, policy.check);
   }
+  for (auto& listing : table.replication.listings)
+    offer(DefinitionKind::kRowFilter, listing.name(), listing.filter);
   if (table.view) offer(DefinitionKind::kQuery, table.name, table.view->query);
 }
 

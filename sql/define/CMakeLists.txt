@@ -27,6 +27,7 @@ add_floor(
     memberships.cc
     owners.cc
     policies.cc
+    publications.cc
     named_objects.cc
     names.cc
     namespaces.cc

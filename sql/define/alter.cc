@@ -77,6 +77,7 @@ absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& o
     allowed |= object.is_materialized_view() ||
                (object.view && hint->kind == AlterTable::Hint::Kind::kResetParameters);
   }
+  if (object.is_materialized_view()) allowed |= IsAnyOf<AlterTable::SetReplicaIdentity>(action);
   if (object.kind == Table::Kind::kView) allowed |= IsAnyOf<AlterTable::SetDefault>(action);
   if (object.kind == Table::Kind::kComposite && written == ObjectKind::kType) {
     allowed |= IsAnyOf<AlterTable::AddColumn, AlterTable::DropColumn, AlterTable::SetType,

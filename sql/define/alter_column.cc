@@ -79,6 +79,7 @@ absl::Status CheckTypeMayChange(const Editor& editor, const Table& table, const 
     if (dependent.part.kind == Part::Kind::kObject) use = "by a view or rule";
     if (dependent.part.kind == Part::Kind::kTrigger) use = "in a trigger definition";
     if (dependent.part.kind == Part::Kind::kPolicy) use = "in a policy definition";
+    if (dependent.part.kind == Part::Kind::kListing) use = "by a publication";
     return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                      .message = absl::StrCat("cannot alter type of a column used ", use),
                      .detail = absl::StrCat(Describe(editor, dependent.part), " depends on column ",

@@ -85,10 +85,6 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       RETURN_IF_ERROR(CheckHintedIndex(*table, action.value));
       editor->Notice("CLUSTER ON has no effect: rows are stored in the order of the primary key");
       break;
-    case Kind::kReplicaIdentity:
-      RETURN_IF_ERROR(CheckHintedIndex(*table, action.value));
-      editor->Notice("REPLICA IDENTITY has no effect: there is no logical replication");
-      break;
     case Kind::kUnlogged:
       editor->Notice("UNLOGGED has no effect: every table is replicated");
       break;

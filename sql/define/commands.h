@@ -42,6 +42,7 @@ absl::Status Apply(const syntax::PrivilegeStatement& written, Editor* editor);
 absl::Status Apply(const syntax::GrantPrivileges& written, Editor* editor);
 absl::Status Apply(const syntax::GrantRoles& written, Editor* editor);
 absl::Status Apply(const syntax::ChangePolicy& written, Editor* editor);
+absl::Status Apply(const syntax::ChangePublication& written, Editor* editor);
 absl::Status Apply(const syntax::ChangeOwned& written, Editor* editor);
 absl::Status Apply(const syntax::AlterLargeObject& written, Editor* editor);
 absl::Status Apply(const syntax::Comment& written, Editor* editor);
@@ -96,6 +97,7 @@ absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* e
 absl::Status Apply(const AlterTable::SetTriggers& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetRowSecurity& action, Table* table, Editor* editor);
+absl::Status Apply(const AlterTable::SetReplicaIdentity& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AddLabel& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::RenameLabel& action, Table* table, Editor* editor);
 absl::Status Apply(const syntax::SequenceOptions& action, Table* table, Editor* editor);

@@ -37,6 +37,8 @@ syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
       return syntax::ObjectKind::kSchema;
     case Kind::kExtension:
       return syntax::ObjectKind::kExtension;
+    case Kind::kPublication:
+      return syntax::ObjectKind::kPublication;
     case Kind::kCollation:
       return syntax::ObjectKind::kCollation;
     case Kind::kDatabase:

@@ -73,6 +73,7 @@ void AddUsingParts(const Table& user, ObjectId object,
         // The checks and indexes of a table go with its columns.
         found->push_back({part, user.id == object && part.kind != Part::Kind::kColumn &&
                                     part.kind != Part::Kind::kPolicy &&
+                                    part.kind != Part::Kind::kListing &&
                                     part.kind != Part::Kind::kTrigger});
       });
 }
@@ -99,6 +100,10 @@ void AddObjectDependents(const Object& object, const Table& other, std::vector<D
     found->push_back(
         {{Part::Kind::kTrigger, other.id, trigger.name}, trigger.from_table == object.id});
   }
+  for (const Listing& listing : other.replication.listings) {
+    if (listing.publication != object.id) continue;
+    found->push_back({{Part::Kind::kListing, other.id, listing.name()}, true});
+  }
   AddUsingParts(other, object.id, AnyUse, found);
 }
 
@@ -118,6 +123,10 @@ std::vector<Dependent> ColumnDependents(const Editor& editor, const Table& table
   for (const Trigger& trigger : table.triggers) {
     if (std::ranges::count(trigger.columns, column.id) > 0)
       found.push_back({{Part::Kind::kTrigger, table.id, trigger.name}});
+  }
+  for (const Listing& listing : table.replication.listings) {
+    if (std::ranges::count(listing.columns, column.id) > 0)
+      found.push_back({{Part::Kind::kListing, table.id, listing.name()}});
   }
   const auto reads = [&column](const Dependency& use) {
     return std::ranges::count(use.columns, column.id) > 0;
@@ -253,9 +262,9 @@ std::vector<Dependent> DependentRoutines(const Editor& editor, const Part& part)
   return found;
 }
 
-std::vector<Dependent> RoutineDependents(const Editor& editor, const Object& routine) {
+std::vector<Dependent> DependentsInTables(const Editor& editor, const Object& object) {
   std::vector<Dependent> found;
-  for (const Table* user : editor.UsersOf(routine.id)) AddObjectDependents(routine, *user, &found);
+  for (const Table* user : editor.UsersOf(object.id)) AddObjectDependents(object, *user, &found);
   return found;
 }
 
@@ -265,7 +274,8 @@ std::vector<Dependent> OtherDependents(const Editor& editor, const Part& part) {
   if (IsSearchObject(head)) return SearchDependents(editor, head);
   if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
   if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
-  if (head.kind == Object::Kind::kRoutine) return RoutineDependents(editor, head);
+  if (head.kind == Object::Kind::kRoutine || head.kind == Object::Kind::kPublication)
+    return DependentsInTables(editor, head);
   if (!Table::HasKind(head.kind)) return {};
   const Table& object = *head.As<Table>();
   std::vector<Dependent> found = CopiesOf(editor, object, part);
@@ -301,6 +311,8 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
       return {Part::Kind::kTrigger, table.id, name};
     case DefinitionKind::kPolicy:
       return {Part::Kind::kPolicy, table.id, name};
+    case DefinitionKind::kRowFilter:
+      return {Part::Kind::kListing, table.id, name};
     case DefinitionKind::kQuery:
       break;
   }
@@ -329,6 +341,8 @@ std::string Describe(const Editor& editor, const Part& part) {
       return whole;
     case Part::Kind::kTrigger:
       return absl::StrCat("trigger ", part.name, " on ", whole);
+    case Part::Kind::kListing:
+      return absl::StrCat("publication of ", whole);
     case Part::Kind::kPolicy:
       return absl::StrCat("policy ", part.name, " on ", whole);
     case Part::Kind::kColumn:

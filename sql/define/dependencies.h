@@ -20,6 +20,7 @@ struct Part {
   // In the order of removal: an index goes before its columns.
   enum class Kind : uint8_t {
     kPolicy,
+    kListing,
     kForeignKey,
     kTrigger,
     kCheck,

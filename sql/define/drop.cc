@@ -17,6 +17,7 @@
 #include "sql/define/namespaces.h"
 #include "sql/define/owners.h"
 #include "sql/define/partitions.h"
+#include "sql/define/publications.h"
 #include "sql/define/sequences.h"
 
 namespace sql::define {
@@ -95,7 +96,9 @@ absl::Status ReportCascade(const std::vector<Part>& named, const DropSet& set, b
 
 absl::Status ErasePart(const Part& part, Editor* editor) {
   if (part.kind == Part::Kind::kObject) {
-    RemoveObject(*editor->FindObject(part.object), editor);
+    const Object& object = *editor->FindObject(part.object);
+    if (object.kind == Object::Kind::kSchema) RenamePublishedSchema(object.name, "", editor);
+    RemoveObject(object, editor);
     return absl::OkStatus();
   }
   Table* const table = editor->Edit(part.object);
@@ -103,6 +106,10 @@ absl::Status ErasePart(const Part& part, Editor* editor) {
   switch (part.kind) {
     case Part::Kind::kForeignKey:
       std::erase_if(table->foreign_keys, named);
+      break;
+    case Part::Kind::kListing:
+      std::erase_if(table->replication.listings,
+                    [&part](const Listing& listing) { return listing.name() == part.name; });
       break;
     case Part::Kind::kPolicy:
       std::erase_if(table->row_security.policies, named);
@@ -263,6 +270,10 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
     if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
     RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
     RenewIndexes(table);
+    if (editor->context().stores_trees) {
+      ++table->replication.truncations;
+      table->replication.restarted_identity = written.restart_identity;
+    }
     if (!written.restart_identity) continue;
     for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
       RETURN_IF_ERROR(editor->rights().RequireOwner(*owned));

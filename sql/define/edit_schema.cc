@@ -34,6 +34,7 @@ absl::Status AssignOids(const EditContext& context, Table* object) {
   for (ForeignKey& key : object->foreign_keys) oids.push_back(&key.oid);
   for (Trigger& trigger : object->triggers) oids.push_back(&trigger.oid);
   for (Policy& policy : object->row_security.policies) oids.push_back(&policy.oid);
+  for (Listing& listing : object->replication.listings) oids.push_back(&listing.oid);
   std::set<uint32_t> used;
   for (const uint32_t* oid : oids) used.insert(*oid);
   const uint32_t block = OidOfArrayType(*object);

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/publication.h"
 #include "sql/define/collations.h"
 #include "sql/define/errors.h"
 #include "sql/expression/functions/identifier.h"
@@ -77,6 +78,8 @@ ObjectKind KindOf(const Object& object) {
       return ObjectKind::kSchema;
     case Table::Kind::kExtension:
       return ObjectKind::kExtension;
+    case Table::Kind::kPublication:
+      return ObjectKind::kPublication;
     case Table::Kind::kCollation:
       return ObjectKind::kCollation;
     case Table::Kind::kDatabase:
@@ -97,7 +100,8 @@ std::string OfRelation(const char* part, const std::string& name, const Table& t
 
 bool IsInSchema(ObjectKind kind) {
   return kind != ObjectKind::kSchema && kind != ObjectKind::kDatabase &&
-         kind != ObjectKind::kExtension && kind != ObjectKind::kCollation;
+         kind != ObjectKind::kExtension && kind != ObjectKind::kCollation &&
+         kind != ObjectKind::kPublication;
 }
 
 absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKind kind,
@@ -108,6 +112,10 @@ absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKin
   }
   if (kind == ObjectKind::kDatabase) {
     return Existing(catalog.FindDatabase(name), sqlstate::kInvalidDatabase, "database", name);
+  }
+  if (kind == ObjectKind::kPublication) {
+    return Existing(FindPublication(catalog, name), sqlstate::kUndefinedObject, "publication",
+                    name);
   }
   return Existing(catalog.FindExtension(name), sqlstate::kUndefinedObject, "extension", name);
 }

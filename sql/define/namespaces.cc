@@ -16,6 +16,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/grants.h"
 #include "sql/define/names.h"
+#include "sql/define/publications.h"
 
 namespace sql::define {
 namespace {
@@ -104,6 +105,7 @@ absl::Status RenameSchema(const std::string& name, Object* schema, Editor* edito
     editor->Edit<Object>(object->id)->schema = name;
   // A definition that is recorded as text may have the schema's name in a constant.
   for (const Table* user : editor->UsersOf(schema->id)) editor->Edit(user->id);
+  RenamePublishedSchema(schema->name, name, editor);
   schema->name = name;
   return absl::OkStatus();
 }
@@ -127,6 +129,10 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   // The grammar allows one action, which is one of these three.
   const AlterTable::Action& action = written.actions.front();
   if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&action)) {
+    if (object->kind == Object::Kind::kPublication) {
+      object->name = rename->to;
+      return CheckPublicationNameFree(*editor, object->name);
+    }
     if (object->kind == Object::Kind::kCollation) {
       object->name = rename->to;
       return CheckCollationNameFree(*editor, object->schema, object->name);

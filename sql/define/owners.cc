@@ -12,6 +12,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
+#include "sql/define/publications.h"
 
 namespace sql::define {
 namespace {
@@ -116,6 +117,9 @@ absl::Status CheckNewOwner(const Editor& editor, const Object& object, const Rol
   const Rights rights = editor.rights();
   if (rights.is_superuser() || OwnerOf(catalog, object) == owner.id) return absl::OkStatus();
   RETURN_IF_ERROR(RequireMembership(editor, owner));
+  if (const auto* const publication = object.As<Publication>()) {
+    return CheckPublicationOwner(catalog, *publication, owner);
+  }
   if (object.kind == Object::Kind::kSchema) {
     return rights.Require(*catalog.FindDatabase(object.database), privilege::kCreate);
   }

@@ -48,6 +48,8 @@ Type TypeOf(absl::string_view written, TypeId element) {
     type.id = SubtypeOf(element).id;
   } else if (written == "anyarray") {
     type.array = true;
+  } else if (written == "int2vector") {
+    type = kInt2VectorType;
   } else if (written == "anyenum") {
     type.id = TypeId::kEnum;
   } else if (written == "any" || written == "anyelement") {

@@ -48,6 +48,8 @@ struct SessionOptions {
   // Where the session finds the stored defaults of its settings. It takes none if this is unset.
   // If it is null, the catalog was out of reach, and the first statement that needs it reads them.
   std::optional<std::shared_ptr<const Catalog>> defaults = {};
+  // The session also takes the commands of the replication protocol.
+  bool replication = false;
 };
 
 enum class TransactionState : uint8_t { kIdle, kInBlock, kFailed };

@@ -20,6 +20,7 @@ add_floor(
     convert_role.cc
     convert_routine.cc
     convert_privilege.cc
+    convert_publication.cc
     convert_utility.cc
     convert_maintenance.cc
     feature_names.cc

@@ -118,7 +118,8 @@ absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged:
       return Hint{Hint::Kind::kUnlogged};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity:
-      return Hint{Hint::Kind::kReplicaIdentity, "", command.def->replica_identity_stmt->name};
+      return AlterTable::SetReplicaIdentity{*command.def->replica_identity_stmt->identity_type,
+                                            command.def->replica_identity_stmt->name};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
       RETURN_IF_ERROR(CheckTablespace(command.name, position));
       return Hint{};

@@ -259,6 +259,10 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
   if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
       node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
     return Tagged("CREATE COLLATION", ToCreateCollation(*node.define_stmt, conversion));
+  if (node.node_case == PG_QUERY__NODE__NODE_CREATE_PUBLICATION_STMT)
+    return Tagged("CREATE PUBLICATION", ToChangePublication(node, conversion));
+  if (node.node_case == PG_QUERY__NODE__NODE_ALTER_PUBLICATION_STMT)
+    return Tagged("ALTER PUBLICATION", ToChangePublication(node, conversion));
   if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   return ToChangeByKind(node, text, conversion);
 }
@@ -283,6 +287,8 @@ absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_v
       return ObjectKind::kDomain;
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
       return ObjectKind::kExtension;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
+      return ObjectKind::kPublication;
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
       return ObjectKind::kCollation;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
@@ -317,8 +323,8 @@ std::vector<RoleName> ToRoleNames(PgNodes roles) {
 
 const char* NameOf(ObjectKind kind) {
   static constexpr const char* kNames[] = {
-      "table", "index",  "view",      "schema",   "sequence", "materialized view",
-      "type",  "domain", "extension", "database", "collation"};
+      "table", "index",  "view",      "schema",   "sequence",  "materialized view",
+      "type",  "domain", "extension", "database", "collation", "publication"};
   return kNames[static_cast<size_t>(kind)];
 }
 

@@ -260,6 +260,24 @@ struct RefreshCollation {
   Name name;
 };
 
+// CREATE PUBLICATION, and ALTER PUBLICATION with ADD, SET or DROP.
+struct ChangePublication {
+  // A change of the parameters alone is a kAdd of nothing.
+  enum class Kind : uint8_t { kCreate, kAdd, kSet, kDrop };
+  struct Member {
+    Name table;
+    std::vector<std::string> columns;
+    std::string filter_text;
+  };
+  Kind kind = Kind::kCreate;
+  std::string name;
+  bool all_tables = false;
+  std::vector<Member> tables = {};
+  std::vector<std::string> schemas = {};  // An empty name is CURRENT_SCHEMA.
+  std::optional<std::string> publish = {};
+  std::optional<bool> via_root = {};
+};
+
 // ALTER of a table or any other kind of object. The kinds share most of their actions.
 struct AlterTable {
   struct AddColumn {
@@ -329,6 +347,10 @@ struct AlterTable {
     bool force = false;
     bool on = true;
   };
+  struct SetReplicaIdentity {
+    char kind;  // As in pg_class.relreplident.
+    std::string index;
+  };
   struct SetStorage {
     std::vector<StorageParameter> storage;
   };
@@ -368,7 +390,6 @@ struct AlterTable {
       kStorage,
       kCompression,
       kClusterOn,
-      kReplicaIdentity,  // `value` is the index of USING INDEX.
       kUnlogged,
       kResetParameters,
       kNothing,  // It asks for what holds anyway, such as SET LOGGED.
@@ -387,12 +408,12 @@ struct AlterTable {
     bool concurrently = false;
     bool finalize = false;
   };
-  using Action =
-      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
-                   RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
-                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, SetRowSecurity,
-                   AddIdentity, SetIdentity, DropIdentity, DropExpression, SequenceOptions,
-                   AttachPartition, DetachPartition, AddLabel, RenameLabel, SetTriggers, Hint>;
+  using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
+                              DropConstraint, RenameColumn, RenameTable, SetStorage, SetType,
+                              ValidateConstraint, AlterConstraint, RenameConstraint, SetSchema,
+                              SetOwner, SetRowSecurity, AddIdentity, SetIdentity, DropIdentity,
+                              DropExpression, SequenceOptions, AttachPartition, DetachPartition,
+                              AddLabel, RenameLabel, SetTriggers, SetReplicaIdentity, Hint>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;
@@ -454,6 +475,7 @@ struct Comment {
     kTrigger,
     kExtension,
     kCollation,
+    kPublication,
   };
   Kind kind = Kind::kTable;
   Name relation = {};     // The relation or type.
@@ -468,7 +490,7 @@ struct SchemaCommand {
                             CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
                             AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
                             Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
-                            CommentOnRoutine, SearchCommand, AlterLargeObject>;
+                            CommentOnRoutine, SearchCommand, ChangePublication, AlterLargeObject>;
   Node node;
 };
 

@@ -252,6 +252,7 @@ enum class ObjectKind : uint8_t {
   kExtension,
   kDatabase,
   kCollation,
+  kPublication,
 };
 
 struct SchemaCommand;  // Defined in schema_statement.h.

@@ -3,6 +3,7 @@ add_floor(
   SOURCES
     information_schema.cc
     privilege_views.cc
+    publication_views.cc
     relation_views.cc
     role_views.cc
           search_views.cc

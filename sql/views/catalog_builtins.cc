@@ -82,12 +82,13 @@ Builtins ExtendBuiltins(Builtins base, const std::vector<FunctionTable>& functio
 }
 
 const Builtins& CatalogBuiltins() {
-  static const auto* const builtins = new Builtins(ExtendBuiltins(
-      {.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
-      {{"Catalog", UpdatableFunctions()}},
-      {RelationViews(), TypeViews(), RoutineViews(), ServerViews(), ConstraintViews(),
-       TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
-       RoleViews(), PrivilegeViews(), CommentViews(), SearchViews(), EmptyViews()}));
+  static const auto* const builtins = new Builtins(
+      ExtendBuiltins({.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
+                     {{"Catalog", UpdatableFunctions()}, {"Catalog", PublicationFunctions()}},
+                     {RelationViews(), TypeViews(), RoutineViews(), ServerViews(),
+                      ConstraintViews(), TriggerViews(), PartitionViews(), DependencyViews(),
+                      StatisticsViews(), InformationSchema(), RoleViews(), PrivilegeViews(),
+                      CommentViews(), SearchViews(), PublicationViews(), EmptyViews()}));
   return *builtins;
 }
 

@@ -30,8 +30,10 @@ SystemViews RoleViews();
 SystemViews PrivilegeViews();
 SystemViews CommentViews();
 SystemViews SearchViews();
+SystemViews PublicationViews();
 SystemViews EmptyViews();
 FunctionEntries UpdatableFunctions();
+FunctionEntries PublicationFunctions();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
 inline constexpr int64_t kHeap = 2;

@@ -33,16 +33,6 @@ constexpr SystemView kEmptyViews[] = {
      "oid oid, evtname name, evtevent name, evtowner oid, evtfoid oid, evtenabled char, "
      "evttags text[]",
      kAlwaysEmpty},
-    {6104, "pg_catalog", "pg_publication",
-     "oid oid, pubname name, pubowner oid, puballtables bool, pubinsert bool, pubupdate bool, "
-     "pubdelete bool, pubtruncate bool, pubviaroot bool",
-     kAlwaysEmpty},
-    {6106, "pg_catalog", "pg_publication_rel",
-     "oid oid, prpubid oid, prrelid oid, prqual text, prattrs int2vector",
-     kAlwaysEmpty},
-    {6237, "pg_catalog", "pg_publication_namespace",
-     "oid oid, pnpubid oid, pnnspid oid",
-     kAlwaysEmpty},
     {1418, "pg_catalog", "pg_user_mapping",
      "oid oid, umuser oid, umserver oid, umoptions text[]",
      kAlwaysEmpty},
@@ -102,9 +92,6 @@ constexpr SystemView kEmptyViews[] = {
      "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
      "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
      "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
-     kAlwaysEmpty, kSinceLevel2},
-    {12422, "pg_catalog", "pg_publication_tables",
-     "pubname name, schemaname name, tablename name, attnames name[], rowfilter text",
      kAlwaysEmpty, kSinceLevel2},
     {12423, "pg_catalog", "pg_stat_subscription",
      "subid oid, subname name, pid int4, relid oid, received_lsn text, "

@@ -42,6 +42,7 @@ class ResultMessages final : public ResultSink {
   runtime::Task<absl::Status> BeginCopyOut(CopyFormat format) override;
   runtime::Task<absl::Status> PutCopyData(std::string data) override;
   runtime::Task<absl::Status> EndCopyOut() override;
+  runtime::Task<absl::Status> FlushCopyData() override { return channel_.Flush(); }
 
  private:
   Session& session_;

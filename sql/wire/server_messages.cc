@@ -253,7 +253,7 @@ void ServerMessages::CopyInResponse(const ResultSink::CopyFormat& format) {
 }
 
 void ServerMessages::CopyOutResponse(const ResultSink::CopyFormat& format) {
-  CopyResponse('H', format);
+  CopyResponse(format.both_ways ? 'W' : 'H', format);
 }
 
 void ServerMessages::CopyData(absl::string_view data) {

@@ -410,7 +410,6 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_get_triggerdef(oid) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_triggerdef(oid, bool) text", Wrap<TriggerDefinition>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
-    {"pg_relation_is_publishable(regclass) bool", Wrap<IsVisible>, kStable},
     {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable | kReadsRoles},
     {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable | kReadsRoles},
     {"shobj_description(oid, name) text", Wrap<ObjectComment<true>>, kStable | kReadsRoles},

@@ -21,8 +21,8 @@ constexpr char kMissingFunctions[] =
     // Transaction ids, the write-ahead log and replication.
     "pg_current_snapshot pg_export_snapshot pg_xact_status "
     "txid_current_snapshot txid_status "
-    "pg_last_wal_receive_lsn pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_switch_wal "
-    "pg_create_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
+    "pg_logical_emit_message pg_last_xact_replay_timestamp pg_switch_wal "
+    "pg_copy_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
     // The server and its sessions.
     "inet_server_addr inet_server_port "
     "pg_column_size pg_conf_load_time pg_describe_object pg_ls_dir pg_notification_queue_usage "

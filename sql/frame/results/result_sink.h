@@ -35,6 +35,7 @@ class ResultSink {
   struct CopyFormat {
     bool binary = false;
     size_t columns = 0;
+    bool both_ways = false;  // For BeginCopyOut(): CopyData() may run beside the output.
   };
   virtual runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) = 0;
   virtual runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() = 0;
@@ -42,6 +43,8 @@ class ResultSink {
   virtual runtime::Task<absl::Status> BeginCopyOut(CopyFormat format) = 0;
   virtual runtime::Task<absl::Status> PutCopyData(std::string data) = 0;
   virtual runtime::Task<absl::Status> EndCopyOut() = 0;
+  // Sends the output that is still buffered.
+  virtual runtime::Task<absl::Status> FlushCopyData() { co_return absl::OkStatus(); }
 };
 
 struct StatementDescription {

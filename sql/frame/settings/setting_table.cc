@@ -309,6 +309,7 @@ constexpr SettingDefinition kSettings[] = {
     PlannerNumber("cpu_operator_cost", "0.0025"),
     PlannerNumber("cpu_tuple_cost", "0.01"),
     PlannerNumber("cursor_tuple_fraction", "0.1", 0, 1),
+    {"data_directory_mode", "0700", "The mode that pg_recvlogical gives its files", nullptr},
     {"DateStyle", "ISO, MDY", "The order of month, day and year in input; output is ISO 8601",
      DateStyle, true},
     {"deadlock_timeout", "1s", "No effect: deadlocks are found within milliseconds", Time},
@@ -468,6 +469,9 @@ constexpr SettingDefinition kSettings[] = {
     {"transform_null_equals", "off", "x = NULL is null", FixedBoolean},
     {"vacuum_cost_delay", "0", kForStorage, Time},
     {"vacuum_cost_limit", "200", kForStorage, Integer<1, 10000>},
+    {"wal_level", "logical", "Logical replication is always possible", nullptr},
+    {"wal_sender_timeout", "1min",
+     "How long the consumer of a slot may be silent; 0 turns the limit off", Time},
     {"work_mem", "4MB", "Memory of a sort or hash table before it uses a temporary file", Memory},
     {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
 };

@@ -1,0 +1,21 @@
+// What other statements need to know about publications.
+#ifndef SQL_DEFINE_PUBLICATIONS_H_
+#define SQL_DEFINE_PUBLICATIONS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "sql/catalog/publication.h"
+#include "sql/define/editor.h"
+
+namespace sql::define {
+
+absl::Status CheckPublicationNameFree(const Editor& editor, const std::string& name);
+absl::Status CheckPublicationOwner(const Catalog& catalog, const Publication& publication,
+                                   const Role& owner);
+// Makes the publications of a schema follow its new name. An empty `to` means that it is dropped.
+void RenamePublishedSchema(const std::string& from, const std::string& to, Editor* editor);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_PUBLICATIONS_H_
