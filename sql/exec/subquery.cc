@@ -79,12 +79,11 @@ class SubqueryCursor final : public Cursor {
     size_t done = 0;
     for (BatchMeter meter; done < rows_.size() && !meter.IsFull(rows_, done); ++done) {
       Row& row = rows_[done];
-      // An uncorrelated subquery runs only once.
-      if (!value_ || !plan_.arguments.empty()) {
+      if (!value_ || reads_input_) {
+        const size_t runs = reads_input_ ? rows_.size() : 1;
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
         CO_ASSIGN_OR_RETURN(
-            value_,
-            co_await (plan_.shared ? SharedResult() : ahead_.Run(done, rows_.size(), Result())));
+            value_, co_await (plan_.shared ? SharedResult() : ahead_.Run(done, runs, Result())));
       }
       row.push_back(*value_);
     }
@@ -117,6 +116,10 @@ class SubqueryCursor final : public Cursor {
   const SubqueryPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
+  // Otherwise the subquery reads at most the rows of outer queries, and runs only once.
+  const bool reads_input_ = std::ranges::any_of(plan_.arguments, [](const SubqueryArgument& one) {
+    return As<VariableRef>(one.value) == nullptr;
+  });
   std::optional<Datum> value_;  // The result of the last run.
   Batch rows_;                  // The input rows that were not yet returned.
   ReadAhead ahead_;

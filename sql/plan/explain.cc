@@ -198,8 +198,10 @@ class Explainer {
           "Result");
     AddArguments(plan.arguments);
     Add(plan.input);
-    Add(plan.subquery, plan.arguments.empty() ? "InitPlan" : "SubPlan",
-        plan.arguments.empty() ? "Once: " : "For each row: ");
+    const bool once = std::ranges::all_of(plan.arguments, [](const SubqueryArgument& argument) {
+      return As<VariableRef>(argument.value) != nullptr;
+    });
+    Add(plan.subquery, once ? "InitPlan" : "SubPlan", once ? "Once: " : "For each row: ");
   }
   void operator()(const LateralJoinPlan& plan) {
     JoinTitle("Lateral", plan.kind, "Nested Loop");

@@ -20,6 +20,9 @@ namespace {
 
 using logical::RelationPtr;
 
+// Each extra column is a step that copies the layout of those before it.
+constexpr size_t kSubqueryColumnsMax = 32;
+
 absl::Status OneColumn(size_t columns, size_t wanted, int position) {
   if (columns == wanted) return absl::OkStatus();
   return SqlError(sqlstate::kSyntaxError,
@@ -183,6 +186,7 @@ class WhereBinder {
     if (!exists) ComputeVolatileColumns(&binding_, &query);
     query.relation = WithoutOrder(std::move(query.relation),
                                   exists ? std::vector<ExpressionPtr>() : ValuesOf(query));
+    LiftExists(&query.relation, membership.negated);
 
     logical::PairJoin join{.kind = membership.negated ? JoinKind::kAnti : JoinKind::kSemi,
                            .left = nullptr,
@@ -226,6 +230,37 @@ class WhereBinder {
     return absl::OkStatus();
   }
 
+  // Moves each EXISTS that reads this query's row, but not the row of `inner`, out of that subquery.
+  // It would keep `inner` from becoming a join.
+  void LiftExists(RelationPtr* inner, bool negated) {
+    auto* const join = logical::As<logical::Join>(*inner);
+    if (join == nullptr || found_.reach == Found::Reach::kSometimes ||
+        found_.subqueries.size() >= kSubqueryColumnsMax)
+      return;
+    const auto can_leave = [&](const RelationPtr& input) {
+      const auto* const subquery = logical::As<logical::Subquery>(input);
+      if (subquery == nullptr || subquery->kind != SubqueryPlan::Kind::kExists) return false;
+      const AttributeSet outer = OuterAttributesOf(*subquery);
+      return outer.HasAnyOf(given_) && !outer.HasAnyOf((*inner)->attributes) &&
+             !IsVolatileSubquery(&binding_, *subquery);
+    };
+    AttributeSet lifted;
+    for (const RelationPtr& input : TakeIf(&join->inputs, can_leave)) {
+      lifted.AddAll(input->attributes);
+      found_.subqueries.push_back(std::get<logical::Subquery>(input->node));
+    }
+    if (lifted.empty()) return;
+    given_.AddAll(lifted);
+    const auto rejects_row = [&](const ExpressionPtr& term) {
+      const AttributeSet read = AttributesOf(*term);
+      return !negated && !read.empty() && lifted.HasAll(read) && !IsVolatile(term);
+    };
+    for (ExpressionPtr& term : TakeIf(&join->conditions, rejects_row))
+      AddCondition(std::move(term));
+    if (join->inputs.empty()) join->inputs.push_back(logical::OneRow());
+    *inner = logical::Make(std::move(*join));
+  }
+
   // The condition guards the subqueries of the terms that follow.
   void AddCondition(ExpressionPtr condition) {
     const bool runs_first = !Waits(*condition) && VolatilityOf(*condition) != Volatility::kVolatile;
@@ -248,7 +283,7 @@ class WhereBinder {
 
   Binding& binding_;
   RelationPtr relation_;
-  const AttributeSet given_;
+  AttributeSet given_;
   Found found_;
   ExpressionBinder binder_;
   Conditions conditions_;
@@ -289,11 +324,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
   if (ExpressionPtr same = FindSame(subquery)) return same;
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   const AttributeSet outer = OuterAttributesOf(subquery);
-  // Each extra column is a step that copies the layout of those before it.
-  constexpr size_t kColumnsMax = 32;
   const bool reached = found_.reach == Found::Reach::kAlways ||
                        (found_.reach == Found::Reach::kAfterTerms && scope_.HasAnyOf(outer));
-  if (reached && found_.subqueries.size() < kColumnsMax) {
+  if (reached && found_.subqueries.size() < kSubqueryColumnsMax) {
     found_.subqueries.push_back(std::move(subquery));
     return binding_.Ref(result);
   }

@@ -146,6 +146,17 @@ TEST_F(StatisticsTest, JoinsReadFewRowsWithoutAnalyze) {
       "1\n1", 20);
 }
 
+TEST_F(StatisticsTest, ASubqueryOnTheOutermostRowDoesNotRunForEachInnerRow) {
+  LoadShop();
+  const std::string outer = "SELECT count(*) FROM customers c WHERE country = 'IS' AND ";
+  const std::string inner = " FROM orders o WHERE o.shop = c.id AND ";
+  const std::string none = "NOT EXISTS (SELECT FROM orders WHERE customer = c.id)";
+  ExpectReads(outer + "EXISTS (SELECT" + inner + none + ")", "0", 20);
+  // These read the 3,000 orders of shop 1 once.
+  ExpectReads(outer + "NOT EXISTS (SELECT" + inner + none + ")", "2", 3020);
+  ExpectReads(outer + "0 = (SELECT count(*)" + inner + none + ")", "2", 3020);
+}
+
 TEST_F(StatisticsTest, AStatementHasPlansForRareAndForCommonValues) {
   LoadShop();
   Run("PREPARE newest AS SELECT id FROM orders WHERE status = $1 ORDER BY at DESC LIMIT 1");
