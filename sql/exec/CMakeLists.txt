@@ -9,6 +9,7 @@ add_floor(
           join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
           scan/long_scan.cc scan/parallel_scan.cc scan/partition_reader.cc scan/posting_merge.cc
+          scan/pretest.cc
           scan/program_coding.cc scan/scan.cc scan/scan_hints.cc scan/scan_passes.cc
           scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc

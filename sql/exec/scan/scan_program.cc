@@ -7,6 +7,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
+#include "sql/exec/scan/pretest.h"
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
@@ -139,18 +140,10 @@ ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hi
 txn::RowProgramPtr ScanProgram::MakeFilter(const ScanPlan& scan, const Catalog& catalog,
                                            Parts parts) {
   // Decode only the columns that the filter and the hints use.
-  const auto renumbered = [&](size_t slot) {
-    const auto place = std::ranges::find(parts.columns, scan.columns[slot]) - parts.columns.begin();
-    if (place == std::ssize(parts.columns)) parts.columns.push_back(scan.columns[slot]);
-    return static_cast<size_t>(place);
-  };
-  parts.filter = Fold(Rewrite(parts.filter, [&](const ExpressionPtr& part) -> ExpressionPtr {
-    const auto* const column = As<ColumnRef>(part);
-    if (column == nullptr) return nullptr;
-    return MakeColumnRef(part->type, renumbered(column->slot), column->name);
-  }));
+  parts.filter = Fold(OverColumns(parts.filter, scan.columns, &parts.columns));
   if (parts.hints) {
-    for (size_t* const slot : parts.hints->Slots()) *slot = renumbered(*slot);
+    for (size_t* const slot : parts.hints->Slots())
+      *slot = PlaceAmong(&parts.columns, scan.columns[*slot]);
   }
   parts.catalog = CatalogOf(catalog, scan.table);
   parts.table = scan.table;
@@ -195,10 +188,14 @@ ScanPassPtr ScanProgram::Begin() const {
   if (parts_.sample_hash_max)
     return BeginSampling(parts_.table, &codec_, &decoder_, *parts_.sample_hash_max);
   const Expression* const filter = AlwaysHolds(parts_.filter) ? nullptr : parts_.filter.get();
-  const auto begin = [&](uint64_t* removed) {
+  const auto main_pass = [&](uint64_t* removed) {
     if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls, removed);
     if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints, removed);
     return BeginFiltering(&decoder_, filter, removed);
+  };
+  const auto begin = [&](uint64_t* removed) {
+    return WithPretest(main_pass(removed), parts_.filter, *parts_.table, parts_.columns, &codec_,
+                       removed);
   };
   return parts_.tallies ? BeginTallying(begin) : begin(nullptr);
 }
