@@ -32,7 +32,14 @@ class UnsyncedLogs::LogFile final : public leveldb::WritableFile {
       : logs_(*logs), log_(*log), file_(std::move(file)) {}
 
   leveldb::Status Append(const leveldb::Slice& data) override {
-    log_.unwritten.append(data.data(), data.size());
+    Steps& steps = log_.unwritten;
+    for (absl::string_view rest(data.data(), data.size()); !rest.empty();) {
+      if (steps.empty()) steps.emplace_back();
+      if (steps.back().size() == kStepBytes) steps.emplace_back().reserve(kStepBytes);
+      const size_t size = std::min(rest.size(), kStepBytes - steps.back().size());
+      steps.back().append(rest.data(), size);
+      rest.remove_prefix(size);
+    }
     return leveldb::Status::OK();
   }
   // The file has nothing to flush, but the simulated disk runs compactions in this call.
@@ -90,22 +97,21 @@ UnsyncedLogs::Backlog UnsyncedLogs::Take() {
 }
 
 leveldb::Status UnsyncedLogs::Write(Backlog backlog) {
-  for (const auto& [log, bytes] : backlog.pieces_) {
-    const leveldb::Status written = WritePiece(*log, bytes);
+  for (const auto& [log, steps] : backlog.pieces_) {
+    const leveldb::Status written = WritePiece(*log, steps);
     if (!written.ok()) return written;
   }
   backlog.pieces_.clear();
   return leveldb::Status::OK();
 }
 
-leveldb::Status UnsyncedLogs::WritePiece(const Log& log, const std::string& bytes) {
+leveldb::Status UnsyncedLogs::WritePiece(const Log& log, const Steps& steps) {
   // Check for removal only before writing. A crash may restore a removed log, and a partial record
   // at its end would make the later logs suspect.
   if (log.number <= removed_through_) return leveldb::Status::OK();
-  for (size_t at = 0; at < bytes.size(); at += kStepBytes) {
+  for (const std::string& step : steps) {
     if (failed_) return leveldb::Status::IOError("a log", "an earlier write failed");
-    const size_t size = std::min(kStepBytes, bytes.size() - at);
-    leveldb::Status status = log.file->Append({bytes.data() + at, size});
+    leveldb::Status status = log.file->Append(step);
     if (status.ok()) status = log.file->Sync();
     if (!status.ok()) return status;
   }

@@ -33,6 +33,8 @@ namespace runtime {
 
 class UnsyncedLogs final : public leveldb::EnvWrapper {
   struct Log;
+  // The bytes of a log, cut into single writes. One growing string would be copied many times.
+  using Steps = std::vector<std::string>;
 
  public:
   // Log data that has not been written to the log files yet.
@@ -47,7 +49,7 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
     friend class UnsyncedLogs;
 
     UnsyncedLogs* logs_ = nullptr;
-    std::vector<std::pair<std::shared_ptr<Log>, std::string>> pieces_;  // In the order of writing.
+    std::vector<std::pair<std::shared_ptr<Log>, Steps>> pieces_;  // In the order of writing.
   };
 
   explicit UnsyncedLogs(leveldb::Env* files) : leveldb::EnvWrapper(files) {}
@@ -66,12 +68,12 @@ class UnsyncedLogs final : public leveldb::EnvWrapper {
   struct Log {
     uint64_t number = 0;
     std::unique_ptr<leveldb::WritableFile> file;
-    std::string unwritten = {};
+    Steps unwritten = {};
   };
 
   // Frees the logs that LevelDB has removed.
   void Forget();
-  leveldb::Status WritePiece(const Log& log, const std::string& bytes);
+  leveldb::Status WritePiece(const Log& log, const Steps& steps);
 
   std::deque<std::shared_ptr<Log>> logs_;  // Sorted by number. LevelDB appends to the last log.
   // LevelDB removes logs in order, and no longer needs those up to this number.

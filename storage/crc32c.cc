@@ -45,6 +45,11 @@ __attribute__((target("sse4.2"))) uint32_t ExtendByInstruction(uint32_t crc,
     state = _mm_crc32_u64(state, word);
   }
   auto narrow = static_cast<uint32_t>(state);
+  if (uint32_t half = 0; end - next >= 4) {
+    std::memcpy(&half, next, sizeof(half));
+    narrow = _mm_crc32_u32(narrow, half);
+    next += 4;
+  }
   for (; next != end; ++next) narrow = _mm_crc32_u8(narrow, static_cast<unsigned char>(*next));
   return ~narrow;
 }

@@ -11,6 +11,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/types/array_shape.h"
+#include "sql/types/blanks.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
@@ -134,7 +135,7 @@ absl::StatusOr<Interval> DecodeInterval(absl::string_view text) {
 // Strips the padding from a char(n). Other text is unchanged.
 absl::string_view TextOf(const Type& type, absl::string_view text) {
   if (type.id != TypeId::kBpchar || LengthMax(type) < 0) return text;
-  return text.substr(0, text.find_last_not_of(' ') + 1);
+  return WithoutBlanks(text);
 }
 
 std::string FilledUp(const Type& type, absl::string_view text) {

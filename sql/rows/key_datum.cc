@@ -10,6 +10,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/rows/nested_key.h"
+#include "sql/types/blanks.h"
 #include "sql/types/citext.h"
 #include "sql/types/collation.h"
 #include "sql/types/decimal.h"
@@ -149,10 +150,6 @@ absl::StatusOr<Datum> FromNumeric(const Type& type, const Numeric& value) {
 }
 
 // --- char(n): trailing blanks are insignificant ---
-
-absl::string_view WithoutBlanks(absl::string_view text) {
-  return text.substr(0, text.find_last_not_of(' ') + 1);
-}
 
 Datum Padded(const Type& type, std::string text) {
   text.resize(WithoutBlanks(text).size());  // A valid encoding has no trailing blanks.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "sql/types/array_shape.h"
+#include "sql/types/blanks.h"
 #include "sql/types/citext.h"
 #include "sql/types/collation.h"
 #include "sql/types/decimal.h"
@@ -27,10 +28,6 @@ int CompareValues(const T& a, const T& b) {
 int CompareReals(double a, double b) {
   if (std::isnan(a) || std::isnan(b)) return std::isnan(a) - std::isnan(b);
   return CompareValues(a, b);
-}
-
-absl::string_view WithoutBlanks(absl::string_view text) {
-  return text.substr(0, text.find_last_not_of(' ') + 1);
 }
 
 // A month is 30 days long, a day 24 hours.
