@@ -15,6 +15,7 @@ add_floor(
           scenarios/broken_link_scenario.cc scenarios/campaign.cc scenarios/deadlock_scenarios.cc
           scenarios/isolation_scenarios.cc scenarios/last_copy_scenario.cc
           scenarios/leap_scenario.cc scenarios/passing_faults_scenario.cc
+          scenarios/load_scenario.cc
           scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
           scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
           scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc

@@ -40,6 +40,7 @@ void RunSqlPassingFaultsScenario(simulated::Universe* universe);
 void RunSqlAppendScenario(simulated::Universe* universe);
 Scenario SqlConstraintsScenario();
 Scenario SqlLevelsScenario();
+Scenario SqlLoadScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);

@@ -113,6 +113,7 @@ std::vector<Scenario> SqlScenarios() {
        RunSqlMigrateScenario,
        {"steered.sql.wait.schema_commit", "steered.sql.wait.build_step",
         "steered.sql.wait.removal"}},
+      SqlLoadScenario(),
       {"sql-replay",
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,

@@ -44,7 +44,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         ${transactional}
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
-        sql-constraints sql-levels
+        sql-constraints sql-levels sql-load
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
@@ -65,7 +65,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^(sql-migrate|hot-row)$")  # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
-  elseif(scenario MATCHES "^sql-(constraints|levels|replay|audit|rights)$")
+  elseif(scenario MATCHES "^sql-(constraints|levels|load|replay|audit|rights)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.

@@ -95,6 +95,69 @@ TEST_F(OpenTransactions, ALargeOneAbortsIfItsReadWasOverwrittenAfterACrash) {
                   "ABORTED: .*changed its leader.*; another transaction wrote key \"a\""));
 }
 
+// TX-STAGE-AHEAD.
+class Loads : public OpenTransactions {
+ protected:
+  Loads() { EXPECT_TRUE(Await(load_->Get({"a"}, LockMode::kShared)).ok()); }
+
+  // Writes the same 200 keys each time. They ascend if `stride` is 1.
+  void Write(const std::string& value, int stride = 1) {
+    for (int i = 0; i < 200; ++i) {
+      ASSERT_TRUE(load_->Put(absl::StrCat("b", 100 + i * stride % 200), value).ok());
+    }
+  }
+  uint64_t StagedParts() {
+    cluster_.RunFor(std::chrono::seconds(2));
+    const auto group = cluster_.program(cluster_.AwaitLeader(1))->host()->FindGroup(GroupId(1));
+    return MachineOf(group).staging().PartsOf(load_->id());
+  }
+  void ExpectToCommit(const std::string& value) {
+    ASSERT_EQ(Await(load_->Commit()).status(), absl::OkStatus());
+    const ScanPage page = *Await(Begin()->PeekScan({.range = {"b", "c"}}));
+    EXPECT_EQ(std::ranges::count(page.rows, value, &ScannedRow::value), 200);
+  }
+
+  Transaction* const load_ = Begin();
+};
+
+TEST_F(Loads, AreStagedAheadAndKeepTheirLastWrites) {
+  Write("first");
+  EXPECT_GT(StagedParts(), 0u);
+  EXPECT_TRUE(Await(Begin()->PeekScan({.range = {"b", "c"}}))->rows.empty());
+  cluster_.world(cluster_.AwaitLeader(1)).Crash();
+  Write("second");
+  Write("third", 77);
+  ExpectToCommit("third");
+}
+
+TEST_F(Loads, StageNothingThatASavepointCanUndo) {
+  Write("kept");
+  const Transaction::Savepoint savepoint = load_->Save();
+  Write("undone");
+  EXPECT_GT(StagedParts(), 0u);
+  load_->RollBackTo(savepoint);
+  ExpectToCommit("kept");
+}
+
+TEST_F(Loads, MayOutrunTheirShards) {
+  for (int round = 0; round <= 15; ++round) Write(absl::StrCat(round));
+  ExpectToCommit("15");
+}
+
+TEST_F(Loads, WaitForTheCommitIfTheirKeysAreInNoOrder) {
+  Write("row", 77);
+  EXPECT_EQ(StagedParts(), 0u);
+  ExpectToCommit("row");
+}
+
+TEST_F(Loads, LeaveNoPartsAfterARollback) {
+  Write("row");
+  EXPECT_GT(StagedParts(), 0u);
+  Write("again");
+  cluster_.Begin(kGateway, load_->Rollback());
+  EXPECT_EQ(StagedParts(), 0u);
+}
+
 TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
   std::string value;
   while (value.size() < (5 << 20)) absl::StrAppend(&value, value.size(), std::string(1000, ' '));

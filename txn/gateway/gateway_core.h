@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -87,6 +88,8 @@ class GatewayCore {
   // Sends a keep-alive in the background (TX-ALIVE). The transaction gets the result if still open.
   void KeepAlive(const TransactionId& id, storage::GroupId group,
                  isochron::txn::KeepAliveRequest request);
+  // Runs work that may outlast its transaction. Close() cancels it.
+  void Spawn(runtime::Task<void> work) { upkeep_.Spawn(std::move(work)); }
 
  private:
   runtime::Task<void> KeepAlives();

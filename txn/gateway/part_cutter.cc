@@ -17,18 +17,19 @@ constexpr size_t kStagedKeyBytesMax = 256 << 10;
 
 }  // namespace
 
-absl::Status PartCutter::ReadWave() {
+absl::Status PartCutter::ReadWave(WriteReader* reader) {
   using enum PartRecord::Kind;
   const size_t part_bytes = options_.part_bytes;
-  while (reader_.valid() && pending_.size() < kPartsPerWave * part_bytes) {
-    const Key& key = reader_.key();
+  while (reader->valid() && pending_.size() < kPartsPerWave * part_bytes) {
+    const Key& key = reader->key();
     if (key.size() > kStagedKeyBytesMax) {
       return absl::ResourceExhaustedError(
           absl::StrCat("a key has ", key.size(), " bytes; the limit in a large transaction is ",
                        kStagedKeyBytesMax));
     }
     if (!large_) {
-      WriteBuffer::Value value = reader_.ReadValue();
+      WriteBuffer::Value value = reader->ReadValue();
+      RETURN_IF_ERROR(reader->status());
       if (value && value->size() > part_bytes) {
         large_ = std::move(value);
         pieces_ = 0;
@@ -36,7 +37,7 @@ absl::Status PartCutter::ReadWave() {
       }
       AppendPartRecord(value ? PartRecord{kRow, key, *value} : PartRecord{kDeletion, key},
                        &pending_);
-      reader_.Next();
+      reader->Next();
     } else if (const size_t at = pieces_ * part_bytes; at < large_->size()) {
       const absl::string_view piece = absl::string_view(*large_).substr(at, part_bytes);
       AppendPartRecord({kPiece, key, piece, pieces_++}, &pending_);
@@ -44,16 +45,26 @@ absl::Status PartCutter::ReadWave() {
       if (!pending_.empty()) break;  // The row follows its pieces in the next wave.
       AppendPartRecord({kRowInPieces, key, {}, pieces_}, &pending_);
       large_.reset();
-      reader_.Next();
+      reader->Next();
     }
   }
-  return reader_.status();
+  return reader->status();
 }
 
-absl::StatusOr<std::vector<PartCutter::Part>> PartCutter::NextWave(const ShardMap& map) {
-  if (pending_.empty()) RETURN_IF_ERROR(ReadWave());
+absl::StatusOr<PartCutter::Wave> PartCutter::NextWave(const ShardMap& map) {
+  if (unanswered_.empty()) RETURN_IF_ERROR(CutWave(map));
+  Wave wave;
+  for (const auto& [number, part] : unanswered_) wave.push_back(&part);
+  return wave;
+}
+
+absl::Status PartCutter::CutWave(const ShardMap& map) {
+  while (pending_.empty()) {
+    if (sources_.empty()) return absl::OkStatus();
+    RETURN_IF_ERROR(ReadWave(&sources_.front()));
+    if (!sources_.front().valid()) sources_.pop_front();
+  }
   std::vector<Part> parts;
-  if (pending_.empty()) return parts;
   ASSIGN_OR_RETURN(const std::vector<PartRecord> records, DecodePart(pending_));
   std::optional<ShardLocation> shard;
   for (const PartRecord& record : records) {
@@ -67,10 +78,12 @@ absl::StatusOr<std::vector<PartCutter::Part>> PartCutter::NextWave(const ShardMa
     AppendPartRecord(record, &parts.back().bytes);
   }
   pending_.clear();
-  return parts;
+  for (Part& part : parts) std::swap(unanswered_[part.number], part);
+  return absl::OkStatus();
 }
 
-void PartCutter::Acknowledged(const Part& part) {
+void PartCutter::Acknowledged(uint64_t number) {
+  const Part part = std::move(unanswered_.extract(number).mapped());
   const RangeCover empty(options_.lock_bytes_max / kEscalationFactor);
   StagedInGroup& staged =
       staged_.try_emplace(part.group, StagedInGroup{0, empty, empty}).first->second;

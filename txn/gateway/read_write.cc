@@ -40,6 +40,7 @@ ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status 
 }
 
 ReadWrite::~ReadWrite() {
+  if (sender_ != nullptr) sender_->Stop();
   if (state_ == State::kOpen) ReleaseAllBut({});
   if (state_ != State::kEnded) core_.Remove(this);
 }
@@ -64,6 +65,8 @@ void ReadWrite::End(State state, absl::Status end) {
     const auto& groups = ledger_.groups();
     for (const auto& [group, known] : groups) core_.uses().Count(group, groups.begin()->first);
   }
+  if (sender_ != nullptr) sender_->Stop();
+  sender_.reset();
   state_ = state;
   end_ = std::move(end);
 }
@@ -407,8 +410,13 @@ absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullop
 absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value) {
   RETURN_IF_ERROR(CheckOpen());
   if (!staged_.empty()) RETURN_IF_ERROR(after_staging_.Set(key, value));
+  if (writes_.bytes() > core_.options().write_bytes_max / 2) sender().NoteWrite(key);
   RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value)));
-  return spiller_.SpillIfFull();
+  absl::Status spilled = spiller_.SpillIfFull();
+  if (std::optional<SpilledRun> run = spiller_.TakeSpilled()) {
+    sender().NoteSpill(*std::move(run), &writes_, ledger_);
+  }
+  return spilled;
 }
 
 void ReadWrite::RollBackTo(Savepoint savepoint) {

@@ -17,6 +17,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -30,7 +31,7 @@
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/lock_ledger.h"
 #include "txn/gateway/page_maker.h"
-#include "txn/gateway/part_cutter.h"
+#include "txn/gateway/part_sender.h"
 #include "txn/gateway/timeline.h"
 #include "txn/gateway/transaction.h"
 #include "txn/gateway/unlocked_reads.h"
@@ -207,8 +208,9 @@ class ReadWrite final : public Transaction {
   // Whether a hand-over or split may have gone unnoticed.
   bool MayBeOutOfDate() const;
   runtime::Task<absl::Status> StageWrites();
-  runtime::Task<absl::Status> SendWave(std::vector<PartCutter::Part> parts, PartCutter* cutter);
-  runtime::Task<absl::Status> SendPart(PartCutter::Part part, PartCutter* cutter);
+  // Takes a lock in each group of the wave, because only that makes its leader keep the parts.
+  runtime::Task<absl::Status> OpenGroupsOf(PartCutter::Wave wave);
+  PartSender& sender();
   isochron::txn::StagedWrites StagedIn(storage::GroupId group);
   // Waits until the committed rows are readable, for as long as the leaders answer.
   runtime::Task<void> AwaitInstalls();
@@ -254,6 +256,7 @@ class ReadWrite final : public Transaction {
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;
   WriteSpiller spiller_;
+  std::shared_ptr<PartSender> sender_;  // Null while the writes are few.
   std::map<storage::GroupId, StagedInGroup> staged_;
   WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;

@@ -1,11 +1,11 @@
 // How a large transaction sends its writes to the shards ahead of its commit (TX-STAGE).
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 
@@ -38,15 +38,24 @@ Task<absl::Status> ReadWrite::Flush() {
   co_return flushed.ok() ? CheckOpen() : Fail(flushed);
 }
 
+PartSender& ReadWrite::sender() {
+  if (sender_ == nullptr) sender_ = std::make_shared<PartSender>(&core_, id_);
+  return *sender_;
+}
+
 Task<absl::Status> ReadWrite::StageWrites() {
-  PartCutter cutter(&writes_, &core_.options());
+  sender().Stop();
+  const std::shared_ptr<PartSender> parts = sender_;  // A keep-alive may end the transaction.
+  CO_RETURN_IF_ERROR(co_await parts->Idle());
+  parts->AddRest(&writes_);
   while (true) {
-    CO_ASSIGN_OR_RETURN(std::vector<PartCutter::Part> parts, cutter.NextWave(core_.map()));
-    if (parts.empty()) break;
-    CO_RETURN_IF_ERROR(co_await SendWave(std::move(parts), &cutter));
     CO_RETURN_IF_ERROR(CheckOpen());
+    CO_ASSIGN_OR_RETURN(PartCutter::Wave wave, parts->cutter().NextWave(core_.map()));
+    if (wave.empty()) break;
+    CO_RETURN_IF_ERROR(co_await OpenGroupsOf(wave));
+    CO_RETURN_IF_ERROR(co_await parts->Send(std::move(wave)));
   }
-  staged_ = cutter.TakeStaged();
+  staged_ = parts->cutter().TakeStaged();
   std::vector<Lock> locks;
   for (auto& [group, staged] : staged_) {
     for (const KeyRange& keys : staged.written.Ranges()) {
@@ -57,35 +66,15 @@ Task<absl::Status> ReadWrite::StageWrites() {
   co_return co_await LockAll(std::move(locks), core_.Deadline());
 }
 
-Task<absl::Status> ReadWrite::SendWave(std::vector<PartCutter::Part> parts, PartCutter* cutter) {
-  // A leader drops the parts of a transaction that is not open there. Any lock keeps it open.
+Task<absl::Status> ReadWrite::OpenGroupsOf(PartCutter::Wave wave) {
   if (must_reclaim_) CO_RETURN_IF_ERROR(co_await ConfirmLocks(std::nullopt, core_.Deadline()));
   std::vector<Lock> locks;
-  for (const PartCutter::Part& part : parts) {
-    if (!ledger_.Holds(part.group)) {
-      locks.push_back({PointRange(part.first_key), LockMode::kExclusive});
+  for (const PartCutter::Part* const part : wave) {
+    if (!ledger_.Holds(part->group)) {
+      locks.push_back({PointRange(part->first_key), LockMode::kExclusive});
     }
   }
-  CO_RETURN_IF_ERROR(co_await LockAll(std::move(locks), core_.Deadline()));
-  std::vector<Task<absl::Status>> tasks;
-  tasks.reserve(parts.size());
-  for (PartCutter::Part& part : parts) tasks.push_back(SendPart(std::move(part), cutter));
-  co_return co_await AllOrFirstError(std::move(tasks));
-}
-
-Task<absl::Status> ReadWrite::SendPart(PartCutter::Part part, PartCutter* cutter) {
-  proto::StageRequest request;
-  wire::Encode(id_, request.mutable_stage()->mutable_id());
-  request.mutable_stage()->set_number(part.number);
-  request.mutable_stage()->set_part(part.bytes);
-  const MonotonicTime deadline = core_.Deadline();
-  const absl::Status staged =
-      (co_await core_.caller().CallPatiently(kStage, part.group, std::move(request), deadline))
-          .status();
-  if (staged.ok()) cutter->Acknowledged(part);
-  if (!IsWrongRange(staged)) co_return staged;
-  cutter->GiveBack(part);
-  co_return co_await core_.Refresh(part.group, staged, deadline);
+  co_return co_await LockAll(std::move(locks), core_.Deadline());
 }
 
 proto::StagedWrites ReadWrite::StagedIn(GroupId group) {

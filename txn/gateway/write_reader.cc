@@ -47,21 +47,30 @@ absl::StatusOr<bool> IsWrittenAfter(const WriteBuffer& writes, const Key& key,
   return false;
 }
 
-WriteReader::WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward)
-    : backward_(backward), memory_(writes, range, backward) {
+WriteReader::WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward,
+                         size_t spilled_layer_min)
+    : backward_(backward),
+      spilled_layer_min_(spilled_layer_min),
+      memory_(std::in_place, writes, range, backward) {
   for (size_t i = writes->runs().size(); i-- > 0;) {
     if (writes->runs()[i].run->layer_min() > writes->visible_layer()) continue;
+    if (writes->runs()[i].layer_max < spilled_layer_min) continue;
     status_.Update(runs_.emplace_back(VisibleRun(*writes, i), range, backward).status());
   }
-  ChooseSource();
+  Settle();
+}
+
+WriteReader::WriteReader(SpilledRun run) {
+  status_.Update(runs_.emplace_back(std::move(run), KeyRange(), backward_).status());
+  Settle();
 }
 
 bool WriteReader::deleted() const {
-  return source_ ? runs_[*source_].versions().front().deleted : !memory_.value();
+  return source_ ? runs_[*source_].versions().front().deleted : !memory_->value();
 }
 
 WriteBuffer::Value WriteReader::ReadValue() {
-  if (!source_) return memory_.value();
+  if (!source_) return memory_->value();
   const WriteRun::Cursor& cursor = runs_[*source_];
   absl::StatusOr<WriteBuffer::Value> value = cursor.run().ValueOf(cursor.versions().front());
   status_.Update(value.status());
@@ -69,18 +78,30 @@ WriteBuffer::Value WriteReader::ReadValue() {
 }
 
 void WriteReader::Next() {
-  if (!source_) memory_.Next();
+  LeaveKey();
+  Settle();
+}
+
+void WriteReader::Settle() {
+  ChooseSource();
+  while (source_ && runs_[*source_].versions().front().layer < spilled_layer_min_) {
+    LeaveKey();
+    ChooseSource();
+  }
+}
+
+void WriteReader::LeaveKey() {
+  if (!source_) memory_->Next();
   for (size_t i = source_.value_or(0); i < runs_.size(); ++i) {
     if (!runs_[i].valid() || runs_[i].key() != key_) continue;
     runs_[i].Next();
     status_.Update(runs_[i].status());
   }
-  ChooseSource();
 }
 
 void WriteReader::ChooseSource() {
   std::optional<absl::string_view> first;
-  if (memory_.valid()) first = memory_.key();
+  if (memory_ && memory_->valid()) first = memory_->key();
   source_.reset();
   for (size_t i = 0; i < runs_.size(); ++i) {
     if (!runs_[i].valid()) continue;

@@ -23,7 +23,11 @@ absl::StatusOr<bool> IsWrittenAfter(const WriteBuffer& writes, const Key& key,
 // meanwhile.
 class WriteReader {
  public:
-  WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward);
+  // It leaves out the spilled writes of the layers below `spilled_layer_min`.
+  WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward,
+              size_t spilled_layer_min = 0);
+  // Reads one whole run, forwards.
+  explicit WriteReader(SpilledRun run);
 
   // False at the end, and after an error.
   bool valid() const { return valid_ && status_.ok(); }
@@ -35,10 +39,14 @@ class WriteReader {
   void Next();
 
  private:
+  void LeaveKey();
   void ChooseSource();
+  // Chooses the source of the next write that is not left out.
+  void Settle();
 
-  const bool backward_;
-  WriteCursor memory_;
+  const bool backward_ = false;
+  const size_t spilled_layer_min_ = 0;
+  std::optional<WriteCursor> memory_;
   std::vector<WriteRun::Cursor> runs_;  // Newest first.
   std::optional<size_t> source_;        // The run of the current write, unless that is in memory.
   Key key_;

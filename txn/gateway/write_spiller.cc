@@ -34,6 +34,7 @@ absl::Status WriteSpiller::Spill() {
     }
   }
   ASSIGN_OR_RETURN(SpilledRun run, builder.Finish());
+  spilled_ = run;
   writes_.runs_.push_back(std::move(run));
   writes_.writes_.clear();
   writes_.undo_.clear();

@@ -9,6 +9,8 @@
 #define TXN_GATEWAY_WRITE_SPILLER_H_
 
 #include <map>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "runtime/scratch.h"
@@ -24,8 +26,13 @@ class WriteSpiller {
   WriteSpiller(WriteBuffer* writes, runtime::ScratchSpace* scratch, size_t bytes_max)
       : writes_(*writes), scratch_(scratch), bytes_max_(bytes_max) {}
 
-  // Call after each write. An error loses no write.
-  absl::Status SpillIfFull() { return full() ? Spill() : absl::OkStatus(); }
+  // Call after each write. An error loses no write. The buffer may exceed `bytes_max` by an eighth,
+  // so that a step of a bulk job, which only just exceeds it, is staged without a file.
+  absl::Status SpillIfFull() {
+    return full() && writes_.bytes_ - bytes_max_ > bytes_max_ / 8 ? Spill() : absl::OkStatus();
+  }
+  // Returns the run of the last spill, once, even if it has been merged since.
+  std::optional<SpilledRun> TakeSpilled() { return std::exchange(spilled_, std::nullopt); }
   // Whether the writes exceed `bytes_max`.
   bool outgrown() const { return full() || !writes_.runs_.empty(); }
 
@@ -46,6 +53,7 @@ class WriteSpiller {
   WriteBuffer& writes_;
   runtime::ScratchSpace* const scratch_;
   const size_t bytes_max_;
+  std::optional<SpilledRun> spilled_;
   std::map<size_t, Merge> merges_;  // By the level of the inputs.
 };
 

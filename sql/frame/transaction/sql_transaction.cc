@@ -119,7 +119,7 @@ RowAccess& SqlTransaction::Rows() {
     if (options_.timeline != nullptr) transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     if (speculates_) Speculate();
-    beginning_ = transaction_->Save();
+    if (saves_beginning_) transaction_->Save();
     rows_ = std::make_unique<TransactionRows>(transaction_.get());
     ReadForUpdate(for_update_);
   }
@@ -355,6 +355,7 @@ Task<absl::Status> SqlTransaction::FixSnapshot() {
 }
 
 txn::ReadPoint SqlTransaction::TakeReadPoint() {
+  saves_beginning_ = true;
   return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
 }
 
@@ -403,9 +404,8 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
     CO_RETURN_IF_ERROR(
         co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));
   }
-  if (!channel_commands_.empty()) {
+  if (!channel_commands_.empty())
     CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
-  }
   if (catalog_.has_changes()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
   co_return LimitCommit(lease);
@@ -461,6 +461,7 @@ void SqlTransaction::KeepTimeline() {
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {
+  saves_beginning_ = true;
   Savepoint savepoint{.definitions = catalog_.Save(),
                       .checks = pending_checks_.Save(),
                       .channel_commands = channel_commands_.Save(),
@@ -477,7 +478,7 @@ void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
   pending_checks_.RollBackTo(savepoint.checks);
   channel_commands_.RollBackTo(savepoint.channel_commands);
   large_objects_.RollBackTo(savepoint.large_objects);
-  if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes.value_or(beginning_));
+  if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes);
   if (migration_ != nullptr) migration_->RollBackTo(savepoint.migration);
 }
 

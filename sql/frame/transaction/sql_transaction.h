@@ -203,9 +203,8 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> Commit(
       const FormatOptions* format);
 
-  // The default value is the beginning of the transaction.
   struct Savepoint {
-    std::optional<txn::Transaction::Savepoint> writes = {};
+    txn::Transaction::Savepoint writes = 0;
     TransactionCatalog::Edits definitions = {};
     Migration::State migration = {};
     PendingChecks::Mark checks = {};
@@ -298,7 +297,9 @@ class SqlTransaction final : public RowAccess {
   TransactionCatalog catalog_;
   std::optional<txn::Age> age_;
   std::unique_ptr<txn::Transaction> transaction_;
-  txn::Transaction::Savepoint beginning_ = {};
+  // A savepoint or a read point is older than `transaction_`. Without one, writes need no undo
+  // records, and a load can send them early (TX-STAGE-AHEAD).
+  bool saves_beginning_ = false;
   std::unique_ptr<Migration> migration_;
   PendingChecks pending_checks_;
   TableChanges changes_;

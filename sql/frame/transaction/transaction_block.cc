@@ -16,7 +16,7 @@ void TransactionBlock::MakeTransaction() {
   options_.shown_id = &record_.transaction;
   transaction_.emplace(&database_.schema(), options_);
   transaction_->RefuseWrites(writes_refused_);
-  for (Savepoint& savepoint : savepoints_) *savepoint.writes = {};
+  for (Savepoint& savepoint : savepoints_) *savepoint.writes = transaction_->Save();
 }
 
 void TransactionBlock::Restart(absl::Status cause) {
