@@ -69,6 +69,8 @@ constexpr sql::FunctionEntry kClusterFunctions[] = {
      kOnCluster},
     {"transfer_leader(shard any, node any) text", OnShards<&ShardFunctions::TransferLeader>,
      kOnCluster},
+    {"change_loop(shard any, loop any) text", OnShards<&ShardFunctions::ChangeLoop>,
+     kOnCluster | sql::kSinceLevel2},
     {"drain(node any) text", OnShards<&ShardFunctions::Drain>, kOnCluster},
     {"undrain(node any) text", OnShards<&ShardFunctions::Undrain>, kOnCluster},
     {"remove_node(node any) text", OnShards<&ShardFunctions::RemoveNode>, kOnCluster},

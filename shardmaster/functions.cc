@@ -199,6 +199,25 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
   co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
 }
 
+Task<ShardFunctions::Lines> ShardFunctions::ChangeLoop(Arguments arguments, const sql::Catalog*) {
+  CO_ASSIGN_OR_RETURN(const GroupId group, ReadShard(arguments[0]));
+  int loop = 0;
+  if (!absl::SimpleAtoi(arguments[1], &loop)) {
+    co_return Reject(absl::StrCat("a loop must be an integer, not \"", arguments[1], "\""));
+  }
+  CO_ASSIGN_OR_RETURN(
+      const Planned planned,
+      co_await Plan([this, group, loop](const Picture& picture) -> absl::StatusOr<Order> {
+        RETURN_IF_ERROR(CheckKnown(group));
+        return shardmaster::ChangeLoop(picture, group, loop);
+      }));
+  CO_RETURN_IF_ERROR(co_await master_.Hold(group));
+  const absl::Status done = co_await master_.Give(planned.order, planned.leader);
+  if (!absl::IsDeadlineExceeded(done)) CO_RETURN_IF_ERROR(ToSql(done));
+  co_return Arguments{absl::StrCat("shard ", group.value(),
+                                   done.ok() ? " is on" : " is still moving to", " loop ", loop)};
+}
+
 // --- Stored requests ---
 
 Task<ShardFunctions::Lines> ShardFunctions::MoveReplica(Arguments arguments, const sql::Catalog*) {

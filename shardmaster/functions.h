@@ -31,6 +31,7 @@ class ShardFunctions {
   runtime::Task<Lines> SplitAt(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> MergeAt(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> MoveReplica(Arguments arguments, const sql::Catalog* catalog);
+  runtime::Task<Lines> ChangeLoop(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> TransferLeader(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> Drain(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> Undrain(Arguments arguments, const sql::Catalog* catalog);

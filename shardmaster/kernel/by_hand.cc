@@ -140,6 +140,25 @@ absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
                .configured_at = left->configured_at};
 }
 
+absl::StatusOr<Order> ChangeLoop(const Picture& picture, GroupId group, int loop) {
+  if (group == GroupId(1)) return Refuse("shard 1 stays on loop 0");
+  ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindShard(picture, group));
+  int loops = 1;
+  for (const NodeId member : MembersOf(*shard)) {
+    ASSIGN_OR_RETURN(const Picture::Node* const node, FindNode(picture, member));
+    if (node->standing != Picture::Standing::kAlive) {
+      return Refuse(absl::StrCat("node ", member.value(), " does not answer, and ", Name(*shard),
+                                 " needs it while another replica restarts"));
+    }
+    loops = std::max(loops, node->loops);
+  }
+  if (loop < 0 || loop >= loops) {
+    return Refuse(absl::StrCat("there is no loop ", loop, ": the last one is ", loops - 1,
+                               " (see --shard-loops)"));
+  }
+  return Order{.kind = Order::Kind::kChangeLoop, .group = group, .loop = loop, .reason = kByHand};
+}
+
 absl::StatusOr<Order> TransferLeader(const Picture& picture, GroupId group, NodeId to) {
   ASSIGN_OR_RETURN(const Picture::Node* const node, FindNode(picture, to));
   ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindShard(picture, group));

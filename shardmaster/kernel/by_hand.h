@@ -18,6 +18,7 @@ namespace shardmaster {
 absl::StatusOr<Order> SplitAt(const Picture& picture, const storage::Key& key);
 // Merges the shard that starts at `key` into its left neighbour.
 absl::StatusOr<Order> MergeAt(const Picture& picture, const storage::Key& key);
+absl::StatusOr<Order> ChangeLoop(const Picture& picture, storage::GroupId group, int loop);
 absl::StatusOr<Order> TransferLeader(const Picture& picture, storage::GroupId group,
                                      runtime::NodeId to);
 

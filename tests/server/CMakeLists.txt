@@ -6,6 +6,7 @@ add_isochron_test(
     node_sizes_test.cc
     node_test.cc
     probation_test.cc
+    shard_loops_test.cc
     transaction_rows_test.cc
-  LINK server runtime_simulated)
+  LINK loop_load server runtime_simulated)
 add_subdirectory(http)

@@ -11,6 +11,7 @@ constexpr MachineShare kLargeMachine{.cores = 32, .memory_mb = 256 << 10, .descr
 
 TEST(NodeSizesTest, ASmallContainerIsNotOvercommitted) {
   const NodeSizes sizes = ChooseSizes(kSmallContainer, {});
+  EXPECT_EQ(sizes.shard_loops, 1);
   EXPECT_EQ(sizes.sql_loops, 1);
   EXPECT_EQ(sizes.sql_memory_mb, 128);
   EXPECT_EQ(sizes.cache_mb, 64);
@@ -21,6 +22,7 @@ TEST(NodeSizesTest, ASmallContainerIsNotOvercommitted) {
 
 TEST(NodeSizesTest, ALargeMachineIsUsed) {
   const NodeSizes sizes = ChooseSizes(kLargeMachine, {});
+  EXPECT_EQ(sizes.shard_loops, 16);
   EXPECT_EQ(sizes.sql_loops, 32);
   EXPECT_EQ(sizes.cache_mb, 32 << 10);
   EXPECT_GT(sizes.write_buffer_mb, 16);

@@ -43,6 +43,7 @@ Task<absl::Status> SimulatedNode::Begin() {
                             return cluster::DataDirectory::Open(files, "data", release);
                           }));
   NodeOptions options;
+  options.shard_loops = world_.loop_count();
   options.front.clients.secret = std::string(32, 's');
   options.self.address = absl::StrCat("node ", identity.node.value());
   options.self.zone = absl::StrCat("zone ", identity.node.value() % 3);
@@ -55,9 +56,10 @@ Task<absl::Status> SimulatedNode::Begin() {
 }
 
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, NodeId node, int shards,
-                                 const runtime::Release* release) {
+                                 const runtime::Release* release, int shard_loops) {
   universe->wire().GiveAddress(runtime::PlaceholderNode(0), NodeId(1));
   simulated::NodeOptions options;
+  options.loops = shard_loops;
   options.program = [universe, shards, release](runtime::World& world) {
     return std::make_unique<SimulatedNode>(universe, static_cast<simulated::NodeWorld*>(&world),
                                            shards,

@@ -42,7 +42,7 @@ class SimulatedNode final : public simulated::NodeProgram {
 // Adds a machine. All but the first join through node 1. Let each join before adding the next, so
 // that node numbers match machine numbers. At each start the node runs `*release`, or this build's.
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, runtime::NodeId node, int shards,
-                                 const runtime::Release* release = nullptr);
+                                 const runtime::Release* release = nullptr, int shard_loops = 1);
 // Null while the machine is down.
 SimulatedNode* FindNode(simulated::Universe* universe, runtime::NodeId node);
 

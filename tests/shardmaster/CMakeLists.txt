@@ -8,5 +8,6 @@ add_isochron_test(
     known_loads_test.cc
     leads_test.cc
     loaded_cluster.cc
+    loops_test.cc
     rest_test.cc
   LINK shardmaster)

@@ -82,7 +82,10 @@ void Follow(const Order& order, Picture* picture) {
   if (order.kind == Order::Kind::kMerge) return Merge(order, picture);
   const auto shard = Find(picture, order.group);
   Configuration& members = shard->configuration;
-  if (order.kind == Order::Kind::kLead) {
+  if (order.kind == Order::Kind::kChangeLoop) {
+    shard->loop = order.loop;
+    shard->scattered = false;
+  } else if (order.kind == Order::Kind::kLead) {
     ASSERT_TRUE(members.IsVoter(order.replica)) << order;
     shard->leader = members.Find(order.replica)->node;
     return;

@@ -1,0 +1,81 @@
+// Tests how the shard master spreads shards over the loops of their nodes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "runtime/random.h"
+#include "shardmaster/kernel/decide.h"
+#include "tests/shardmaster/followed_picture.h"
+
+namespace shardmaster {
+namespace {
+
+// One node for each of `loops`, and every shard on all of them.
+Picture WithLoops(const std::vector<int>& loops, uint64_t shards, const ShardLoad& load) {
+  std::vector<runtime::NodeId> ids;
+  for (uint32_t node = 1; node <= loops.size(); ++node) ids.emplace_back(node);
+  Picture picture = FoundedBy(ids, shards);
+  picture.nodes.clear();
+  for (const runtime::NodeId id : ids) {
+    picture.nodes.push_back(On(id.value(), std::to_string(id.value())));
+    picture.nodes.back().loops = loops[id.value() - 1];
+  }
+  for (Picture::Shard& shard : picture.shards) shard.load = load;
+  return picture;
+}
+
+std::vector<int> ShardsByLoop(Picture picture) {
+  FollowAll(&picture);
+  std::vector<int> counts(picture.nodes.front().loops);
+  for (const Picture::Shard& shard : picture.shards) ++counts.at(shard.loop);
+  EXPECT_EQ(picture.shards.front().loop, 0);
+  return counts;
+}
+
+TEST(LoopsTest, SmallAndQuietShardsStayTogether) {
+  EXPECT_THAT(ShardsByLoop(WithLoops({2}, 8, {.requests = 100, .bytes = 1 << 20})),
+              testing::ElementsAre(8, 0));
+}
+
+TEST(LoopsTest, BusyShardsSpread) {
+  EXPECT_THAT(ShardsByLoop(WithLoops({32}, 32, {.requests = 2000})), testing::Each(1));
+}
+
+TEST(LoopsTest, LargeShardsSpreadWithoutAnyLoad) {
+  EXPECT_THAT(ShardsByLoop(WithLoops({4, 4, 4}, 8, {.bytes = 200 << 20})), testing::Each(2));
+}
+
+TEST(LoopsTest, NothingMovesWhileAMemberIsSilent) {
+  Picture picture = WithLoops({2, 2, 2}, 4, {.bytes = 200 << 20});
+  picture.nodes.back().standing = Picture::Standing::kSilent;
+  EXPECT_THAT(ShardsByLoop(picture), testing::ElementsAre(4, 0));
+}
+
+TEST(LoopsTest, AHotShardOnABusyNodeIsSplit) {
+  Picture picture = WithLoops({2}, 2, {});
+  picture.shards[1].load = {.requests = 9000, .half = picture.shards[1].range.start + "5"};
+  EXPECT_THAT(Decide(picture), testing::IsEmpty());
+  picture.nodes[0].load.strain = NodeLoad::Strain::kBusy;
+  EXPECT_THAT(Decide(picture),
+              testing::ElementsAre(testing::Field(&Order::kind, Order::Kind::kSplit)));
+}
+
+TEST(LoopsTest, AnyLoadComesToRest) {
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    runtime::Random random(seed);
+    const auto draw = [&random](int most) { return static_cast<int>(random.Uniform(1, most)); };
+    Picture picture = WithLoops({draw(6), draw(6), draw(6)}, draw(20), {});
+    for (Picture::Shard& shard : picture.shards) {
+      shard.load.writes = draw(2000);
+      shard.load.requests = shard.load.writes + draw(2000);
+      shard.load.bytes = draw(200 << 20);
+      shard.scattered = random.Chance(0.1);
+    }
+    ASSERT_EQ(FollowToRest(&picture), "") << "seed " << seed;
+    EXPECT_THAT(picture.shards, testing::Each(testing::Field(&Picture::Shard::scattered, false)));
+  }
+}
+
+}  // namespace
+}  // namespace shardmaster
