@@ -7,7 +7,8 @@
 
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
-    sql/catalog sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
+    sql/catalog sql/history sql/jobs
+    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
     sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)
@@ -17,6 +18,7 @@ set(ISOCHRON_FLOORS
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
+      sql/history sql/jobs
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
       workload cli)
 endif()

@@ -47,6 +47,14 @@ cluster::NodeRecord OwnRecord(runtime::World* world, const cluster::DataDirector
   return self;
 }
 
+// Connects the node's HistoryKeeper with its shards.
+NodeOptions WithHistoryBound(NodeOptions options) {
+  sql::HistoryOptions& history = options.front.database.history;
+  history.retention = options.shards.machine.version_retention;
+  options.shards.machine.history = history.bound = std::make_shared<txn::HistoryBound>();
+  return options;
+}
+
 FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter,
                               FrontOptions options) {
   options.database.table_shards = shards;
@@ -62,7 +70,7 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
       relay_(options.front.database.experiments ? &network_switch_.world() : world,
              options.shard_loops),
       world_(relay_.world()),
-      options_(std::move(options)),
+      options_(WithHistoryBound(std::move(options))),
       data_(std::move(data)),
       truetime_(&world_, std::move(source), options_.truetime),
       clock_exchange_(&world_, {}),

@@ -1,6 +1,8 @@
 add_subdirectory(types)
 add_subdirectory(syntax)
 add_subdirectory(catalog)
+add_subdirectory(history)
+add_subdirectory(jobs)
 add_subdirectory(rows)
 add_subdirectory(print)
 add_subdirectory(expression)

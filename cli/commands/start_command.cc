@@ -125,7 +125,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--copy-rate", &options_.copy_rate,
       "Limit on copying shards to this node, in MB/s; 0: no limit");
   add("--keep-versions", &options_.keep_versions,
-      "Seconds for which old row versions stay readable; no snapshot can last longer");
+      "Seconds for which old row versions stay readable, unless SQL sets the retention");
   add("--shard-loops", &options_.sizes.shard_loops,
       "Number of event loops for shards, each with a log and a store; 0: one per two cores");
   add("--sql-loops", &options_.sizes.sql_loops,

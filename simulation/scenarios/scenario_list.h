@@ -42,6 +42,8 @@ Scenario SqlConstraintsScenario();
 Scenario SqlLevelsScenario();
 Scenario SqlLoadScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
+void RunSqlHistoryScenario(simulated::Universe* universe);
+void RunSqlJobsScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);
 void RunSqlRightsScenario(simulated::Universe* universe);

@@ -53,6 +53,14 @@ enum class SystemRows : uint8_t {
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.
   kOperations = 19,      // The shard master's recent operations, keyed by number.
+  kHolds = 20,           // One row per hold on history, keyed by name.
+  kLastJobId = 21,       // A single row.
+  kJobSchedules = 22,    // One row per schedule, keyed by name.
+  kJobs = 23,            // One row per unfinished job.
+  kJobCheckpoints = 24,  // At most one row per unfinished job.
+  kEndedJobs = 25,       // The most recent jobs that have ended.
+  kBackups = 30,         // One row per finished backup.
+  kRestores = 31,        // The fences of running restores, and the objects that they load.
   // A sentinel row. A scan of the operations ends only when the store finds the next live row.
   // Without the sentinel, LevelDB might have to skip the deleted keys of a whole shard that has
   // left the node.

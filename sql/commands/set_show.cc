@@ -77,6 +77,10 @@ absl::StatusOr<std::vector<OutputColumn>> ShownColumns(const Frame& frame) {
 Task<absl::Status> RunSet(Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const auto& set = frame->node<syntax::Set>();
+  if (set.name == "transaction snapshot" && set.values.has_value()) {
+    CO_RETURN_IF_ERROR(co_await SetTransactionSnapshot(frame, set.values->front()));
+    co_return co_await sink->Complete("SET");
+  }
   if (SettingNeedsRoles(*frame, set.name, set.values)) {
     CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
     if (std::shared_ptr<const Catalog> known = frame->stored_catalog();

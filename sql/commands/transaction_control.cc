@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"
+#include "sql/history/snapshot_name.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -133,6 +134,32 @@ absl::Status SetTransaction(Frame* frame, const syntax::Set& set) {
   RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/false, &settings));
   if (!set.read_only.has_value()) return absl::OkStatus();
   return block.SetMode(frame->session().BlockOptions(*set.read_only, block.isolation()));
+}
+
+Task<absl::Status> SetTransactionSnapshot(Frame* frame, std::string name) {
+  CO_RETURN_IF_ERROR(RefuseInsideQuery(*frame));
+  CO_RETURN_IF_ERROR(frame->RequireBlock("SET TRANSACTION SNAPSHOT"));
+  LoopShared& database = frame->session().database;
+  if (Served(frame->block().isolation()) == Isolation::kReadCommitted) {
+    co_return SqlError(sqlstate::kFeatureNotSupported,
+                       "a snapshot-importing transaction must have isolation level SERIALIZABLE or "
+                       "REPEATABLE READ");
+  }
+  CO_ASSIGN_OR_RETURN(const runtime::Timestamp snapshot, ParseSnapshotName(name));
+  CO_ASSIGN_OR_RETURN(const HistoryState history, co_await database.ReadHistory());
+  // The exporter's clock may be ahead of this node's.
+  constexpr runtime::Duration kLeadMax = std::chrono::seconds(10);
+  if (snapshot > history.now + kLeadMax || snapshot < history.now - history.rules.longest()) {
+    co_return SqlError({.sqlstate = sqlstate::kInvalidParameter,
+                        .message = absl::StrCat("invalid snapshot identifier: \"", name, "\""),
+                        .detail = "Its time is outside the history that the cluster keeps."});
+  }
+  // A serializable transaction that may write reads the newest rows, so it cannot have a snapshot.
+  if (frame->block().isolation() == Isolation::kSerializable) {
+    CO_RETURN_IF_ERROR(frame->block().SetMode(
+        frame->session().BlockOptions(/*only_reads=*/true, Isolation::kSerializable)));
+  }
+  co_return frame->block().ImportSnapshot(snapshot);
 }
 
 absl::Status SetIsolation(Frame* frame, const std::optional<std::string>& name) {

@@ -18,6 +18,7 @@ absl::Status SetTransaction(Frame* frame, const syntax::Set& set);
 
 // Sets the level of the open block. Does nothing for nullopt, and outside a block.
 absl::Status SetIsolation(Frame* frame, const std::optional<std::string>& name);
+runtime::Task<absl::Status> SetTransactionSnapshot(Frame* frame, std::string name);
 
 }  // namespace sql
 

@@ -17,6 +17,7 @@ add_floor(
     results/held_results.cc
     results/traced_results.cc
     settings/exact_time.cc
+    settings/history_settings.cc
     settings/search_path.cc
     settings/setting_table.cc
     settings/settings.cc
@@ -43,4 +44,5 @@ add_floor(
     transaction/transaction_block.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
+         sql/history sql/jobs
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

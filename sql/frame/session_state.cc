@@ -9,6 +9,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/types/error.h"
 
@@ -74,6 +75,10 @@ std::optional<std::string> SessionState::Setting(absl::string_view name) const {
     if (block.transaction() != nullptr) id = block.transaction()->id();
     if (!id.has_value()) id = last_transaction;
     return id.has_value() ? txn::ToText(*id) : "";
+  }
+  if (absl::EqualsIgnoreCase(name, kHistoryRetention) && settings.Get(name) == "") {
+    const int64_t seconds = database.options().history.retention / std::chrono::seconds(1);
+    return CheckHistorySetting(kHistoryRetention, absl::StrCat(seconds, "s")).value_or("");
   }
   return settings.Get(name);
 }

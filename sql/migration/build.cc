@@ -54,7 +54,8 @@ Build::Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
   job_->RunOnline(claim);
 }
 
-Task<absl::Status> Build::Copy() {
+Task<absl::Status> Build::Copy(AttachedJob* listed) {
+  listed_ = listed;
   snapshot_ = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   IndexProgress& progress = *job_->context().progress;
   SortedEntries sorted(job_.get(), &gateway_);
@@ -70,6 +71,16 @@ Task<absl::Status> Build::Copy() {
   CO_RETURN_IF_ERROR(sorted.Finish());
   progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
   co_return co_await Load(std::bind_front(&Build::TakeSorted, &sorted));
+}
+
+Task<absl::Status> Build::ReportProgress() {
+  const IndexProgress& progress = *job_->context().progress;
+  if (progress.phase == IndexProgress::Phase::kScanning) {
+    listed_->progress() = {.phase = "scanning rows", .done = progress.done};
+  } else if (progress.total > 0) {
+    listed_->progress() = {"writing entries", progress.done, progress.total};
+  }
+  return listed_->Proceed();
 }
 
 // The next pages are read while the previous ones are processed.
@@ -117,7 +128,7 @@ Task<absl::Status> Build::Load(Supply supply) {
     CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
     if (progress.phase == IndexProgress::Phase::kLoading) progress.done += count;
   } while (!steps.empty());
-  co_return absl::OkStatus();
+  co_return co_await ReportProgress();
 }
 
 // A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
@@ -128,6 +139,7 @@ Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
   while (steps->size() < kParallelSteps) {
     while (!backlog->complete && backlog->bytes <= options.write_bytes_max) {
       CO_RETURN_IF_ERROR(co_await (*supply)(backlog));
+      CO_RETURN_IF_ERROR(co_await ReportProgress());
     }
     if (backlog->entries.empty()) break;
     const bool staged = options.scratch != nullptr && backlog->bytes > options.write_bytes_max;

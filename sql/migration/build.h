@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/jobs/attached_job.h"
 #include "sql/migration/row_job.h"
 #include "txn/gateway/gateway.h"
 
@@ -34,7 +35,7 @@ class Build {
   // Runs the job on a snapshot of the present. It writes entries in key order, so that each step
   // covers few ranges of keys, and uniqueness needs no lock for each key. Entries that come in that
   // order are written during the scan, and the others are sorted and written after it.
-  runtime::Task<absl::Status> Copy();
+  runtime::Task<absl::Status> Copy(AttachedJob* listed);
   // Moves to a later snapshot, whose change logs must have all rows that were written in between.
   runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later);
 
@@ -44,6 +45,7 @@ class Build {
   // Adds to the backlog, or marks it as complete.
   using Supply = std::function<runtime::Task<absl::Status>(Backlog*)>;
 
+  runtime::Task<absl::Status> ReportProgress();
   // Writes all that `supply` yields.
   runtime::Task<absl::Status> Load(Supply supply);
   // Takes the entries of the next few steps.
@@ -68,6 +70,7 @@ class Build {
   const uint64_t claim_;
   std::unique_ptr<RowJob> job_;
   std::set<TableId> roots_;
+  AttachedJob* listed_ = nullptr;  // Shows the progress of Copy(), and may pause or cancel it.
   std::shared_ptr<txn::ReadOnly> snapshot_;
 };
 

@@ -147,17 +147,20 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     for (; !ids.empty(); ids.pop_back()) service_.table_ids().GiveBack(ids.back());
     co_return edit.status();
   }
-  CatalogChanges changes = std::move(edit->changes);
-  SchemaStep step{.before = catalog_.current(),
-                  .edit = *std::move(edit),
-                  .changes = std::move(changes),
-                  .new_ids = std::move(ids)};
+  SchemaStep step = StepOf(std::move(edit->changes));
+  step.edit = *std::move(edit);
+  step.new_ids = std::move(ids);
+  for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
+  co_return step;
+}
+
+SchemaStep Migration::StepOf(CatalogChanges changes) const {
+  SchemaStep step{.before = catalog_.current(), .edit = {}, .changes = std::move(changes)};
   for (const auto& [id, object] : step.changes) {
     AddAffected(*step.before, step.before->FindTable(id), ObjectAs<Table>(object.get()),
                 &step.affected);
   }
-  for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
-  co_return step;
+  return step;
 }
 
 const Table* Migration::FindBusyTable(const SchemaStep& step) {
@@ -315,7 +318,8 @@ Task<absl::Status> Migration::BeforeCommit() {
   co_return absl::OkStatus();
 }
 
-void Migration::AfterCommit() {
+void Migration::AfterCommit(const absl::Status& outcome) {
+  builds_.EndJobs(outcome);
   if (has_removals_) service_.removals().Wake();
 }
 

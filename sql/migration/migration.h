@@ -42,6 +42,8 @@ class Migration {
   // Supplies `context.new_id`. `context.catalog` is the transaction's catalog in some scope.
   runtime::Task<absl::StatusOr<SchemaStep>> Define(const syntax::Statement* statement,
                                                    EditContext context);
+  // Returns the step for definitions that come from no statement and need no work on rows.
+  SchemaStep StepOf(CatalogChanges changes) const;
   // Returns a table of the step that another transaction is building on, or null. The statement
   // must then be defined again later.
   const Table* FindBusyTable(const SchemaStep& step);
@@ -66,7 +68,7 @@ class Migration {
   // The part of a commit that can take long and may be cancelled.
   runtime::Task<absl::Status> BeforeCommit();
   // Call it if the transaction may have committed.
-  void AfterCommit();
+  void AfterCommit(const absl::Status& outcome);
 
  private:
   runtime::Task<absl::Status> CreateShards(const SchemaStep* step);

@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/removals.h"
@@ -27,10 +29,28 @@ Task<absl::Status> DeletePage(const txn::ScanPage* page, txn::Transaction* trans
   co_return absl::OkStatus();
 }
 
+JobSpec DescribeBuild(const RowJob& job) {
+  const Table& table = *job.inputs().front();
+  std::vector<std::string> indexes;
+  for (const IndexId index : job.outputs()) indexes.push_back(table.FindIndex(index)->name);
+  return {
+      .kind = indexes.empty() ? "validation" : "index build",
+      .description = absl::StrCat(indexes.empty() ? "constraints" : absl::StrJoin(indexes, ", "),
+                                  " on ", table.schema, ".", table.name),
+      .user = job.context().session->login_user()};
+}
+
 }  // namespace
 
 OnlineBuilds::~OnlineBuilds() {
+  EndJobs(absl::CancelledError());
   if (released_ != nullptr) released_->Set();
+}
+
+void OnlineBuilds::EndJobs(const absl::Status& outcome, size_t first) {
+  for (auto job = jobs_.lower_bound(first); job != jobs_.end(); job = jobs_.erase(job)) {
+    job->second->End(outcome);
+  }
 }
 
 // --- Starting ---
@@ -59,7 +79,12 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
   locks.reset();
 
   Build build(&service_.gateway(), claim_, std::move(job), std::move(roots));
-  CO_RETURN_IF_ERROR(co_await build.Copy());
+  const std::shared_ptr<AttachedJob> listed = jobs_[started_] =
+      service_.Attach(DescribeBuild(build.job()));
+  if (const absl::Status copied = co_await build.Copy(listed.get()); !copied.ok()) {
+    EndJobs(copied, started_);
+    co_return copied;
+  }
   unfinished_.emplace(started_++, std::move(build));
   // SC-CLAIM: the entries are kept if, and only if, these deletions commit.
   for (const RemovedIndex& output : outputs) CO_RETURN_IF_ERROR(rows_.Delete(RemovalKey(output)));
@@ -121,13 +146,18 @@ bool OnlineBuilds::IsFilling(TableId table) const {
 Task<absl::Status> OnlineBuilds::Finish() {
   if (unfinished_.empty() || !failure_.ok()) co_return failure_;
   failure_ = co_await Complete();
-  if (failure_.ok()) unfinished_.clear();
+  if (failure_.ok()) {
+    unfinished_.clear();
+  } else {
+    EndJobs(failure_, unfinished_.begin()->first);
+  }
   co_return failure_;
 }
 
 Task<absl::Status> OnlineBuilds::Complete() {
   std::set<TableId> open_logs;
   for (const auto& [number, build] : unfinished_) {
+    if (jobs_.contains(number)) CO_RETURN_IF_ERROR(co_await jobs_.at(number)->Proceed());
     std::ranges::set_difference(build.roots(), locked_logs_,
                                 std::inserter(open_logs, open_logs.end()));
   }
@@ -172,6 +202,7 @@ Task<absl::StatusOr<size_t>> OnlineBuilds::TrimLog(TableId root, txn::ReadOnly* 
 }
 
 void OnlineBuilds::RollBackTo(size_t started) {
+  EndJobs(absl::CancelledError(), started);
   unfinished_.erase(unfinished_.lower_bound(started), unfinished_.end());
   if (unfinished_.empty()) failure_ = absl::OkStatus();
 }

@@ -47,6 +47,8 @@ class OnlineBuilds {
   bool IsFilling(TableId table) const;
   // Completes all builds. An error is repeated until these builds are rolled back.
   runtime::Task<absl::Status> Finish();
+  // Ends the jobs under which the builds are listed, from the build with number `first` on.
+  void EndJobs(const absl::Status& outcome, size_t first = 0);
 
   // For savepoints: RollBackTo() abandons the builds since an earlier value of started().
   size_t started() const { return started_; }
@@ -73,7 +75,8 @@ class OnlineBuilds {
   std::set<TableId> claimed_;
   std::set<TableId> locked_logs_;
   size_t started_ = 0;
-  std::map<size_t, Build> unfinished_;  // By the number of earlier builds.
+  std::map<size_t, Build> unfinished_;                   // By the number of earlier builds.
+  std::map<size_t, std::shared_ptr<AttachedJob>> jobs_;  // Likewise.
   absl::Status failure_;
 };
 

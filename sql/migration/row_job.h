@@ -34,6 +34,8 @@ struct RowJobContext {
   // those of the returned transaction, or of the client's if that is null. Call it only while the
   // statement runs.
   std::function<runtime::Task<absl::StatusOr<std::unique_ptr<RowAccess>>>()> lock_tables = {};
+  // The table in `before` whose rows a rewrite reads, if it has another id than the one it writes.
+  std::optional<TableId> source = {};
 };
 
 class RowJob {

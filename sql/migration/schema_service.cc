@@ -44,9 +44,11 @@ Task<absl::Status> TakeOverLegacyRows(TransactionCatalog* catalog, txn::Transact
 
 }  // namespace
 
-SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, TableShards* shards)
+SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, Jobs* jobs,
+                             TableShards* shards)
     : gateway_(*gateway),
       catalogs_(*catalogs),
+      jobs_(*jobs),
       shards_(shards),
       table_ids_(gateway),
       removals_(gateway, &catalogs->truetime()),
@@ -65,6 +67,12 @@ Task<void> SchemaService::RunHold(uint64_t claim, std::shared_ptr<runtime::Event
     (co_await RenewClaim(&gateway_, &catalogs_.truetime(), claim)).IgnoreError();
   }
   co_await Revoke(claim);
+}
+
+std::shared_ptr<AttachedJob> SchemaService::Attach(JobSpec spec) {
+  auto job = std::make_shared<AttachedJob>();
+  scope_.Spawn(AttachedJob::Record(job, &jobs_, std::move(spec)));
+  return job;
 }
 
 void SchemaService::Supervise(uint64_t claim) {

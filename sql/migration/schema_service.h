@@ -18,6 +18,7 @@
 #include "runtime/task_scope.h"
 #include "sql/catalog/table_ids.h"
 #include "sql/catalog/versioned_catalog.h"
+#include "sql/jobs/attached_job.h"
 #include "sql/migration/removal_worker.h"
 
 namespace sql {
@@ -27,7 +28,7 @@ class TableShards;
 class SchemaService {
  public:
   // If `shards` is null, tables cannot have dedicated shards or a placement.
-  SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, TableShards* shards);
+  SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, Jobs* jobs, TableShards* shards);
 
   txn::Gateway& gateway() { return gateway_; }
   VersionedCatalog& catalogs() { return catalogs_; }
@@ -37,6 +38,8 @@ class SchemaService {
 
   // Renews a claim until the caller sets the returned event, and then revokes it.
   std::shared_ptr<runtime::Event> Hold(uint64_t claim);
+  // Lists a build as a job until the caller ends it.
+  std::shared_ptr<AttachedJob> Attach(JobSpec spec);
   // Watches another transaction's claim, and revokes it if it expires.
   void Supervise(uint64_t claim);
   // Looks for abandoned builds and removals periodically. One service per node is enough.
@@ -55,6 +58,7 @@ class SchemaService {
 
   txn::Gateway& gateway_;
   VersionedCatalog& catalogs_;
+  Jobs& jobs_;
   TableShards* const shards_;
   TableIds table_ids_;
   RemovalWorker removals_;

@@ -34,7 +34,7 @@ class TableJob final : public RowJob {
         rewrite_(work.rewrite),
         table_(*context.after->FindTable(work.table)),
         source_catalog_(rewrite_ ? *context.before : *context.after),
-        source_(*source_catalog_.FindTable(work.table)),
+        source_(*source_catalog_.FindTable(context.source.value_or(work.table))),
         rows_(source_catalog_, source_) {}
 
   absl::Status BindRewrite(const RowWork& work);

@@ -15,6 +15,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/session.h"
+#include "sql/system/schema_job.h"
 #include "sql/system/session_builtins.h"
 
 namespace sql {
@@ -39,6 +40,30 @@ Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
   co_return first.value().value_or(Datum());
 }
 
+// A run that is stopped rolls back, so the next one begins anew.
+Task<absl::StatusOr<std::string>> RunSchemaJob(Database* owner, JobRun* run) {
+  CO_ASSIGN_OR_RETURN(SchemaJob job, SchemaJob::Decode(run->spec().arguments));
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
+                      co_await owner->NewestCatalog());
+  const Object* const database = catalog->FindDatabase(job.database);
+  if (database == nullptr)
+    co_return SqlError(sqlstate::kInvalidDatabase, "the job's database was dropped");
+  job.settings.insert(job.settings.end(), {{"isochron.replay", "off"}, {"statement_timeout", "0"}});
+  Session session(owner, {.user = run->spec().user,
+                          .database = database->name,
+                          .application_name = absl::StrCat("job ", run->id()),
+                          .settings = std::move(job.settings),
+                          .database_id = job.database,
+                          .defaults = catalog});
+  CO_RETURN_IF_ERROR(session.opened());
+  FirstValue unread;
+  CO_RETURN_IF_ERROR(co_await session.Run("BEGIN READ WRITE", &unread));
+  CO_RETURN_IF_ERROR(co_await session.Run(job.statements, &unread));
+  CO_RETURN_IF_ERROR(co_await run->Succeed("", &session.BlockTransaction()));
+  CO_RETURN_IF_ERROR(co_await session.Run("COMMIT", &unread));
+  co_return std::string();
+}
+
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
@@ -47,15 +72,22 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
           world, truetime, gateway, cluster,
           cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,
           options.primary != nullptr ? &options.primary->core() : nullptr,
-          std::bind_front(&DropTemporarySchema, this))) {}
+          std::bind_front(&DropTemporarySchema, this))) {
+  if (JobRunner* const runner = core_->job_runner()) {
+    runner->Register(SchemaJob::kKind, {.run = std::bind_front(&RunSchemaJob, this)});
+  }
+}
 
 Database::~Database() = default;
 
 Task<void> Database::Close() {
+  if (JobRunner* const runner = core_->job_runner()) co_await runner->Close();
+  if (HistoryKeeper* const keeper = core_->history_keeper()) co_await keeper->Close();
   co_await core_->temporary_schemas().Close();
   NodeShared::LoopPart& part = core_->shared().PartOfThisLoop();
   CHECK(part.sessions.empty());
   part.sizes = nullptr;
+  part.gateway = nullptr;
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();
   if (StatisticsKeeper* const keeper = core_->own_keeper()) co_await keeper->Close();

@@ -153,6 +153,10 @@ void Session::OnTerminate(std::function<void()> terminate) {
   parts_->state.record.terminate = std::move(terminate);
 }
 
+txn::Transaction& Session::BlockTransaction() {
+  return parts_->state.block.transaction()->underlying();
+}
+
 TransactionState Session::state() const {
   const TransactionBlock& block = parts_->state.block;
   if (!block.is_explicit()) return TransactionState::kIdle;

@@ -30,6 +30,10 @@
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 
+namespace txn {
+class Transaction;
+}
+
 namespace sql {
 
 class Catalog;
@@ -103,6 +107,8 @@ class Session {
   void OnTerminate(std::function<void()> terminate);
 
   TransactionState state() const;
+  // The transaction of the open read-write block. A replay would lose what is written through it.
+  txn::Transaction& BlockTransaction();
   // The idle timeout that applies in the session's current state.
   Timeout idle_limit() const;
   const FormatOptions& format() const;

@@ -119,7 +119,11 @@ absl::StatusOr<Set> ToSet(const PgQuery__VariableSetStmt& written, Conversion* c
       set.reset = true;
       return set;
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_MULTI:
-      if (set.name == "transaction snapshot") return NotSupported("SET TRANSACTION SNAPSHOT", 0);
+      if (set.name == "transaction snapshot") {
+        ASSIGN_OR_RETURN(set.values.emplace().emplace_back(),
+                         SettingValue(*arguments[0], conversion));
+        return set;
+      }
       RETURN_IF_ERROR(ReadModes(arguments, &set, conversion));
       return set;
     default:

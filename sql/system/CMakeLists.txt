@@ -5,8 +5,11 @@ add_floor(
     advisory_locks.cc
     backends.cc
     column_statistics.cc
+    history_holds.cc
+    job_control.cc
     large_objects.cc
     password_functions.cc
+    schema_job.cc
     sequences.cc
     session_builtins.cc
     session_facts.cc

@@ -13,13 +13,15 @@ const Builtins& SessionBuiltins() {
        {kSubject, AdvisoryLockFunctions()},
        {kSubject, LargeObjectFunctions()},
        {kSubject, SizeFunctions()},
+       {"History and jobs", HoldFunctions(), "isochron", {}, kSinceLevel2},
+       {"History and jobs", JobFunctions(), "isochron", {}, kSinceLevel2},
        {"Text search", SearchFunctions()},
        {"Triggers", TriggerFunctions()},
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = SessionFactFunctions(), .traits = kSinceLevel2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
-       ColumnStatisticsViews()}));
+       ColumnStatisticsViews(), HoldViews(), JobViews()}));
   return *builtins;
 }
 

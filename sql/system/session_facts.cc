@@ -11,6 +11,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/history/snapshot_name.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
@@ -37,6 +38,16 @@ Task<absl::StatusOr<Datum>> NumberIfAssigned(const Function* self, Row arguments
   const txn::WriteBuffer* const writes = transaction.writes();
   if (transaction.number() == 0 && (writes == nullptr || writes->empty())) co_return Datum();
   co_return co_await NumberOfTransaction(self, std::move(arguments), frame);
+}
+
+Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
+  if (frame->block().has_savepoints()) {
+    co_return SqlError(sqlstate::kActiveTransaction,
+                       "cannot export a snapshot from a subtransaction");
+  }
+  CO_ASSIGN_OR_RETURN(const runtime::Timestamp snapshot,
+                      co_await frame->transaction()->ExportSnapshot());
+  co_return Datum(SnapshotName(snapshot));
 }
 
 Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
@@ -99,6 +110,7 @@ constexpr FunctionEntry kSessionFactFunctions[] = {
     {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction},
     {"pg_current_xact_id() int8", NumberOfTransaction, kInTransaction},
     {"pg_current_xact_id_if_assigned() int8", NumberIfAssigned, kInTransaction},
+    {"pg_export_snapshot() text", NameOfSnapshot, kInTransaction | kReadsRows},
     {"current_query() text", TextOfClient},
     {"inet_client_addr() inet", HostOfClient},
     {"inet_client_port() int4", PortOfClient},

@@ -103,7 +103,9 @@ constexpr Meaning kMeanings[] = {
      "it is not known whether the transaction was committed",
      "Check whether its changes are there before you repeat it."},
     {absl::StatusCode::kOutOfRange, sqlstate::kSnapshotTooOld,
-     "the data as of that time is no longer kept", "Read at a later timestamp."},
+     "the data as of that time is no longer kept",
+     "Read at a later timestamp. Old versions are kept for isochron.history_retention, and for an "
+     "open reader up to isochron.history_hold_limit."},
     {absl::StatusCode::kUnavailable, sqlstate::kCannotConnectNow,
      "the data cannot be reached at the moment", ""},
     {absl::StatusCode::kDeadlineExceeded, sqlstate::kQueryCancelled,

@@ -45,6 +45,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
         sql-constraints sql-levels sql-load
+        sql-history sql-jobs
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)

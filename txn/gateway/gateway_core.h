@@ -22,6 +22,7 @@
 #include "txn/calls/group_caller.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/open_snapshots.h"
 #include "txn/gateway/replica_caller.h"
 #include "txn/gateway/unlocked_reads.h"
 #include "txn/kernel/shard_uses.h"
@@ -47,6 +48,8 @@ class GatewayCore {
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
   ContendedKeys& contended_keys() { return contended_keys_; }
+  OpenSnapshots& snapshots() { return snapshots_; }
+  const OpenSnapshots& snapshots() const { return snapshots_; }
   // Statistics, which their reader resets. They affect no transaction.
   ShardUses& uses() const { return uses_; }
   const GatewayOptions& options() const { return options_; }
@@ -109,6 +112,7 @@ class GatewayCore {
   GroupCaller caller_;
   ReplicaCaller replicas_;
   ContendedKeys contended_keys_;
+  OpenSnapshots snapshots_;
   mutable ShardUses uses_;
 
   uint64_t last_sequence_;

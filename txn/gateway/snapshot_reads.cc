@@ -34,7 +34,7 @@ absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, bool alone) {
     }
     timestamp_ = bound_.kind == ReadBound::Kind::kStale ? stale : now;
   }
-  read.timestamp = *timestamp_;
+  read.timestamp = listed_.timestamp = *timestamp_;
   return read;
 }
 
@@ -52,7 +52,7 @@ void SnapshotReads::CountUse(GroupId group) {
 Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
   if (!read.wanted.versions) CountUse(read.group);
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
-  if (!timestamp_) timestamp_ = rows.timestamp;
+  if (!timestamp_) timestamp_ = listed_.timestamp = rows.timestamp;
   co_return rows;
 }
 

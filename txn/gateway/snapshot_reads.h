@@ -27,7 +27,10 @@ class SnapshotReads final : public ReadOnly {
  public:
   // Each read lays `writes` over the rows, unless it is null.
   SnapshotReads(GatewayCore* core, ReadBound bound, const WriteBuffer* writes = nullptr)
-      : core_(*core), bound_(bound), writes_(writes) {}
+      : core_(*core), bound_(bound), writes_(writes) {
+    if (bound.kind == ReadBound::Kind::kAt) listed_.timestamp = bound.timestamp;
+    core->snapshots().Add(&listed_);
+  }
 
   std::optional<runtime::Timestamp> timestamp() const override { return timestamp_; }
 
@@ -76,6 +79,7 @@ class SnapshotReads final : public ReadOnly {
   const ReadBound bound_;
   const WriteBuffer* const writes_;
   std::optional<runtime::Timestamp> timestamp_;
+  OpenSnapshots::Entry listed_;
   absl::InlinedVector<storage::GroupId, 4> counted_;
 };
 

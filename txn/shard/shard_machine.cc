@@ -62,7 +62,8 @@ std::optional<Trim> ShardMachine::TrimDue() const {
   if (!nothing_new && due - mark >= options_.outcome_retention / kTrimSteps) return Trim{due};
   if (!outcomes.swept()) return Trim{mark};
   // Only a log entry moves the horizon. An idle shard needs one more to collect its last garbage.
-  const Timestamp expires = last_commit_ + options_.version_retention;
+  if (options_.history != nullptr && options_.history->get() < last_commit_) return std::nullopt;
+  const Timestamp expires = last_commit_ + options_.least_retention();
   if (applied_ < expires && expires < now && last_commit_ != Timestamp::Min()) return Trim{mark};
   return std::nullopt;
 }
@@ -77,7 +78,10 @@ Timestamp ShardMachine::SafeTime(const KeyRange& range, Timestamp paxos_safe) co
 
 std::optional<Timestamp> ShardMachine::LastCommit(const KeyRange& range) const {
   if (store_ == nullptr || prepared_.SafeTime(range) != Timestamp::Max()) return std::nullopt;
-  return std::max(last_commit_, horizon());
+  if (options_.history == nullptr) return std::max(last_commit_, horizon());
+  // The stored horizon may stem from a later bound than the present one, but it is below this.
+  const Timestamp recent = std::min(applied_, truetime_.Now().latest) - options_.least_retention();
+  return std::max(last_commit_, std::min(recent, prepared_.SafeTime()));
 }
 
 absl::StatusOr<ShardRead> ShardMachine::NewRead(std::vector<KeyRange> ranges, Timestamp at,
@@ -137,7 +141,8 @@ bool ShardMachine::MembersMayChange() const {
 
 Timestamp ShardMachine::horizon() const {
   // Stay below every prepare timestamp, because a Resolve must write above the horizon.
-  return std::min(applied_ - options_.version_retention, prepared_.SafeTime());
+  const Timestamp own = std::min(applied_ - options_.least_retention(), prepared_.SafeTime());
+  return options_.history != nullptr ? std::min(own, options_.history->get()) : own;
 }
 
 Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot applied,

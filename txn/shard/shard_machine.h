@@ -32,6 +32,7 @@
 #include "txn/kernel/recent_keys.h"
 #include "txn/kernel/recent_rows.h"
 #include "txn/shard/commands.h"
+#include "txn/shard/history_bound.h"
 #include "txn/shard/shard_read.h"
 #include "txn/shard/shard_state.h"
 
@@ -47,8 +48,15 @@ namespace txn {
 using runtime::Duration;
 
 struct ShardOptions {
+  // How far the horizon stays at least behind the shard's last log entry.
+  Duration least_retention() const {
+    return history != nullptr ? HistoryBound::kRetentionMin : version_retention;
+  }
+
   // How long a version of a row can be read after it was replaced.
   Duration version_retention = std::chrono::hours(1);
+  // If set, it decides which versions are kept, in place of `version_retention`.
+  std::shared_ptr<const HistoryBound> history = nullptr;
   // How long the outcome of a transaction is kept, counted from when it began. A transaction that
   // takes longer cannot commit.
   Duration outcome_retention = std::chrono::hours(1);

@@ -19,7 +19,7 @@ constexpr char kMissingFunctions[] =
     // The extension pgcrypto.
     "decrypt encrypt pgp_sym_decrypt pgp_sym_encrypt "
     // Transaction ids, the write-ahead log and replication.
-    "pg_current_snapshot pg_export_snapshot pg_xact_status "
+    "pg_current_snapshot pg_xact_status "
     "txid_current_snapshot txid_status "
     "pg_logical_emit_message pg_last_xact_replay_timestamp pg_switch_wal "
     "pg_copy_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "

@@ -372,6 +372,10 @@ constexpr SettingDefinition kSettings[] = {
      "postgres, postgres_verbose, sql_standard, iso_8601"},
     {"is_superuser", "on", "Whether the current user is a superuser", nullptr, true},
     {"isochron.commit_timestamp", "", "The timestamp of the session's last commit", nullptr},
+    {"isochron.history_hold_limit", "2d",
+     "How long a reader may hold old versions; ALTER DATABASE sets it", nullptr},
+    {"isochron.history_retention", "",
+     "How long old versions stay readable; ALTER DATABASE sets it", nullptr},
     {"isochron.isolation_levels", "off",
      "Whether a transaction gets the isolation level that it names, or always serializable",
      Boolean},
@@ -512,6 +516,10 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
   if (setting.initial == "on" || setting.initial == "off") return {std::string(value), "bool"};
   int number = 0;
   return {std::string(value), absl::SimpleAtoi(setting.initial, &number) ? "integer" : "string"};
+}
+
+Checked CheckDuration(const SettingDefinition& setting, const std::string& value) {
+  return Time(setting, {value});
 }
 
 std::optional<runtime::Duration> ParseDuration(absl::string_view text) {

@@ -45,6 +45,9 @@ struct SettingDisplay {
 };
 SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view value);
 
+// Returns a length of time in its usual spelling, or the error of SET.
+absl::StatusOr<std::string> CheckDuration(const SettingDefinition& setting,
+                                          const std::string& value);
 // Parses "10s", "500ms" or "2min"; a bare number is milliseconds. Returns nullopt on bad input.
 std::optional<runtime::Duration> ParseDuration(absl::string_view text);
 // Converts the validated value of a memory setting, such as "4MB".

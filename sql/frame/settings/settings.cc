@@ -10,6 +10,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/types/error.h"
@@ -108,7 +109,11 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
   if (const std::optional<size_t> index = FindSetting(name)) {
     const SettingDefinition& setting = SettingDefinitions()[*index];
     if (setting.check == nullptr) {
-      return SqlError("55P02", absl::StrCat("parameter \"", setting.name, "\" cannot be changed"));
+      return SqlError(
+          {.sqlstate = "55P02",
+           .message = absl::StrCat("parameter \"", setting.name, "\" cannot be changed"),
+           .hint =
+               IsHistorySetting(std::string(setting.name)) ? "Use ALTER DATABASE ... SET." : ""});
     }
     if (to.has_value()) {
       ASSIGN_OR_RETURN(std::string value, setting.check(setting, *to));

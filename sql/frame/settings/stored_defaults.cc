@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"
 
 namespace sql {
@@ -93,6 +94,12 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
     stored.value = *std::move(current);
   }
   RETURN_IF_ERROR(RequireRightToSet(session->catalog(), stored.name));
+  if (IsHistorySetting(stored.name) && !written.role && !written.database.empty()) {
+    RETURN_IF_ERROR(Rights(session->catalog()).RequireSuperuser("set " + stored.name));
+    if (written.resets()) return stored;
+    ASSIGN_OR_RETURN(stored.value, CheckHistorySetting(stored.name, stored.value));
+    return stored;
+  }
   Settings trial;
   trial.Fix("session_authorization", session->user());
   RETURN_IF_ERROR(written.resets() ? trial.Set(stored.name, std::nullopt, /*local=*/true)
@@ -108,6 +115,10 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
     settings->Fix("lc_ctype", found->locale().ctype);
   }
   std::map<std::string, StoredSetting> defaults = DefaultsInForce(catalog, database, user);
+  for (const char* const name : {kHistoryRetention, kHistoryHoldLimit}) {
+    if (const auto value = FindHistorySetting(catalog, database, name)) settings->Fix(name, *value);
+    defaults.erase(name);
+  }
   // To store an isolation level is to opt in to the weaker levels.
   if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {
     StoredSetting opt_in = level->second;

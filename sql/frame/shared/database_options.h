@@ -8,6 +8,7 @@
 #include <string>
 
 #include "runtime/time.h"
+#include "sql/history/history_options.h"
 
 namespace sql {
 
@@ -46,6 +47,7 @@ struct DatabaseOptions {
   TableShards* table_shards = nullptr;
   // Counts rows for the planner (counted_tables.h). If null, all tables are assumed to be large.
   RowCounter* row_counter = nullptr;
+  HistoryOptions history = {};
   // Allows the functions for experiments, such as isochron.set_epsilon().
   bool experiments = false;
   // If set, this is called on the session's loop after each slow statement.

@@ -1,15 +1,28 @@
 #include "sql/frame/shared/loop_shared.h"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "runtime/log.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/settings/history_settings.h"
 
 namespace sql {
 
 using runtime::Task;
+
+void LoopShared::StartHistoryKeeper() {
+  history_keeper_.emplace(&gateway_, &catalogs_, options_.history,
+                          std::bind_front(ClusterHistoryRules, options_.history.retention),
+                          std::bind_front(&NodeShared::OldestSnapshot, shared_.get()));
+}
+
+Task<absl::StatusOr<HistoryState>> LoopShared::ReadHistory() {
+  return ReadHistoryState(&gateway_, &catalogs_,
+                          std::bind_front(ClusterHistoryRules, options_.history.retention));
+}
 
 void LoopShared::RecordInternalError(const ErrorReport& report) {
   internal_errors_.Add();

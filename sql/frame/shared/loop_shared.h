@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/metrics.h"
@@ -24,6 +25,8 @@
 #include "sql/frame/shared/node_shared.h"
 #include "sql/frame/shared/statement_cache.h"
 #include "sql/frame/shared/temporary_schemas.h"
+#include "sql/history/history_keeper.h"
+#include "sql/jobs/job_runner.h"
 #include "sql/migration/schema_service.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
@@ -48,7 +51,9 @@ class LoopShared {
         long_texts_(world, options.workspace),
         own_schema_lease_(MakeSchemaLease(builtins)),
         catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
-        schema_(gateway, &catalogs_, options.table_shards),
+        jobs_(world, truetime, gateway,
+              [this] { (primary_ != nullptr ? primary_ : this)->job_runner_->Wake(); }),
+        schema_(gateway, &catalogs_, &jobs_, options.table_shards),
         own_keeper_(MakeKeeper()),
         sizes_(primary != nullptr ? primary->own_keeper_.get() : own_keeper_.get()),
         temporary_schemas_(this, std::move(drop_schema)),
@@ -56,10 +61,13 @@ class LoopShared {
             "isochron_sql_internal_errors_total",
             "Statements that ended with an internal error (XX000)", {})) {
     own_part_.sizes = &sizes_;
+    own_part_.gateway = gateway;
     if (primary != nullptr) return;
     schema_.StartSweeping();
     temporary_schemas_.StartSweeping();
     own_coordination_.emplace(world, truetime, gateway);
+    job_runner_.emplace(&jobs_);
+    if (options.history.bound != nullptr) StartHistoryKeeper();
   }
 
   runtime::World& world() { return world_; }
@@ -70,6 +78,11 @@ class LoopShared {
   }
   VersionedCatalog& catalogs() { return catalogs_; }
   SchemaService& schema() { return schema_; }
+  Jobs& jobs() { return jobs_; }
+  // Only the primary Database has these two. Otherwise they are null.
+  JobRunner* job_runner() { return job_runner_ ? &*job_runner_ : nullptr; }
+  HistoryKeeper* history_keeper() { return history_keeper_ ? &*history_keeper_ : nullptr; }
+  runtime::Task<absl::StatusOr<HistoryState>> ReadHistory();
   StatementCache& statements() { return statements_; }
   // Null unless this is the primary Database.
   StatisticsKeeper* own_keeper() { return own_keeper_.get(); }
@@ -116,6 +129,7 @@ class LoopShared {
   void Unregister(int32_t process_id) { own_part_.sessions.erase(process_id); }
 
  private:
+  void StartHistoryKeeper();
   static runtime::Duration LeaseOverrun(runtime::World* world) {
     return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
   }
@@ -141,6 +155,9 @@ class LoopShared {
   LongTexts long_texts_;
   const std::unique_ptr<SchemaLease> own_schema_lease_;
   VersionedCatalog catalogs_;
+  Jobs jobs_;
+  std::optional<JobRunner> job_runner_;
+  std::optional<HistoryKeeper> history_keeper_;
   SchemaService schema_;
   StatementCache statements_;
   const std::unique_ptr<StatisticsKeeper> own_keeper_;

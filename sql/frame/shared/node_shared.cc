@@ -8,6 +8,7 @@
 #include "runtime/run_on.h"
 #include "runtime/when.h"
 #include "sql/frame/shared/counted_tables.h"
+#include "txn/gateway/gateway_core.h"
 
 namespace sql {
 
@@ -30,6 +31,11 @@ Task<bool> SignalSession(PartPtr part, int32_t process_id, SessionSignal signal)
   if (signal == SessionSignal::kCancel) found->second->cancel();
   if (signal == SessionSignal::kTerminate) found->second->terminate();
   co_return true;
+}
+
+Task<runtime::Timestamp> OldestSnapshotOfLoop(PartPtr part, runtime::Timestamp limit) {
+  if (part->gateway == nullptr) co_return runtime::Timestamp::Max();
+  co_return part->gateway->core().snapshots().OldestFrom(limit);
 }
 
 ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
@@ -88,6 +94,10 @@ Task<std::vector<SessionRecord>> NodeShared::Sessions() {
 
 Task<bool> NodeShared::Signal(int32_t process_id, SessionSignal signal) {
   co_return std::ranges::count(co_await OnEachLoop(&SignalSession, process_id, signal), true) > 0;
+}
+
+Task<runtime::Timestamp> NodeShared::OldestSnapshot(runtime::Timestamp limit) {
+  co_return std::ranges::min(co_await OnEachLoop(&OldestSnapshotOfLoop, limit));
 }
 
 void NodeShared::TellPlanners(const FactsByTable& facts) {

@@ -84,6 +84,7 @@ class NodeShared {
   struct LoopPart {
     std::map<int32_t, const SessionRecord*> sessions;  // By process id.
     CountedTables* sizes = nullptr;                    // Null if the loop has no open Database.
+    const txn::Gateway* gateway = nullptr;             // Likewise.
   };
 
   explicit NodeShared(runtime::World* world);
@@ -101,6 +102,8 @@ class NodeShared {
   runtime::Task<std::vector<SessionRecord>> Sessions();
   // Returns false if the node has no such session. Does not wait for the signal to take effect.
   runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
+  // Returns the oldest open snapshot of any loop that is not below `limit`, or Max().
+  runtime::Task<runtime::Timestamp> OldestSnapshot(runtime::Timestamp limit);
   // Sends the facts to the planners of all loops, and does not wait.
   void TellPlanners(const FactsByTable& facts);
 

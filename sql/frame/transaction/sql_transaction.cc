@@ -74,6 +74,8 @@ SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions opti
     : schema_(*schema), options_(options), catalog_(&schema->catalogs()) {
   if (options_.lost_age != nullptr) age_ = *options_.lost_age;
   if (options_.time.is_past()) past_ = options_.time.Choose(schema_.catalogs().truetime());
+  if (options_.imported)
+    export_hold_ = schema_.gateway().BeginReadOnly(txn::ReadBound::At(*options_.imported));
 }
 
 SqlTransaction::~SqlTransaction() {
@@ -132,11 +134,11 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::BeginQ
   queried_ = true;
   query_only_reads_ = false;
   if (!takes_snapshots()) co_return co_await Catalog();
-  new_snapshot_ = !block_snapshot_.has_value() && !repeat_at_.has_value();
+  new_snapshot_ = !block_snapshot_.has_value() && !repeat_at_.has_value() && !options_.imported;
   if (!block_snapshot_.has_value()) {
     if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
     const std::optional<Timestamp> repeated = std::exchange(repeat_at_, std::nullopt);
-    CO_RETURN_IF_ERROR(co_await TakeSnapshot(repeated));
+    CO_RETURN_IF_ERROR(co_await TakeSnapshot(options_.imported ? options_.imported : repeated));
     if (isolation() == Isolation::kRepeatableRead) {
       block_snapshot_ = query_snapshot_;
     } else if (repeated && snapshot_catalog_->version() != catalog_.committed()->version()) {
@@ -156,6 +158,8 @@ Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeate
   catalogs.Leased();  // Asks for the lease, with which At() needs no message.
   CO_ASSIGN_OR_RETURN(snapshot_catalog_, co_await catalogs.At(snapshot));
   query_snapshot_ = snapshot;
+  if (query_hold_ == nullptr)
+    query_hold_ = schema_.gateway().BeginReadOnly(txn::ReadBound::At(snapshot));
   co_return NoteLoss(catalog_.Advance(snapshot_catalog_));
 }
 
@@ -354,6 +358,22 @@ Task<absl::Status> SqlTransaction::FixSnapshot() {
   co_return CheckSnapshot();
 }
 
+Task<absl::StatusOr<Timestamp>> SqlTransaction::ExportSnapshot() {
+  if (is_snapshot()) {
+    std::vector<txn::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
+    CO_RETURN_IF_ERROR((co_await Get(std::move(any_key), RowLock::kShared)).status());
+    CO_RETURN_IF_ERROR(CheckSnapshot());
+    co_return *snapshot_->timestamp();
+  }
+  if (takes_snapshots()) co_return query_snapshot_;
+  // Its locks keep the rows that it has read as they are now.
+  CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await schema_.catalogs().ReadNewest());
+  if (export_hold_ == nullptr) {
+    export_hold_ = schema_.gateway().BeginReadOnly(txn::ReadBound::At(now.through));
+  }
+  co_return now.through;
+}
+
 txn::ReadPoint SqlTransaction::TakeReadPoint() {
   saves_beginning_ = true;
   return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
@@ -446,7 +466,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
         ConcludeCommit(&schema_.gateway(), transaction_.get(), committed.status()));
   }
   catalog_.AfterCommit(committed);
-  if (migration_ != nullptr) migration_->AfterCommit();
+  if (migration_ != nullptr) migration_->AfterCommit(committed.status());
   CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
   if (options_.timeline != nullptr) KeepTimeline();
   if (!channel_commands_.empty()) co_await channel_commands_.AfterCommit();

@@ -47,6 +47,8 @@ struct SqlTransactionOptions {
   // A read-only transaction may write temporary tables. In place of SERIALIZABLE it then runs at
   // REPEATABLE READ, which reads the same snapshot, and no other session sees those tables.
   bool writes_temporary = false;
+  // From SET TRANSACTION SNAPSHOT. A read-only transaction has it in `time` too.
+  std::optional<runtime::Timestamp> imported = {};
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
   // stores its own if it is aborted. If null, it starts as the youngest transaction.
   std::optional<txn::Age>* lost_age = nullptr;
@@ -96,6 +98,11 @@ class SqlTransaction final : public RowAccess {
   bool queried() const { return queried_; }
   // For a statement that touches no row, but whose effect a new attempt would lose.
   void Begin() { Rows(); }
+  // For the system rows that commit with the statements. Requires a read-write transaction.
+  txn::Transaction& underlying() {
+    Begin();
+    return *transaction_;
+  }
   // Returns nullopt for a snapshot, and before the transaction has begun.
   std::optional<txn::TransactionId> id() const;
   // The result of txid_current(), or 0 before its first call.
@@ -168,6 +175,9 @@ class SqlTransaction final : public RowAccess {
   absl::Status CheckSnapshot() const;
   // Chooses the timestamp of a snapshot now instead of at its first read.
   runtime::Task<absl::Status> FixSnapshot();
+  // Returns a timestamp at which others see what this transaction sees, without its own writes.
+  // History is held from there until the transaction ends.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot();
   // After ReadAt() of a point, reads see only the writes before it. A null point ends that.
   txn::ReadPoint TakeReadPoint();
   void ReadAt(const txn::ReadPoint& point) {
@@ -291,6 +301,10 @@ class SqlTransaction final : public RowAccess {
   std::optional<runtime::Timestamp> block_snapshot_;      // Set only at REPEATABLE READ.
   std::shared_ptr<const sql::Catalog> snapshot_catalog_;  // In force at `query_snapshot_`.
   std::optional<runtime::Timestamp> repeat_at_;
+  // These read nothing. They hold history from the first query's snapshot, which a cursor may still
+  // use, and from the first exported or imported one.
+  std::unique_ptr<txn::ReadOnly> query_hold_;
+  std::unique_ptr<txn::ReadOnly> export_hold_;
 
   // The state of a read-write transaction.
   bool for_update_ = false;

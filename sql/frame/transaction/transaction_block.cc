@@ -48,10 +48,12 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
 
 absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   if (!transaction_) return InternalError("the mode of a transaction is set outside a block");
+  if (options_.imported && !options.time.is_past()) options.time = options_.time;
   if (read_only() == options.read_only && options_.time == options.time) return absl::OkStatus();
   // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
   // of a snapshot would block its own writes.
-  const bool has_snapshots = transaction_->takes_snapshots() && transaction_->queried();
+  const bool has_snapshots =
+      options_.imported || (transaction_->takes_snapshots() && transaction_->queried());
   if (!begun() && !has_snapshots &&
       ((savepoints_.empty() && !snapshot_locks_) || (options_.read_only && options.read_only))) {
     options_ = options;
@@ -73,10 +75,22 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
   return absl::OkStatus();
 }
 
+absl::Status TransactionBlock::ImportSnapshot(Timestamp snapshot) {
+  if (!transaction_) return InternalError("a snapshot is imported outside a block");
+  if (begun() || transaction_->queried() || !savepoints_.empty() || options_.imported) {
+    return SqlError(sqlstate::kActiveTransaction,
+                    "SET TRANSACTION SNAPSHOT must be called before any query");
+  }
+  options_.imported = snapshot;
+  if (options_.read_only) options_.time = {.at = snapshot};
+  MakeTransaction();
+  return absl::OkStatus();
+}
+
 absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
   if (!transaction_) return InternalError("the level of a transaction is set outside a block");
   if (isolation == options_.isolation) return absl::OkStatus();
-  if (begun() || transaction_->queried() || snapshot_locks_) {
+  if (begun() || transaction_->queried() || snapshot_locks_ || options_.imported) {
     return SqlError(sqlstate::kActiveTransaction,
                     "SET TRANSACTION ISOLATION LEVEL must be called before any query");
   }

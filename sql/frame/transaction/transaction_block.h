@@ -48,6 +48,8 @@ class TransactionBlock {
   // Implements SET TRANSACTION. `options` are those of a new transaction in the wanted mode. Fails
   // with 25001 if it is too late for READ WRITE or for another read timestamp.
   absl::Status SetMode(SqlTransactionOptions options);
+  // Implements SET TRANSACTION SNAPSHOT. Fails with 25001 after a query or a savepoint.
+  absl::Status ImportSnapshot(runtime::Timestamp snapshot);
   // Fails with 25001 if the level differs and the block has run a query or has a savepoint.
   absl::Status SetIsolation(Isolation isolation);
 

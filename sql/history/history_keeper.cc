@@ -1,0 +1,140 @@
+#include "sql/history/history_keeper.h"
+
+#include <chrono>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/blocking.h"
+#include "runtime/cluster_level.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/world.h"
+
+namespace sql {
+
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+constexpr Duration kIntervalMax = std::chrono::seconds(5);
+// How long the hold for a node's snapshots outlasts the node.
+constexpr Duration kOwnHoldLength = std::chrono::minutes(2);
+constexpr Duration kOwnHoldRenewal = std::chrono::seconds(20);
+// The time that a node may take to store that hold, once it has noticed a snapshot.
+constexpr Duration kStoreAllowance = std::chrono::seconds(2);
+
+double InSeconds(Duration length) { return std::chrono::duration<double>(length).count(); }
+
+}  // namespace
+
+const HistoryHold* HistoryState::OldestHold() const {
+  const HistoryHold* oldest = nullptr;
+  for (const HistoryHold& hold : holds) {
+    if (EndOf(hold) >= now && (oldest == nullptr || hold.at < oldest->at)) oldest = &hold;
+  }
+  return oldest;
+}
+
+Task<absl::StatusOr<HistoryState>> ReadHistoryState(txn::Gateway* gateway,
+                                                    VersionedCatalog* catalogs,
+                                                    HistoryRulesOf rules_of) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway->BeginReadOnly({});
+  CO_ASSIGN_OR_RETURN(std::vector<HistoryHold> holds, co_await ReadHolds(snapshot.get()));
+  const Timestamp now = *snapshot->timestamp();
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog, co_await catalogs->At(now));
+  co_return HistoryState{.now = now, .rules = rules_of(*catalog), .holds = std::move(holds)};
+}
+
+HistoryKeeper::HistoryKeeper(txn::Gateway* gateway, VersionedCatalog* catalogs,
+                             HistoryOptions options, HistoryRulesOf rules_of,
+                             OldestSnapshot oldest_snapshot)
+    : gateway_(*gateway),
+      catalogs_(*catalogs),
+      options_(std::move(options)),
+      rules_of_(std::move(rules_of)),
+      oldest_snapshot_(std::move(oldest_snapshot)),
+      oldest_hold_gauge_(catalogs->world().metrics().GetGauge(
+          "isochron_history_oldest_hold_seconds",
+          "The age of the oldest timestamp that a reader holds, or 0", {})),
+      hold_limit_gauge_(catalogs->world().metrics().GetGauge(
+          "isochron_history_hold_limit_seconds", "The age at which a reader loses its hold", {})) {
+  scope_.Spawn(Repeat(&HistoryKeeper::HoldOpenSnapshots));
+  scope_.Spawn(Repeat(&HistoryKeeper::MoveBound));
+}
+
+Duration HistoryKeeper::Interval() const {
+  return rules_ ? std::min(rules_->retention / 4, kIntervalMax) : txn::HistoryBound::kRetentionMin;
+}
+
+Task<void> HistoryKeeper::Repeat(Task<absl::Status> (HistoryKeeper::*step)()) {
+  while ((co_await runtime::SleepFor(Interval())).ok()) std::ignore = co_await (this->*step)();
+}
+
+Task<absl::Status> HistoryKeeper::HoldOpenSnapshots() {
+  runtime::World& world = catalogs_.world();
+  if (!rules_ || !world.level().Allows(runtime::Level::k2)) co_return absl::OkStatus();
+  const Timestamp now = catalogs_.truetime().Now().earliest;
+  const Timestamp oldest = co_await oldest_snapshot_(now - rules_->longest());
+  const HistoryHold hold{.name = absl::StrCat("node ", world.node().value()),
+                         .kind = "snapshot",
+                         .at = oldest,
+                         .expires = now + kOwnHoldLength};
+  // The retention protects a young snapshot, so short statements cause no write.
+  if (oldest > now - Interval()) {
+    if (std::exchange(own_hold_, std::nullopt))
+      co_return co_await ReleaseHold(&gateway_, hold.name);
+  } else if (!own_hold_ || own_hold_->at != oldest ||
+             own_hold_->expires + kOwnHoldRenewal < hold.expires) {
+    own_hold_.reset();
+    CO_RETURN_IF_ERROR(co_await SetHold(&gateway_, hold));
+    own_hold_ = hold;
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> HistoryKeeper::MoveBound() {
+  co_await CheckDisk();
+  CO_ASSIGN_OR_RETURN(const HistoryState state,
+                      co_await ReadHistoryState(&gateway_, &catalogs_, rules_of_));
+  if (rules_ && state.rules.retention < rules_->retention) {
+    stays_until_ = std::max(stays_until_, state.now + 2 * Interval() + kStoreAllowance);
+  }
+  rules_ = state.rules;
+  const HistoryHold* const oldest = state.OldestHold();
+  oldest_hold_gauge_.Set(oldest == nullptr ? 0 : InSeconds(state.now - oldest->at));
+  hold_limit_gauge_.Set(InSeconds(state.rules.longest()));
+
+  // A snapshot that begins at the edge of the retention needs time to get its hold.
+  const Timestamp from =
+      std::min(state.now, catalogs_.truetime().Now().earliest) - Interval() - kStoreAllowance;
+  Timestamp bound = from - state.rules.retention;
+  if (disk_is_low_) {
+    bound = std::max(bound, from - options_.retention);
+  } else if (oldest != nullptr) {
+    bound = std::min(bound, oldest->at);
+  }
+  if (state.now >= stays_until_) options_.bound->Set(bound);
+
+  for (const HistoryHold& hold : state.holds) {
+    if (hold.expires >= state.now) continue;
+    CO_RETURN_IF_ERROR(co_await ReleaseHold(&gateway_, hold.name, state.now));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<void> HistoryKeeper::CheckDisk() {
+  if (options_.disk_is_low == nullptr) co_return;
+  runtime::World& world = catalogs_.world();
+  const absl::StatusOr<bool> low = co_await runtime::RunBlocking(
+      &world.blocking(), [check = options_.disk_is_low] { return absl::StatusOr<bool>(check()); });
+  if (!low.ok() || std::exchange(disk_is_low_, *low) || !*low) co_return;
+  world.log().Write(runtime::Severity::kWarning, "sql.history_holds_ignored",
+                    {{"why", "the disk is nearly full"}});
+}
+
+}  // namespace sql

@@ -1,0 +1,46 @@
+// Holds: named records that keep all shards from collecting the versions of a timestamp and later
+// ones (TX-HOLD). An open txn::ReadOnly needs none, because its node holds history for it.
+//
+// Guarantee:   a hold protects its timestamp if, when it commits, that timestamp is within the
+//              retention or protected by another hold. So it is always safe to move a hold forward.
+//              A hold that comes too late does no harm: reads fail with OUT_OF_RANGE.
+// Ends:        when it is released, when it expires, or when its timestamp is older than the
+//              setting isochron.history_hold_limit.
+// Requires:    a cluster of level 2.
+#ifndef SQL_HISTORY_HOLDS_H_
+#define SQL_HISTORY_HOLDS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql {
+
+struct HistoryHold {
+  std::string name;  // Unique in the cluster, such as "slot orders".
+  std::string kind;  // For the operator, such as "backup" or "stream".
+  runtime::Timestamp at;
+  runtime::Timestamp expires = runtime::Timestamp::Max();
+};
+
+// These take effect when the transaction commits. A hold replaces one of the same name.
+absl::Status PutHold(const HistoryHold& hold, txn::Transaction* transaction);
+absl::Status DeleteHold(const std::string& name, txn::Transaction* transaction);
+
+// The same, in transactions of their own. They can be repeated after any error.
+runtime::Task<absl::Status> SetHold(txn::Gateway* gateway, HistoryHold hold);
+// It spares a hold that expires after `expired_by`.
+runtime::Task<absl::Status> ReleaseHold(txn::Gateway* gateway, std::string name,
+                                        runtime::Timestamp expired_by = runtime::Timestamp::Max());
+
+// Returns the holds by name, including those that have expired or passed the limit.
+runtime::Task<absl::StatusOr<std::vector<HistoryHold>>> ReadHolds(txn::ReadOnly* snapshot);
+
+}  // namespace sql
+
+#endif  // SQL_HISTORY_HOLDS_H_

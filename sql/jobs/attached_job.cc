@@ -1,0 +1,70 @@
+#include "sql/jobs/attached_job.h"
+
+#include <functional>
+#include <tuple>
+#include <utility>
+
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/jobs/job_rows.h"
+#include "sql/jobs/job_run.h"
+
+namespace sql {
+
+using runtime::Task;
+
+Task<void> AttachedJob::Record(std::shared_ptr<AttachedJob> self, Jobs* jobs, JobSpec spec) {
+  if (!jobs->world().level().Allows(runtime::Level::k2)) co_return;
+  JobRecord job{.spec = std::move(spec),
+                .attached = true,
+                .created = jobs->Now(),
+                .run = 1,
+                .node = jobs->world().node(),
+                .lease_end = jobs->Now() + kJobLease};
+  if (!(co_await jobs->gateway().Run(std::bind_front(InsertJob, &job))).ok()) co_return;
+  self->id_ = job.id;
+  JobRun run(jobs, std::move(job));
+  while (absl::IsDeadlineExceeded(co_await runtime::WithTimeout(kJobRenewal, self->AwaitEnd()))) {
+    run.progress() = self->progress_;
+    const absl::StatusOr<JobState> state = co_await run.Renew();
+    // If another node has recorded the job as failed, the work must not go on.
+    if (absl::IsCancelled(state.status())) {
+      self->state_ = JobState::kFailed;
+      co_return;
+    }
+    self->state_ = state.value_or(self->state_);
+  }
+  run.progress() = self->progress_;
+  if (self->ended_.is_set()) {
+    std::ignore = co_await run.Store(std::bind_front(&AttachedJob::Conclude, self.get()));
+  }
+}
+
+void AttachedJob::Conclude(JobRecord* job) const {
+  if (outcome_.ok()) {
+    job->Succeed("");
+  } else if (job->state == JobState::kCancelling || absl::IsCancelled(outcome_)) {
+    job->state = JobState::kCancelled;
+  } else {
+    job->state = JobState::kFailed;
+    job->error = outcome_;
+  }
+}
+
+Task<absl::Status> AttachedJob::Proceed() {
+  while (state_ == JobState::kPaused) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kJobRenewal));
+  if (state_ == JobState::kFailed) {
+    co_return absl::AbortedError("another node ended the job because this node stopped responding");
+  }
+  co_return state_ == JobState::kCancelling ? JobCancelled(id_) : absl::OkStatus();
+}
+
+void AttachedJob::End(absl::Status outcome) {
+  if (ended_.is_set()) return;
+  outcome_ = std::move(outcome);
+  ended_.Set();
+}
+
+}  // namespace sql

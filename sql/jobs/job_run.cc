@@ -1,0 +1,74 @@
+#include "sql/jobs/job_run.h"
+
+#include <functional>
+#include <memory>
+
+#include "runtime/status_macros.h"
+#include "sql/jobs/job_rows.h"
+
+namespace sql {
+
+using runtime::Task;
+
+Task<absl::StatusOr<std::string>> JobRun::ReadCheckpoint() {
+  const std::unique_ptr<txn::ReadOnly> snapshot = jobs_.gateway().BeginReadOnly({.single = true});
+  CO_ASSIGN_OR_RETURN(const txn::Values found,
+                      co_await snapshot->Get({JobKey(SystemRows::kJobCheckpoints, id())}));
+  co_return found.front().value_or("");
+}
+
+Task<absl::StatusOr<JobRecord>> JobRun::LockOwn(txn::LockMode mode, txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(std::optional<JobRecord> job, co_await LockJob(id(), mode, transaction));
+  if (!job) co_return absl::CancelledError("the job has ended");
+  if (job->run != record_.run)
+    co_return absl::CancelledError("another node has taken the job over");
+  co_return *std::move(job);
+}
+
+Task<absl::Status> JobRun::Fence(txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(const JobRecord job, co_await LockOwn(txn::LockMode::kShared, transaction));
+  if (job.state != record_.state) co_return absl::CancelledError("the job was paused or cancelled");
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> JobRun::PutCheckpoint(std::string checkpoint, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await Fence(transaction));
+  co_return transaction->Put(JobKey(SystemRows::kJobCheckpoints, id()), std::move(checkpoint));
+}
+
+Task<absl::Status> JobRun::SaveCheckpoint(std::string checkpoint) {
+  const txn::Gateway::Body save = std::bind_front(&JobRun::PutCheckpoint, this, checkpoint);
+  co_return (co_await jobs_.gateway().Run(save)).status();
+}
+
+Task<absl::Status> JobRun::Succeed(std::string result, txn::Transaction* transaction) {
+  // To upgrade the lock of Fence() could deadlock with a renewal.
+  CO_RETURN_IF_ERROR((co_await LockOwn(txn::LockMode::kExclusive, transaction)).status());
+  CO_RETURN_IF_ERROR(co_await Fence(transaction));
+  co_return co_await Update([&result](JobRecord* job) { job->Succeed(result); }, transaction);
+}
+
+Task<absl::Status> JobRun::Update(std::function<void(JobRecord*)> update,
+                                  txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(JobRecord job, co_await LockOwn(txn::LockMode::kExclusive, transaction));
+  job.progress = record_.progress;
+  update(&job);
+  if (job.ended()) job.finished = jobs_.Now();
+  co_return PutJob(job, transaction);
+}
+
+Task<absl::Status> JobRun::Store(std::function<void(JobRecord*)> update) {
+  co_return (co_await jobs_.gateway().Run(std::bind_front(&JobRun::Update, this, update))).status();
+}
+
+Task<absl::StatusOr<JobState>> JobRun::Renew() {
+  JobState state = record_.state;
+  const auto renew = [this, &state](JobRecord* job) {
+    job->lease_end = jobs_.Now() + kJobLease;
+    state = job->state;
+  };
+  CO_RETURN_IF_ERROR(co_await Store(renew));
+  co_return state;
+}
+
+}  // namespace sql

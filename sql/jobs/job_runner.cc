@@ -1,0 +1,197 @@
+#include "sql/jobs/job_runner.h"
+
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/system_scan.h"
+#include "sql/jobs/job_rows.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+constexpr runtime::Duration kPollEvery = std::chrono::seconds(3);
+constexpr runtime::Duration kRetryPause = std::chrono::seconds(1);
+// How long a node that stops tries to give its jobs up. Otherwise their leases run out.
+constexpr runtime::Duration kGiveUpMax = std::chrono::seconds(1);
+constexpr size_t kJobsPerNodeMax = 16;
+// From this run on, every error is final.
+constexpr int64_t kRunsMax = 100;
+
+bool NeedsRunner(const JobRecord& job, Timestamp now) {
+  return job.lease_end < now && (job.attached || job.state != JobState::kPaused);
+}
+
+// Begins the next run. It leaves `adopted` empty if the job needs none.
+Task<absl::Status> TryAdopt(Jobs* jobs, JobId id, std::optional<JobRecord>* adopted,
+                            txn::Transaction* transaction) {
+  adopted->reset();
+  CO_ASSIGN_OR_RETURN(std::optional<JobRecord> job,
+                      co_await LockJob(id, txn::LockMode::kExclusive, transaction));
+  const Timestamp now = jobs->Now();
+  if (!job || !NeedsRunner(*job, now)) co_return absl::OkStatus();
+  if (job->attached) {
+    job->state = JobState::kFailed;
+    job->finished = now;
+    job->error =
+        SqlError(sqlstate::kConnectionFailure, "the node of its session stopped responding");
+  } else {
+    ++job->run;
+    job->node = jobs->world().node();
+    job->lease_end = now + kJobLease;
+    *adopted = job;
+  }
+  co_return PutJob(*job, transaction);
+}
+
+// Times that were missed are skipped.
+Task<absl::Status> TryStartScheduled(std::string name, Timestamp now,
+                                     txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(const txn::Values found,
+                      co_await transaction->Get({JobScheduleKey(name)}, txn::LockMode::kExclusive));
+  if (!found.front()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(JobSchedule schedule, DecodeJobSchedule(*found.front()));
+  CO_ASSIGN_OR_RETURN(const std::optional<JobRecord> unfinished,
+                      co_await LockJob(schedule.last_job, txn::LockMode::kShared, transaction));
+  if (schedule.next > now || unfinished) co_return absl::OkStatus();
+  JobRecord job{.spec = schedule.spec, .schedule = name, .created = now};
+  CO_RETURN_IF_ERROR(co_await InsertJob(&job, transaction));
+  schedule.last_job = job.id;
+  schedule.next = now - (now - schedule.next) % schedule.every + schedule.every;
+  co_return PutJobSchedule(schedule, transaction);
+}
+
+// Renews the lease, and cancels `body` when the run must stop.
+Task<void> KeepLease(JobRun* run, runtime::CancelScope* body) {
+  while ((co_await runtime::SleepFor(kJobRenewal)).ok()) {
+    const absl::StatusOr<JobState> state = co_await run->Renew();
+    if (state.ok() ? *state != run->record().state : absl::IsCancelled(state.status())) {
+      body->Cancel();
+    }
+  }
+}
+
+Task<absl::StatusOr<std::string>> RunOrCleanUp(const JobKind* kind, JobRun* run) {
+  if (run->record().state == JobState::kRunning) co_return co_await kind->run(run);
+  if (kind->clean_up != nullptr) CO_RETURN_IF_ERROR(co_await kind->clean_up(run));
+  co_return std::string();
+}
+
+bool MayPass(const absl::Status& error) {
+  return absl::IsUnavailable(error) || absl::IsAborted(error) || absl::IsUnknown(error) ||
+         absl::IsDeadlineExceeded(error);
+}
+
+// Gives the job its state after a run that began in the state `began`.
+void Conclude(JobState began, const absl::StatusOr<std::string>& result, Timestamp now,
+              JobRecord* job) {
+  job->lease_end = Timestamp::Min();
+  if (absl::IsCancelled(result.status())) return;
+  if (MayPass(result.status()) && job->run < kRunsMax) {
+    job->lease_end = now + kRetryPause;
+    if (began == JobState::kRunning) job->error = result.status();
+  } else if (began != JobState::kRunning) {
+    job->state = began == JobState::kFailing ? JobState::kFailed : JobState::kCancelled;
+    if (began == JobState::kCancelling) job->error = result.status();
+  } else if (result.ok()) {
+    job->Succeed(*result);
+  } else if (job->state != JobState::kCancelling) {
+    job->state = JobState::kFailing;
+    job->error = result.status();
+  }
+}
+
+Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
+
+}  // namespace
+
+JobRunner::JobRunner(Jobs* jobs) : jobs_(*jobs) { scope_.Spawn(PollForever()); }
+
+void JobRunner::Register(const std::string& name, JobKind kind) {
+  kinds_.emplace(name, std::move(kind));
+}
+
+void JobRunner::Wake() const {
+  loop_.Post([woken = woken_] { woken->Set(); });
+}
+
+Task<void> JobRunner::PollForever() {
+  for (;;) {
+    std::ignore = co_await runtime::WithTimeout(kPollEvery, AwaitEvent(woken_.get()));
+    if (scope_.closed()) co_return;
+    woken_->Reset();
+    if (jobs_.world().level().Allows(runtime::Level::k2)) std::ignore = co_await Poll();
+  }
+}
+
+Task<absl::Status> JobRunner::Poll() {
+  txn::Gateway& gateway = jobs_.gateway();
+  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs_.Schedules());
+  for (const JobSchedule& schedule : schedules) {
+    if (schedule.next > jobs_.Now()) continue;
+    std::ignore =
+        co_await gateway.Run(std::bind_front(TryStartScheduled, schedule.name, jobs_.Now()));
+  }
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
+  CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> unfinished,
+                      co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobs, DecodeJob));
+  for (const JobRecord& job : unfinished) {
+    if (scope_.closed() || running_.size() >= kJobsPerNodeMax) break;
+    // The node that started a job has the first turn.
+    const bool offered =
+        job.run == 0 && job.schedule.empty() && jobs_.Now() < job.created + kJobLease;
+    if (offered && job.node != jobs_.world().node()) continue;
+    const bool known = job.attached || kinds_.contains(job.spec.kind);
+    if (known && NeedsRunner(job, jobs_.Now()) && running_.insert(job.id).second) {
+      scope_.Spawn(Adopt(job.id));
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+Task<void> JobRunner::Adopt(JobId id) {
+  std::optional<JobRecord> job;
+  if ((co_await jobs_.gateway().Run(std::bind_front(TryAdopt, &jobs_, id, &job))).ok() && job) {
+    JobRun run(&jobs_, *std::move(job));
+    co_await Drive(&run);
+    woken_->Set();  // The job may need to be cleaned up.
+  }
+  running_.erase(id);
+}
+
+Task<void> JobRunner::Drive(JobRun* run) {
+  runtime::CancelScope body(&scope_.cancel_scope());
+  runtime::TaskScope lease(loop_, &scope_.cancel_scope());
+  lease.Spawn(KeepLease(run, &body));
+  absl::StatusOr<std::string> result =
+      co_await runtime::Under(&body, RunOrCleanUp(&kinds_.at(run->spec().kind), run));
+  if (!result.ok() && body.cancelled()) result = absl::CancelledError("the run was stopped");
+  co_await lease.Close();
+  if (!result.ok() && !absl::IsCancelled(result.status())) {
+    jobs_.world().log().Write(runtime::Severity::kWarning, "sql.job_run_failed",
+                              {{"job", absl::StrCat(run->id())},
+                               {"kind", run->spec().kind},
+                               {"why", result.status().message()}});
+  }
+  Task<absl::Status> store =
+      run->Store(std::bind_front(Conclude, run->record().state, result, jobs_.Now()));
+  if (scope_.closed()) {
+    std::ignore = co_await runtime::Shielded(runtime::WithTimeout(kGiveUpMax, std::move(store)));
+  } else {
+    std::ignore = co_await std::move(store);
+  }
+}
+
+}  // namespace sql

@@ -1,0 +1,28 @@
+// SchemaJob: the arguments of a job that runs schema statements in one transaction.
+// isochron.start_job() stores them, and sql/session runs them.
+#ifndef SQL_SYSTEM_SCHEMA_JOB_H_
+#define SQL_SYSTEM_SCHEMA_JOB_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/object.h"
+
+namespace sql {
+
+struct SchemaJob {
+  static constexpr char kKind[] = "schema change";
+
+  std::string Encode() const;
+  static absl::StatusOr<SchemaJob> Decode(const std::string& bytes);
+
+  ObjectId database;
+  std::string statements;
+  std::vector<std::pair<std::string, std::string>> settings = {};
+};
+
+}  // namespace sql
+
+#endif  // SQL_SYSTEM_SCHEMA_JOB_H_
