@@ -4,8 +4,8 @@ install(TARGETS isochron_with_benchmarks DESTINATION bin)
 install(FILES ../README.md ../CHANGELOG.md ../CONTRIBUTING.md ../LICENSE
         DESTINATION share/doc/isochron)
 install(DIRECTORY ../docs DESTINATION share/doc/isochron)
-install(FILES isochron.toml ../scripts/tour.sql DESTINATION share/isochron)
 install(DIRECTORY ../examples DESTINATION share/isochron)
+install(FILES isochron.toml alerts.yml ../scripts/tour.sql DESTINATION share/isochron)
 install(FILES isochron.sysusers DESTINATION lib/sysusers.d RENAME isochron.conf)
 
 # These steps run at install time, because --prefix may change the prefix.

@@ -7,7 +7,10 @@ add_floor(
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
           console/console.cc console/logins.cc console/sql_box.cc
           session_loops.cc probation.cc closed_front.cc
-  PROTOS experiments/faults.proto
+          console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
+          monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
+          monitor/statement_views.cc
+  PROTOS experiments/faults.proto monitor/monitor.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)

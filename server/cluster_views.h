@@ -39,10 +39,11 @@ class ClusterViews {
   // Needs no session. `catalog` only gives keys their names, so it may be outdated. Fails with
   // NOT_FOUND if the view is not one of these.
   runtime::Task<absl::StatusOr<Rows>> Read(const sql::Table* view, const sql::Catalog* catalog);
+  // Returns one node's rows of a per-node view, with raw keys.
+  runtime::Task<absl::StatusOr<Rows>> OfNode(runtime::NodeId node, const sql::Table* view);
 
  private:
   runtime::Task<Rows> OfAllNodes(const sql::Table* view);
-  runtime::Task<absl::StatusOr<Rows>> OfNode(runtime::NodeId node, const sql::Table* view);
 
   runtime::Task<absl::StatusOr<isochron::server::ShowReply>> AnswerShow(
       isochron::server::ShowRequest request);

@@ -47,6 +47,8 @@ Front::Front(FrontBase base, FrontOptions options)
 Task<void> Front::Open() {
   co_await loops_.Open();
   clients_.UseSessionLoops(loops_.databases());
+  services_.sessions.Start(loops_.databases());
+  services_.monitor.Start(options_.monitor, &database_);
   if (!options_.console) co_return;
   console_.emplace(BaseOfConsole(), options_.clients.access, options_.clients.secret);
   console_->AddTo(&http_);
@@ -56,6 +58,7 @@ ConsoleBase Front::BaseOfConsole() {
   return {.world = base_.world,
           .directory = base_.directory,
           .faults = &faults_,
+          .monitor = &services_.monitor,
           .database = loops_.databases().back(),
           .sql_loop = loops_.databases().back()->loop(),
           .read_view = std::bind_front(&ClusterViews::Read, &services_.views),
@@ -66,6 +69,8 @@ Task<void> Front::Close(runtime::Duration grace) {
   co_await clients_.Close(grace);
   co_await http_.Close();
   if (console_) co_await console_->Close();
+  services_.sessions.Close();
+  co_await services_.monitor.Close();
   co_await loops_.Close();
   co_await database_.Close();
   services_.views.Close();

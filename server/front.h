@@ -29,6 +29,7 @@ struct FrontOptions {
   sql::DatabaseOptions database;
   sql::wire::ClientServerOptions clients;
   HttpServerOptions http;
+  MonitorOptions monitor;
   bool console = true;
 };
 

@@ -8,6 +8,7 @@
 #include "cluster/finalize.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
+#include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "sql/frame/frame.h"
 #include "sql/system/session_builtins.h"
@@ -91,7 +92,7 @@ NodeServices& NodeServices::Of(const sql::Frame& frame) {
 
 const sql::Builtins& NodeBuiltins() {
   static const auto* const builtins = new sql::Builtins(sql::ExtendBuiltins(
-      sql::SessionBuiltins(), {{"Schema isochron", kClusterFunctions, "isochron"}},
+      WithMonitoring(sql::SessionBuiltins()), {{"Schema isochron", kClusterFunctions, "isochron"}},
       ClusterViews::Records()));
   return *builtins;
 }

@@ -7,6 +7,8 @@
 #include "runtime/executor.h"
 #include "server/cluster_views.h"
 #include "server/experiments/faults.h"
+#include "server/monitor/monitor.h"
+#include "server/monitor/session_calls.h"
 #include "server/node_builtins.h"
 #include "shardmaster/functions.h"
 #include "sql/frame/shared/database_options.h"
@@ -23,6 +25,8 @@ struct NodeServices final : sql::ClusterServices {
         gateway(*own_gateway),
         faults(*own_faults),
         views(own_world, own_directory, master, own_views),
+        monitor(own_world, own_directory, master, &views),
+        sessions(own_world, own_directory),
         shards(master) {}
 
   // `frame` runs on a node, as every caller of NodeBuiltins() does.
@@ -35,6 +39,8 @@ struct NodeServices final : sql::ClusterServices {
   txn::Gateway& gateway;
   Faults& faults;
   ClusterViews views;
+  Monitor monitor;
+  SessionCalls sessions;
   shardmaster::ShardFunctions shards;
 };
 

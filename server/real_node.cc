@@ -10,6 +10,7 @@
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
 #include "runtime/format.h"
+#include "runtime/real/process/resource_use.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/listen_address.h"
 #include "runtime/real/sockets/socket_address.h"
@@ -43,6 +44,16 @@ MachineShare ShareOfMachine(const RealNodeOptions& options) {
   return {.cores = share(static_cast<uint64_t>(real::CoreCount())),
           .memory_mb = share(real::UsableMemoryBytes() >> 20),
           .descriptors = share(real::RaiseDescriptorLimit())};
+}
+
+MachineUse ReadMachineUse(const std::string& data) {
+  const real::DiskSpace disk = real::ReadDiskSpace(data).value_or(real::DiskSpace());
+  return {.disk_size = disk.total_bytes,
+          .disk_free = disk.free_bytes,
+          .data = real::BytesInDirectory(data),
+          .memory = real::ResidentMemoryBytes(),
+          .memory_limit = real::UsableMemoryBytes(),
+          .processor = real::ProcessorTimeUsed()};
 }
 
 storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
@@ -451,6 +462,9 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.gateway.scratch = &node->scratch_;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.console = node->options_.console;
+  options.front.monitor = {std::bind_front(&ReadMachineUse, node->options_.data),
+                           node->options_.data};
+  options.front.database.samples_timelines = true;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
   options.front.database.enforce_rights = node->options_.enforce_rights;

@@ -9,6 +9,7 @@
 #include "cluster/calls.h"
 #include "cluster/level_report.h"
 #include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "server/sql_values.h"
@@ -86,7 +87,7 @@ Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes(const sql::Catalog*) {
   const Picture picture = co_await master_.TakePicture();
   const absl::StatusOr<shardmaster::MasterRows::Wishes> wishes =
-      co_await master_.rows().ReadWishes();
+      co_await runtime::WithTimeout(kCallTimeout, master_.rows().ReadWishes());
   std::map<NodeId, double> suspicions;
   const wire::HealthReply health = co_await AskMaster(&picture);
   for (const auto& one : health.suspicions()) {

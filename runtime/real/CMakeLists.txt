@@ -7,7 +7,7 @@ add_floor(
           network/peer_stream.cc network/real_network.cc network/served_method.cc
           network/served_stream.cc network/shared_call.cc network/wire.cc
           process/host_clocks.cc process/output_queue.cc process/server_process.cc
-          process/service_manager.cc process/text_log.cc
+          process/resource_use.cc process/service_manager.cc process/text_log.cc
           sockets/client_listener.cc sockets/connection_limit.cc sockets/listen_address.cc
           sockets/local_datagrams.cc sockets/socket_address.cc sockets/socket_listener.cc
           sockets/socket_stream.cc

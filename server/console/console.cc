@@ -4,14 +4,17 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "runtime/blocking.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "server/console/guard.h"
+#include "server/console/history_json.h"
 #include "server/console/page_files.h"
 #include "server/experiments/supervisor.h"
 #include "server/node_builtins.h"
@@ -38,6 +41,7 @@ struct Console::Call {
 namespace {
 
 constexpr runtime::Duration kViewTimeout = 2s;
+constexpr runtime::Duration kQueryTimeout = 60s;
 constexpr runtime::Duration kCatalogTimeout = 500ms;
 
 Task<HttpResponse> ServeFile(PageFile file) {
@@ -139,6 +143,8 @@ void Console::AddTo(HttpServer* http) {
   add("node", &Console::Describe);
   add("views", &Console::ReadViews);
   add("sql", &Console::RunSql);
+  add("query", &Console::Query);
+  add("history", &Console::ReadHistory);
   add("cancel", &Console::Cancel);
   add("reset", &Console::Reset);
   add("experiment", &Console::Experiment);
@@ -147,11 +153,14 @@ void Console::AddTo(HttpServer* http) {
 Task<HttpResponse> Console::Answer(Action action, HttpRequest request) {
   absl::StatusOr<json> reply = co_await Dispatch(action, std::move(request));
   const int status = HttpStatusOf(reply.status());
-  const json body =
+  json body =
       reply.ok() ? *std::move(reply) : json{{"message", std::string(reply.status().message())}};
-  co_return HttpResponse{.status = status,
-                         .type = "application/json",
-                         .body = body.dump(-1, ' ', false, json::error_handler_t::replace)};
+  // A large reply would hold up the loop.
+  std::string text =
+      co_await runtime::RunBlocking(&base_.world->blocking(), [body = std::move(body)]() mutable {
+        return json(std::move(body)).dump(-1, ' ', false, json::error_handler_t::replace);
+      });
+  co_return HttpResponse{.status = status, .type = "application/json", .body = std::move(text)};
 }
 
 Console::Reply Console::Dispatch(Action action, HttpRequest request) {
@@ -230,6 +239,15 @@ Console::Reply Console::RunSql(Call call) {
                         call.fields["in_transaction"] == "true");
 }
 
+// The panels must not disturb the tab's session, so each of their queries gets its own.
+Console::Reply Console::Query(Call call) {
+  call.fields.try_emplace("database", "isochron");
+  SqlBox box(base_.database, call.login->user, call.client_address);
+  co_return co_await runtime::WithTimeout(
+      kQueryTimeout,
+      runtime::RunOn(base_.sql_loop, box.RunOnce(call.fields["database"], call.fields["text"])));
+}
+
 Console::Reply Console::Cancel(Call call) {
   CancelStatement(call.login);
   co_return json::object();
@@ -292,6 +310,34 @@ Task<json> Console::ReadView(const sql::Table* view, std::string user) {
       object[view->columns[i].name] = ValueToJson(view->columns[i].type, row[i]);
   }
   co_return objects;
+}
+
+Console::Reply Console::ReadHistory(Call call) {
+  if (!sql::Rights(*catalog_, call.login->user).HasRightsOf(sql::kReadAllStatsRole))
+    co_return absl::PermissionDeniedError("The history is shown to members of pg_monitor.");
+  uint32_t seconds = 0;
+  if (!absl::SimpleAtoi(call.fields["seconds"], &seconds))
+    co_return absl::InvalidArgumentError("The field seconds must be a number.");
+  const int64_t now = base_.monitor->Now();
+  json reply = {{"now", 1000 * now}, {"shards", json::array()}};
+  for (const Figure& figure : Figures()) reply["figures"].push_back(figure.name);
+  const bool of_heat = call.fields.contains("heat");
+  std::map<storage::Key, uint64_t> shards;
+  for (const auto& [group, shard] : base_.directory->known().shards()) {
+    if (of_heat && !shard.descriptor.range.empty())
+      shards[shard.descriptor.range.start] = group.value();
+  }
+  Heat rows;
+  for (const auto& [start, shard] : shards) {
+    rows.push_back({start});
+    reply["shards"].push_back(shard);
+  }
+  reply["frames"] = co_await runtime::RunBlocking(
+      &base_.world->blocking(),
+      [frames = base_.monitor->history()->Last(seconds, now), of_heat, rows = std::move(rows)] {
+        return of_heat ? HeatToJson(frames, rows) : FiguresToJson(frames);
+      });
+  co_return reply;
 }
 
 Console::Reply Console::Experiment(Call call) {

@@ -20,6 +20,7 @@
 #include "server/console/logins.h"
 #include "server/experiments/faults.h"
 #include "server/http/http_server.h"
+#include "server/monitor/monitor.h"
 #include "sql/catalog/catalog.h"
 #include "sql/wire/access_rules.h"
 
@@ -30,6 +31,7 @@ struct ConsoleBase {
   runtime::World* world;
   cluster::ShardDirectory* directory;
   Faults* faults;
+  const Monitor* monitor;
   sql::Database* database;
   runtime::Executor* sql_loop;  // The loop of `database`.
   std::function<runtime::Task<absl::StatusOr<std::vector<sql::Row>>>(const sql::Table* view,
@@ -62,6 +64,8 @@ class Console {
   Reply Describe(Call call);
   Reply ReadViews(Call call);
   Reply RunSql(Call call);
+  Reply Query(Call call);
+  Reply ReadHistory(Call call);
   Reply Cancel(Call call);
   Reply Reset(Call call);
   Reply Experiment(Call call);

@@ -27,6 +27,10 @@ constexpr size_t kShownBytesMax = 4 << 20;
 
 absl::Status NoCopy() { return sql::NotSupported("COPY in the console"); }
 
+absl::Status SessionTerminated() {
+  return sql::SqlError(sql::sqlstate::kAdminShutdown, "the session was ended by an administrator");
+}
+
 // Collects one object with "tag", "columns", "rows" and "count" for each statement.
 class JsonResults final : public sql::ResultSink {
  public:
@@ -130,6 +134,7 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
   CO_RETURN_IF_ERROR(co_await database_.Admit(&options));
   options_.database = options.database;
   session_ = std::make_unique<sql::Session>(&database_, std::move(options));
+  session_->OnTerminate([this] { Terminate(); });
   co_return absl::OkStatus();
 }
 
@@ -138,10 +143,14 @@ Task<json> SqlBox::Run(std::string database, std::string text) {
                 {"notices", json::array()},
                 {"elapsed_ms", 0},
                 {"in_transaction", InTransaction()}};
-  if (const absl::Status used = co_await UseDatabase(std::move(database)); !used.ok()) {
+  const absl::Status used = std::exchange(terminated_, false)
+                                ? SessionTerminated()
+                                : co_await UseDatabase(std::move(database));
+  if (!used.ok()) {
     reply["error"] = ReportToJson(sql::ReportOf(used));
     co_return reply;
   }
+  running_ = true;
   JsonResults results(session_.get());
   const runtime::MonotonicTime start = runtime::Now();
   absl::Status status = session_->opened();
@@ -156,10 +165,34 @@ Task<json> SqlBox::Run(std::string database, std::string text) {
     const sql::ErrorReport report = sql::ReportOf(status);
     session_->RecordError(report);
     reply["error"] = ReportToJson(report);
-  } else if (!InTransaction()) {
+  } else if (!InTransaction() && options_.counts_statements) {
     reply["timeline"] = co_await NewTimeline();
   }
+  running_ = false;
+  if (std::exchange(terminated_, false)) {
+    session_.reset();
+    reply["in_transaction"] = false;
+    if (status.ok() || sql::HasState(status, sql::sqlstate::kQueryCancelled))
+      reply["error"] = ReportToJson(sql::ReportOf(SessionTerminated()));
+  }
   co_return reply;
+}
+
+Task<json> SqlBox::RunOnce(std::string database, std::string text) {
+  options_.application_name = "console panel";
+  options_.counts_statements = false;
+  json reply = co_await Run(std::move(database), std::move(text));
+  session_.reset();
+  co_return reply;
+}
+
+void SqlBox::Terminate() {
+  terminated_ = true;
+  if (running_) {
+    session_->Cancel();
+  } else {
+    session_.reset();
+  }
 }
 
 Task<json> SqlBox::NewTimeline() {
@@ -171,6 +204,9 @@ Task<json> SqlBox::NewTimeline() {
   co_return timeline;
 }
 
-Task<bool> SqlBox::Close() { co_return std::exchange(session_, nullptr) != nullptr; }
+Task<bool> SqlBox::Close() {
+  terminated_ = false;
+  co_return std::exchange(session_, nullptr) != nullptr;
+}
 
 }  // namespace server

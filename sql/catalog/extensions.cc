@@ -13,6 +13,7 @@ constexpr Extension kKnownExtensions[] = {
     {"btree_gist", "1.7", "scalar columns in GiST indexes and exclusion constraints"},
     {"citext", "1.6", "text that compares without regard to case"},
     {"hstore", "1.8", "sets of keys with values"},
+    {"pg_stat_statements", "1.10", "figures for each kind of statement, over all nodes"},
     {"pg_trgm", "1.6", "similarity of texts, and indexes for LIKE"},
     {"pgcrypto", "1.3", "digests, password hashes and random values", /*always_present=*/true},
     {"plpgsql", "1.0", "the language PL/pgSQL", /*always_present=*/true},

@@ -62,6 +62,7 @@ class VersionedCatalog::Core {
   }
 
   std::optional<CatalogLease> Leased();
+  std::shared_ptr<const Catalog> LastKnown();
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
   Task<absl::StatusOr<CatalogLease>> ReadNewest();
@@ -146,6 +147,12 @@ std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeaseTerm
       std::make_shared<const Catalog>(leased.version, leased.objects.WithBuiltins(builtins_));
   Keep(catalog);
   return catalog;
+}
+
+std::shared_ptr<const Catalog> VersionedCatalog::Core::LastKnown() {
+  if (!lease_->terms().empty()) CatalogOf(*lease_->terms().front());
+  if (newest_.catalog != nullptr) return newest_.catalog;
+  return std::make_shared<const Catalog>(0, ObjectSet().WithBuiltins(builtins_));
 }
 
 CatalogLease VersionedCatalog::Core::Observe(const CatalogVersion& version, Timestamp at) {
@@ -314,6 +321,7 @@ VersionedCatalog::VersionedCatalog(runtime::World* world, txn::Gateway* gateway,
 VersionedCatalog::~VersionedCatalog() = default;
 
 std::optional<CatalogLease> VersionedCatalog::Leased() { return core_->Leased(); }
+std::shared_ptr<const Catalog> VersionedCatalog::LastKnown() { return core_->LastKnown(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_->ReadNewest(); }
 std::optional<CommitLease> VersionedCatalog::LeaseCommit(const LoopLease::ObjectIds& objects) {

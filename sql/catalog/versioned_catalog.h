@@ -68,6 +68,8 @@ class VersionedCatalog {
 
   // Returns the cached catalog if a lease says that it is the newest.
   std::optional<CatalogLease> Leased();
+  // Returns the newest catalog in the cache, which may be outdated, or an empty one of version 0.
+  std::shared_ptr<const Catalog> LastKnown();
   // Returns the cached catalog if a lease keeps these objects unchanged during a commit.
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   // Returns a catalog with all changes that were acknowledged before the call.

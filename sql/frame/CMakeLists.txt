@@ -3,6 +3,7 @@ add_floor(
   SOURCES
     bound_statement.cc
     builtin_calls.cc
+    diagnosis.cc
     loop_access.cc
     frame.cc
     identity.cc
@@ -30,6 +31,7 @@ add_floor(
     shared/loop_shared.cc
     shared/node_shared.cc
     shared/statement_cache.cc
+    shared/statement_counts.cc
     shared/statistics_keeper.cc
     shared/stored_statistics.cc
     shared/table_sampler.cc

@@ -189,6 +189,9 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
                                  transaction_.isolation(), &frame_));
   }
   frame_.set_plan(plan_.get());
+  StatementTally& tally = frame_.session().tally;
+  if (query != nullptr && tally.running != nullptr && query->parsed.get() == tally.running)
+    tally.plan = plan_;
   if (!plan_->transition_tables.empty()) {
     transition_tables_ = frame_.trigger_->transition_tables;
     context_.transition_tables = transition_tables_.lock().get();

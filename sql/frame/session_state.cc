@@ -127,6 +127,7 @@ SqlTransactionOptions SessionState::WriteOptions() {
   return {.isolation = default_isolation(),
           .lost_age = &lost_age,
           .timeline = keeps_timeline ? &timeline : nullptr,
+          .tally = &tally,
           .session = &record,
           .advisory_locks = &locks,
           .lock_waited = &request.lock_waited};

@@ -100,6 +100,7 @@ struct SessionState {
   std::optional<runtime::Timestamp> last_commit;
   std::optional<txn::TransactionId> last_transaction;
   std::vector<txn::TimelineStep> timeline;  // The steps of the last commit that recorded them.
+  StatementTally tally{database.counts()};
 
   TransactionBlock block{&database, &settings, &record};
   HeldLocks locks{&database.coordination().advisory_locks()};

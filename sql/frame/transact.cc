@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/diagnosis.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
@@ -65,6 +66,10 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
                      options.read_only || traced.seen() ? 0 : kHeldBytesMax);
     options.shown_id = &session.record.transaction;
     SqlTransaction transaction(&session.database.schema(), options);
+    if (options.one_query && MayBeDiagnosis(step.statement)) {
+      if (auto known = co_await CatalogForDiagnosis(caller, step.statement))
+        transaction.AssumeCatalog(std::move(known));
+    }
     if (!options.read_only) held.BeforeSending([&] { return transaction.ConfirmReads(); });
     Frame frame(caller, step.statement, &transaction);
     session.inputs.Begin(&inputs, /*finished=*/false);
@@ -136,6 +141,12 @@ Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
       return TakeCatalogFrom(lookup->transaction(), frame);
     };
     co_return co_await session.replayer.Run(frame, std::move(step), /*sink=*/nullptr);
+  }
+  if (MayBeDiagnosis(query)) {
+    if (auto known = co_await CatalogForDiagnosis(frame, query)) {
+      frame->UseCatalog(std::move(known));
+      co_return absl::OkStatus();
+    }
   }
   VersionedCatalog& catalogs = session.database.catalogs();
   const ReadTime time = session.ReadOptions().time;

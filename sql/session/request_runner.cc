@@ -6,12 +6,14 @@
 #include <variant>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/timeout_scope.h"
+#include "sql/session/counted_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -32,7 +34,8 @@ bool IsRepeatable(const ParsedStatementPtr& parsed) {
 Task<absl::Status> RunEachStatement(const ParsedText* statements, Frame* frame, ResultSink* sink) {
   for (const ParsedStatementPtr& parsed : *statements) {
     const BoundStatement statement = BoundStatement::Of(parsed);
-    CO_RETURN_IF_ERROR(co_await RunStatement(frame, &statement, sink));
+    CountedStatement counted(&frame->session(), parsed, sink);
+    CO_RETURN_IF_ERROR(counted.End(co_await RunStatement(frame, &statement, &counted)));
   }
   co_return absl::OkStatus();
 }
@@ -84,6 +87,11 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
     }
   }
   if (!waits || reads_past || session_.block.open()) co_return absl::OkStatus();
+  const BoundStatement first = BoundStatement::Of(statements->front());
+  if (statements->size() == 1 && MayBeDiagnosis(&first) &&
+      co_await CatalogForDiagnosis(&base_, &first) != nullptr) {
+    co_return absl::OkStatus();
+  }
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await session_.database.catalogs().Newest());
   TakeDefaults(lease.catalog.get());
   co_return absl::OkStatus();
@@ -130,7 +138,8 @@ Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSin
       block.Open(/*is_explicit=*/false, session_.DefaultOptions());
     }
     const BoundStatement statement = BoundStatement::Of(parsed);
-    CO_RETURN_IF_ERROR(co_await Bounded(RunStatement(&base_, &statement, sink)));
+    CountedStatement counted(&session_, parsed, sink);
+    CO_RETURN_IF_ERROR(counted.End(co_await Bounded(RunStatement(&base_, &statement, &counted))));
   }
   if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();
   co_return absl::OkStatus();
@@ -228,7 +237,12 @@ void RequestRunner::BeginStatement(absl::string_view text) {
   ShowState("active");
   session_.record.query.assign(text.data(), std::min(text.size(), kShownBytes));
   session_.request.statement_start = ToTimestamptz(session_.record.since);
-  if (!session_.block.open()) session_.format.now = session_.request.statement_start;
+  if (!session_.block.open()) {
+    session_.format.now = session_.request.statement_start;
+    session_.record.began = session_.record.since;
+    session_.tally.in_transaction.clear();
+    session_.tally.wants_timeline = false;
+  }
   session_.ApplySettings();
 }
 
@@ -242,7 +256,8 @@ void RequestRunner::EndStatement() {
                                       : "idle in transaction");
   const DatabaseOptions& options = session_.database.options();
   const runtime::Duration duration = record.since - started;
-  if (was_active && duration >= options.slow_after && options.on_slow_statement) {
+  if (was_active && duration >= options.slow_after && options.on_slow_statement &&
+      session_.tally.enabled) {
     options.on_slow_statement(
         {record.user, record.application_name, started, duration, record.query});
   }

@@ -10,6 +10,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
+#include "sql/session/counted_statement.h"
 #include "sql/session/database.h"
 #include "sql/session/request_runner.h"
 #include "sql/types/error.h"
@@ -28,6 +29,7 @@ struct Session::Parts {
                .database = options.database},
               options.database_id, options.database_aliases) {
     state.commands = &commands;
+    state.tally.enabled = options.counts_statements;
   }
 
   SessionState state;
@@ -121,8 +123,9 @@ Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_ma
   CO_RETURN_IF_ERROR(CheckAccepted(parts_->state.block, *statement.bound.statement));
   CO_RETURN_IF_ERROR(found->CheckRunnable(portal));
   bool suspended = false;
-  const absl::Status status =
-      co_await requests.Bounded(found->Execute(requests.frame(), rows_max, last, &suspended, sink));
+  CountedStatement counted(&parts_->state, statement.bound.parsed, sink);
+  const absl::Status status = counted.End(co_await requests.Bounded(
+      found->Execute(requests.frame(), rows_max, last, &suspended, &counted)));
   if (!status.ok()) requests.Fail();
   requests.EndStatement();
   CO_RETURN_IF_ERROR(status);
@@ -143,6 +146,7 @@ Task<void> Session::Failed() {
 // --- Between statements ---
 
 void Session::RecordError(const ErrorReport& report) {
+  if (parts_->state.tally.enabled) parts_->state.database.counts().CountError(report.sqlstate);
   if (report.sqlstate == sqlstate::kInternalError)
     parts_->state.database.RecordInternalError(report);
 }

@@ -54,6 +54,8 @@ struct SessionOptions {
   std::optional<std::shared_ptr<const Catalog>> defaults = {};
   // The session also takes the commands of the replication protocol.
   bool replication = false;
+  // Whether pg_stat_statements and the metric of errors include the session.
+  bool counts_statements = true;
 };
 
 enum class TransactionState : uint8_t { kIdle, kInBlock, kFailed };

@@ -12,6 +12,7 @@ add_floor(
     convert_table.cc
     convert_trigger.cc
     expression.cc
+    fingerprint.cc
     literal_rows.cc
     nesting.cc
     parse.cc

@@ -51,6 +51,7 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
     rows->Amend(
         {{"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
          {"backend_start", Datum(ToTimestamptz(session.connected))},
+         {"xact_start", is_running ? Datum(ToTimestamptz(session.began)) : Datum()},
          {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
          {"state_change", Datum(ToTimestamptz(session.since))},
          {"state", Datum(session.state)},

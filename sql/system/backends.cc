@@ -1,4 +1,6 @@
 // The functions with which a session waits, and acts on other sessions.
+#include "sql/system/backends.h"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -14,6 +16,23 @@
 namespace sql {
 
 using runtime::Task;
+
+absl::Status CheckRightToSignal(const Catalog& catalog, const std::string& user,
+                                SessionSignal signal) {
+  const Rights rights(catalog);
+  const Role* const role = catalog.FindRole(user);
+  const bool cancels = signal == SessionSignal::kCancel;
+  if (role == nullptr || role->attributes.superuser) {
+    return rights.RequireSuperuser(cancels ? "cancel superuser query"
+                                           : "terminate superuser process");
+  }
+  if (rights.HasRightsOf(role->id) || rights.HasRightsOf(kSignalBackendRole))
+    return absl::OkStatus();
+  return SqlError(sqlstate::kInsufficientPrivilege,
+                  absl::StrCat("must be a member of the role whose ",
+                               cancels ? "query is being canceled" : "process is being terminated",
+                               " or member of pg_signal_backend"));
+}
 
 namespace {
 
@@ -35,23 +54,6 @@ Task<absl::StatusOr<Datum>> NotifyChannel(const Function*, Row arguments, Frame*
   if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.FixSnapshot());
   transaction.Begin();
   co_return VoidValue();
-}
-
-absl::Status CheckRightToSignal(const Catalog& catalog, const std::string& user,
-                                SessionSignal signal) {
-  const Rights rights(catalog);
-  const Role* const role = catalog.FindRole(user);
-  const bool cancels = signal == SessionSignal::kCancel;
-  if (role == nullptr || role->attributes.superuser) {
-    return rights.RequireSuperuser(cancels ? "cancel superuser query"
-                                           : "terminate superuser process");
-  }
-  if (rights.HasRightsOf(role->id) || rights.HasRightsOf(kSignalBackendRole))
-    return absl::OkStatus();
-  return SqlError(sqlstate::kInsufficientPrivilege,
-                  absl::StrCat("must be a member of the role whose ",
-                               cancels ? "query is being canceled" : "process is being terminated",
-                               " or member of pg_signal_backend"));
 }
 
 // pg_cancel_backend(pid) and pg_terminate_backend(pid [, milliseconds to wait]).

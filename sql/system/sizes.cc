@@ -2,6 +2,8 @@
 // one replica, before compression and without old versions. It is exact for a small index. For a
 // large one, it is the mean size of the first rows times the estimated number of rows. An unknown
 // OID has the size null.
+#include "sql/system/sizes.h"
+
 #include <memory>
 #include <optional>
 #include <vector>
@@ -18,24 +20,24 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-using MeasuredRanges = std::optional<std::vector<txn::KeyRange>>;
-
-Task<absl::StatusOr<uint64_t>> BytesIn(txn::ReadOnly* reads, RowCounter* counter,
-                                       txn::KeyRange range) {
+Task<absl::StatusOr<RangeSize>> SizeOfRange(txn::ReadOnly* reads, RowCounter* counter,
+                                            txn::KeyRange range) {
   constexpr uint64_t kSampleBytes = 256 << 10;
   uint64_t rows = 0, bytes = 0;
   while (bytes < kSampleBytes || counter == nullptr) {
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = range}));
     rows += page.rows.size();
     for (const txn::ScannedRow& row : page.rows) bytes += row.key.size() + row.value.size();
-    if (!page.rest) co_return bytes;
+    if (!page.rest) co_return RangeSize{rows, bytes};
     range = *page.rest;
   }
   CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> rest, co_await counter->Count({range}));
-  co_return bytes + rest.front() * bytes / rows;
+  co_return RangeSize{rows + rest.front(), bytes + rest.front() * bytes / rows};
 }
+
+namespace {
+
+using MeasuredRanges = std::optional<std::vector<txn::KeyRange>>;
 
 // The primary index holds the rows. Its bytes count for the table, and the index has size 0.
 // `own` counts the relation itself, and `secondary` the other indexes of a table.
@@ -108,9 +110,9 @@ Task<absl::StatusOr<Datum>> MeasureRanges(absl::StatusOr<MeasuredRanges> ranges,
       database->gateway().BeginReadOnly(txn::ReadBound::Strong());
   uint64_t total = 0;
   for (const txn::KeyRange& range : **ranges) {
-    CO_ASSIGN_OR_RETURN(const uint64_t bytes,
-                        co_await BytesIn(reads.get(), database->options().row_counter, range));
-    total += bytes;
+    CO_ASSIGN_OR_RETURN(const RangeSize size,
+                        co_await SizeOfRange(reads.get(), database->options().row_counter, range));
+    total += size.bytes;
   }
   co_return Datum(static_cast<int64_t>(total));
 }

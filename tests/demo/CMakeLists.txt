@@ -10,6 +10,9 @@ add_node_test(demo.console_faults browser_test.py FaultsTest)
 add_node_test(demo.ten_minutes pages_test.py ten_minutes.md)
 add_node_test(demo.backup backup_test.py)
 add_node_test(demo.reference reference_test.py)
+add_node_test(demo.alerts alerts_test.py)
+add_node_test(demo.monitoring monitoring_test.py ClusterTest)
+add_node_test(demo.monitoring_outage monitoring_test.py OutageTest)
 add_node_test(demo.course pages_test.py course/*.md)
 add_node_test(demo.rules stories_test.py RulesTest)
 add_node_test(demo.assignments assignments_test.py)
@@ -20,7 +23,8 @@ foreach(lab paxos two_phase_commit safe_time)
   # A judge has a time limit.
   set_tests_properties(demo.lab_${lab} PROPERTIES LABELS "demo;long" RUN_SERIAL TRUE)
 endforeach()
-set_tests_properties(demo.console_faults demo.course demo.rules PROPERTIES LABELS "demo;long")
+set_tests_properties(demo.console_faults demo.course demo.rules demo.monitoring_outage
+                     PROPERTIES LABELS "demo;long")
 # A demo takes the default ports, and needs them back when it restarts a node.
 set_tests_properties(demo.console_page demo.console_faults demo.ten_minutes demo.course
                      PROPERTIES RUN_SERIAL TRUE)

@@ -38,6 +38,17 @@ class ActionsTest(unittest.TestCase):
         status, body = self.request("POST", f"/console/{action}", json.dumps(fields), headers)
         return status, json.loads(body)
 
+    def test_an_ended_session_loses_its_transaction_and_is_told_so(self):
+        self.post("sql", text="BEGIN; INSERT INTO t VALUES (77)")
+        end = (
+            "SELECT isochron.terminate_session(node, session) FROM isochron.sessions"
+            " WHERE query LIKE 'BEGIN%(77)'"
+        )
+        self.assertEqual(self.post("query", text=end)[1]["results"][0]["rows"], [["t"]])
+        reply = self.post("sql", text="INSERT INTO t VALUES (78)", in_transaction="true")[1]
+        self.assertEqual((reply["error"]["sqlstate"], reply["in_transaction"]), ("57P01", False))
+        self.assertEqual(self.node.sql("SELECT id FROM t WHERE id IN (77, 78) FOR UPDATE"), [])
+
     def test_a_request_from_another_page_changes_nothing(self):
         for headers, status in (
             ({"X-Isochron-Token": ""}, 401),

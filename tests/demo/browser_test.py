@@ -131,6 +131,34 @@ class PageTest(Browser):
         self.click("Run")
         self.see("#results", "42P01")
 
+    def test_links_lead_from_a_blocker_to_its_table_and_a_button_ends_it(self):
+        node = self.start_node()
+        holder, waiter = self.connect(node.sql_address), self.connect(node.sql_address)
+        holder.execute("CREATE TABLE seats (id int PRIMARY KEY, taken int)")
+        holder.execute("INSERT INTO seats VALUES (1, 0)")
+        update = "UPDATE seats SET taken = taken + 1 WHERE id = 1"
+        holder.execute(update)
+        holder.execute(f"BEGIN; {update}")
+        self.page.get(f"http://localhost:{node.ports[2]}/#activity")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waiting = pool.submit(waiter.execute, update)
+            try:
+                self.click(update, "#waits")
+                self.see("#page .tree", "seats")
+                self.see("#page .timeline", "replication")
+                self.click("seats", "#page")
+                self.see("#page", "seats_pkey")
+                self.click("shard 1", "#page")
+                self.click("node 1", "#page")
+                self.see("#page", "Free disk")
+                self.click("Activity")
+                self.click("End session", "#waits")
+                self.click("End session", "#confirm")
+                waiting.result(LIMIT)
+            finally:
+                holder.connection.close()
+        self.assertEqual(node.sql("SELECT taken FROM seats"), ["2"])
+
     def test_a_split_appears_on_the_map(self):
         cursor = self.connect(self.demo.sql[0])
         cursor.execute("CREATE TABLE halves (id int PRIMARY KEY) WITH (split_at = '(9)')")
@@ -143,7 +171,11 @@ class PageTest(Browser):
         phone = {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": False}
         self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
         self.addCleanup(self.page.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
-        for tab, heading in (("Activity", "Lock waits"), ("SQL", "History"), ("Cluster", "Shards")):
+        for tab, heading in (
+            ("Activity", "Lock waits"), ("SQL", "History"), ("Cluster", "Shards"),
+            ("Metrics", "Free disk"), ("Heat", "in a shard"), ("Tables", "isochron.tables"),
+            ("Statements", "of all nodes"), ("Jobs", "Backups"),
+        ):
             self.click(tab)
             self.see("main", heading)
             self.assertLessEqual(self.find("html").get_property("scrollWidth"), 360)

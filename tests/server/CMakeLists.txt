@@ -2,6 +2,7 @@ add_isochron_test(
   server_test
   SOURCES
     local_cluster_test.cc
+    monitor_test.cc
     simulated_node.cc
     node_sizes_test.cc
     node_test.cc

@@ -285,6 +285,7 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
     context_.world.experiments().Probe("txn.keys_moved_during_lock_wait");
     co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
   }
+  if (waited.ok() && *waited > Duration(0)) context_.lock_waits.Record(*waited);
   co_return waited;
 }
 

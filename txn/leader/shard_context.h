@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
+#include "runtime/metrics.h"
 #include "runtime/world.h"
 #include "truetime/truetime.h"
 #include "txn/calls/group_caller.h"
@@ -25,6 +26,8 @@ struct ShardContext {
   truetime::TrueTime& truetime;
   GroupCaller& caller;
   const ShardServerOptions& options;
+  runtime::LatencyHistogram& lock_waits = world.metrics().GetLatencyHistogram(
+      "isochron_lock_wait_seconds", "How long requests waited until they got their locks", {});
 
   // Returns Now().latest, which is above every acknowledged commit (TX-COMMIT-TS). Refuses with
   // kNotNow while the node is not time-safe.

@@ -1,6 +1,7 @@
 // Builds and updates elements. Strings always become text nodes, so no data can become markup.
 
-const SVG_TAGS = new Set(['svg', 'polyline', 'polygon']);
+const SVG_TAGS = new Set(['svg', 'polyline', 'polygon', 'path']);
+const HANDLERS = ['onclick', 'oninput', 'onpointermove'];
 
 export const $ = (selector) => document.querySelector(selector);
 
@@ -11,7 +12,7 @@ const nodesOf = (children) => children.flat(Infinity)
 function setAttribute(element, name, value) {
   // The content security policy allows styles only through the object model.
   if (name === 'style') element.style.cssText = value;
-  else if (name === 'onclick') element.onclick = value;
+  else if (HANDLERS.includes(name)) element[name] = value;
   else if (value !== false) element.setAttribute(name, value);
 }
 
@@ -39,7 +40,7 @@ function update(old, wanted) {
   for (const {name, value} of wanted.attributes) {
     if (old.getAttribute(name) !== value) setAttribute(old, name, value);
   }
-  old.onclick = wanted.onclick;
+  for (const name of HANDLERS) old[name] = wanted[name];
   render(old, ...wanted.childNodes);
 }
 

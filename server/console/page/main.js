@@ -1,27 +1,54 @@
 // Starts the page: the tabs, the theme, and a redraw after each poll.
 import {lockWaits, sessions, slowStatements} from './activity.js';
 import {logOut} from './api.js';
+import {card} from './cards.js';
 import {clocks} from './clocks.js';
+import {nodePage, shardPage, transactionPage} from './details.js';
 import {$, render} from './dom.js';
 import {showEpsilon} from './experiments.js';
+import {heatMap} from './heat.js';
+import {jobs} from './jobs.js';
+import {mainCharts, metrics} from './metrics.js';
 import {health, nodeCards} from './nodes.js';
-import {operations, shardMap} from './shards.js';
+import {operations, shardList, shardMap} from './shards.js';
 import {openAndRun} from './sql.js';
 import {state, watch} from './state.js';
+import {statementPage, statements} from './statements.js';
+import {tablePage, tables} from './tables.js';
 
 // The panels of each tab, by the id of their element.
 const TABS = new Map([
-  ['#cluster', {nodes: nodeCards, shards: shardMap, clocks, master: operations}],
+  ['#cluster', {
+    charts: mainCharts, nodes: nodeCards, shards: shardMap, clocks, master: operations,
+  }],
   ['#activity', {waits: lockWaits, sessions, slow: slowStatements}],
   ['#sql', {}],
 ]);
 
+// The pages that one function draws whole, each with the tab that it belongs to. An address such as
+// #shard/7 gives the function its argument.
+const PAGES = new Map([
+  ['#metrics', ['#metrics', () => metrics()]],
+  ['#heat', ['#heat', () => [heatMap(), card('Shards', null, shardList(() => true))]]],
+  ['#tables', ['#tables', tables]],
+  ['#statements', ['#statements', statements]],
+  ['#jobs', ['#jobs', jobs]],
+  ['#node', ['#cluster', nodePage]],
+  ['#shard', ['#heat', shardPage]],
+  ['#table', ['#tables', tablePage]],
+  ['#statement', ['#statements', statementPage]],
+  ['#transaction', ['#activity', transactionPage]],
+]);
+
 function draw() {
-  const tab = TABS.has(location.hash) ? location.hash : '#cluster';
+  // Unlike decodeURIComponent(), this accepts any text.
+  const [name, argument] = location.hash.split('/')
+    .map((part) => new URLSearchParams(`part=${part}`).get('part'));
+  const [tab, whole] = PAGES.get(name) ?? [TABS.has(name) ? name : '#cluster'];
   const loaded = Boolean(state.self && state.views.nodes);
   for (const link of document.querySelectorAll('nav a')) link.ariaCurrent = link.hash === tab;
   for (const page of document.querySelectorAll('[data-tab]')) {
-    page.hidden = !loaded || `#${page.dataset.tab}` !== tab;
+    page.hidden = !loaded || `#${page.dataset.tab}` !== (whole ? '#page' : tab);
   }
   $('main').hidden = !$('#login').hidden;
   $('main').classList.toggle('stale', state.failure !== null);
@@ -33,7 +60,8 @@ function draw() {
   render($('#where'), `as seen by node ${state.self.node}`);
   $('#logout').hidden = !state.self.gave_password;
   showEpsilon();
-  for (const [id, panel] of Object.entries(TABS.get(tab))) render($(`#${id}`), panel());
+  const panels = whole ? {page: () => whole(argument)} : TABS.get(tab);
+  for (const [id, panel] of Object.entries(panels)) render($(`#${id}`), panel());
 }
 
 const {style} = document.documentElement;
@@ -49,5 +77,9 @@ for (const button of document.querySelectorAll('[data-view]')) {
 }
 $('#logout').onclick = logOut;
 $('#filter').oninput = draw;
-addEventListener('hashchange', draw);
+addEventListener('redraw', draw);
+addEventListener('hashchange', () => {
+  draw();
+  scrollTo(0, 0);
+});
 watch(draw);

@@ -1,11 +1,19 @@
 // The headline with the cluster's problems, and a card for each node.
 import {h} from './dom.js';
 import {nodeButtons} from './experiments.js';
+import {failedJobs} from './jobs.js';
+import {addressOf} from './links.js';
+import {latestOf} from './metrics.js';
 import {clockOf, consoleOf, isLiar, isTimeSafe, rows, state} from './state.js';
-import {bytes, chart, colourOf, count, duration, plural, sum} from './widgets.js';
+import {bytes, colourOf, count, duration, plural, rate, seconds, sum} from './widgets.js';
 
 // A lock wait or a prepared transaction of this age is worth a look.
 const STUCK_MS = 2000;
+// So are these, as in the alert rules for Prometheus.
+const DISK_FREE_MIN = 0.15;
+const MEMORY_MAX = 0.9;
+const TRANSACTION_SECONDS_MAX = 1800;
+const STREAM_LAG_SECONDS_MAX = 300;
 
 // Returns the node's state as a badge and, if something is wrong, as a sentence.
 function conditionOf({node, live, drained}) {
@@ -20,11 +28,32 @@ function conditionOf({node, live, drained}) {
   return {badge: drained ? 'drained' : 'live'};
 }
 
+const warning = (text, ...page) => h('a.badge.warn', {href: addressOf(...page)}, text);
+
+function warningsOfFigures() {
+  const all = rows('nodes').flatMap(({node}) => (latestOf(node) ? {node, ...latestOf(node)} : []));
+  const [missing, oldest, lag] =
+    ['shards_missing_replicas', 'oldest_transaction_seconds', 'stream_lag_seconds']
+      .map((name) => Math.max(...all.map((figures) => figures[name])));
+  return [
+    all.filter((f) => f.disk_free_bytes < DISK_FREE_MIN * f.disk_size_bytes).map((f) =>
+      warning(`node ${f.node} has ${bytes(f.disk_free_bytes)} of disk left`, 'node', f.node)),
+    all.filter((f) => f.memory_bytes > MEMORY_MAX * f.memory_limit_bytes).map((f) =>
+      warning(`node ${f.node} is short of memory`, 'node', f.node)),
+    missing > 0 && warning(`${plural(missing, 'shard')} missing a replica`, 'metrics'),
+    oldest > TRANSACTION_SECONDS_MAX && warning(`a transaction of ${seconds(oldest)}`, 'activity'),
+    lag > STREAM_LAG_SECONDS_MAX && warning(`a stream lags by ${seconds(lag)}`, 'jobs'),
+  ];
+}
+
 function warnings() {
   const waits = rows('lock_waits').filter((wait) => wait.since > STUCK_MS);
   const prepared = rows('transactions').filter((t) => t.state === 'prepared' && t.age > STUCK_MS);
-  const link = (text) => h('a.warn', {href: '#activity'}, text);
+  const link = (text) => warning(text, 'activity');
+  const failed = state.self.sees_everything && !state.self.not_ready && failedJobs().value?.length;
   return [
+    warningsOfFigures(),
+    failed > 0 && warning(plural(failed, 'failed job'), 'jobs'),
     waits.length > 0 && link(plural(waits.length, 'long lock wait')),
     prepared.length > 0 && link(plural(prepared.length, 'old prepared transaction')),
   ];
@@ -70,15 +99,15 @@ export function health() {
 }
 
 export function nodeCards() {
-  const top = Math.max(10, ...[...state.requests.values()].flat().map((sample) => sample.value));
   const figure = (value, name) => h('div', h('b', value), h('small', name));
   return rows('nodes').map((node) => {
     const {badge, problem} = conditionOf(node);
+    const use = latestOf(node.node);
     const title = `SQL at ${node.sql_address}, started ${duration(Date.now() - node.started)} ago`;
     return h(`section.card.${problem ? 'down' : ''}`, {'data-key': node.node},
       h('.heading', {title},
         h('span.dot', {style: colourOf(node.node)}),
-        h('h2', `Node ${node.node}`),
+        h('h2', h('a', {href: addressOf('node', node.node)}, `Node ${node.node}`)),
         h('small', node.zone && `zone ${node.zone}`),
         h(`span.badge.${problem ? 'bad' : 'good'}`, badge)),
       h('.figures',
@@ -87,7 +116,8 @@ export function nodeCards() {
         node.live
           ? figure(count(node.requests), 'requests/s')
           : figure(count(node.suspicion), 'suspicion')),
-      chart([[node.node, state.requests.get(node.node) ?? []]], top),
+      use && h('p.use', h('small', `${rate(use.cpu_cores)} cores · `,
+        `${bytes(use.memory_bytes)} of memory · ${bytes(use.disk_free_bytes)} of disk free`)),
       state.self.experiments && nodeButtons(node.node));
   });
 }

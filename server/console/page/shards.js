@@ -1,10 +1,15 @@
 // The map of shards over nodes, and the shard master's operations.
+import {list, numeric} from './cards.js';
 import {$, h} from './dom.js';
 import {addButton, splitButton} from './experiments.js';
+import {heatColour} from './heat.js';
+import {addressOf, contentOf, link, nodeLink, shardLink} from './links.js';
 import {rows, state} from './state.js';
-import {bytes, clockTime, colourOf, count, empty, shownOf} from './widgets.js';
+import {bytes, clockTime, colourOf, count, empty, rate, shownOf} from './widgets.js';
 
-const SHARDS_SHOWN = 100;
+// With more shards than this, all become tiles, and only the busiest few get a row.
+const ROWS_MAX = 20;
+const ROWS_BELOW_TILES = 6;
 const OPERATIONS_SHOWN = 6;
 
 let firstSeen = null; // The shards of the first poll. Later ones light up when they appear.
@@ -46,13 +51,13 @@ function replicas(shard) {
 }
 
 function shardRow(shard, busiest) {
-  const unnamed = shard.start_key === 'the first key' ? 'system' : 'no tables';
   const facts = [rangeOf(shard), shard.bytes && bytes(shard.bytes), shard.not_split]
     .filter(Boolean);
   return h(`.shard.${firstSeen.has(shard.shard) ? '' : 'new'}`, {'data-key': shard.shard},
-    h('small', shard.shard),
+    h('small', link(shard.shard, 'shard', shard.shard)),
     h('div', {title: `${shard.start_key} to ${shard.end_key}\n${shard.not_split ?? ''}`},
-      h(shard.tables ? 'b.clip' : '.clip.muted', shard.tables || unnamed),
+      h(shard.tables ? 'b.clip' : '.clip.muted',
+        h('a.plain', {href: addressOf('shard', shard.shard)}, contentOf(shard))),
       shard.leader === null
         ? h('small.clip.bad', 'no leader')
         : h('small.clip', facts.join(' · '))),
@@ -62,6 +67,25 @@ function shardRow(shard, busiest) {
     state.self.experiments && splitButton(shard.tables));
 }
 
+function tiles(shards, busiest) {
+  const colour = (shard) => heatColour(Math.log1p(shard.requests) / Math.log1p(busiest));
+  const tile = (shard) => h(`a.tile.${shard.leader === null ? 'bad' : ''}`, {
+    href: addressOf('shard', shard.shard),
+    title: `Shard ${shard.shard}: ${shard.start_key} to ${shard.end_key}`,
+    style: shard.leader === null ? '' : `background: ${colour(shard)}`,
+  });
+  return h('.tiles', [...Map.groupBy(shards, contentOf)].map(([name, own]) =>
+    h('div', h('small.clip', name), h('div', own.map(tile)))));
+}
+
+export const shardList = (wanted) => list('shards', rows('shards').filter(wanted), [
+  ['shard', (shard) => shardLink(shard.shard)],
+  ['keys', (shard) => [contentOf(shard), ' ', h('small', rangeOf(shard))]],
+  ['leader', (shard) => nodeLink(shard.leader) ?? h('span.bad', 'none')],
+  numeric('size', (shard) => shard.bytes, bytes),
+  numeric('requests/s', (shard) => shard.requests, rate),
+], {sortBy: 'requests/s', none: 'There is no such shard.'});
+
 export function shardMap() {
   firstSeen ??= new Set(rows('shards').map((shard) => shard.shard));
   const filter = $('#filter').value.trim();
@@ -69,15 +93,17 @@ export function shardMap() {
     .filter((shard) => shard.tables.includes(filter) || String(shard.shard) === filter);
   // If not all fit, those without a leader and the busiest ones are shown.
   const weight = (shard) => shard.requests ?? Number.MAX_VALUE;
-  const chosen = new Set(shards.toSorted((a, b) => weight(b) - weight(a)).slice(0, SHARDS_SHOWN));
-  const busiest = Math.max(50, ...[...chosen].map((shard) => shard.requests));
+  const many = shards.length > ROWS_MAX;
+  const chosen = many
+    ? shards.toSorted((a, b) => weight(b) - weight(a)).slice(0, ROWS_BELOW_TILES) : shards;
+  const busiest = Math.max(50, ...shards.map((shard) => shard.requests));
   const names = rows('nodes').map(({node}) => h('small', {style: `left: ${placeOf(node)}%`},
     rows('nodes').length <= 5 && h('span.word', 'node '), node));
   return [
-    h('.shard', h('small', '#'), h('small', 'keys'), h('.track', names),
+    many && tiles(shards, busiest),
+    h('.shard', h('small', '#'), h('small', many ? 'the busiest' : 'keys'), h('.track', names),
       h('small.load', 'requests/s'), state.self.experiments && splitButton('')),
-    shards.filter((shard) => chosen.has(shard)).map((shard) => shardRow(shard, busiest)),
-    shownOf(chosen.size, shards.length, 'shard'),
+    chosen.map((shard) => shardRow(shard, busiest)),
     h('.legend',
       h('small', h('span.dot'), 'leader'),
       h('small', h('span.dot.hollow'), 'follower'),
@@ -86,14 +112,14 @@ export function shardMap() {
   ];
 }
 
-export function operations() {
+export function operations(wanted = Boolean) {
   if (state.views.operations === null) return empty('The master’s shard does not answer.');
-  const all = rows('operations').toSorted((a, b) => b.began - a.began);
+  const all = rows('operations').filter(wanted).toSorted((a, b) => b.began - a.began);
   if (all.length === 0) return empty('Nothing has had to move yet.');
   return [
     all.slice(0, OPERATIONS_SHOWN).map((operation) => h('.operation',
       h('small', clockTime(operation.began)),
-      h('p', operation.what),
+      h('p', h('a.plain', {href: addressOf('shard', operation.shard)}, operation.what)),
       h('small', operation.state !== 'done' && h('span.warn', `${operation.state} · `),
         operation.reason))),
     shownOf(OPERATIONS_SHOWN, all.length, 'operation'),

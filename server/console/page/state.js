@@ -9,7 +9,6 @@ export const state = {
   failure: null, // The error of the last poll.
   views: {}, // The rows of each view; null if the node cannot read it.
   epsilons: new Map(), // The recent samples of each node.
-  requests: new Map(),
 };
 
 export const rows = (view) => state.views[view] ?? [];
@@ -42,7 +41,6 @@ async function readViews(...names) {
   for (const clock of views.truetime?.filter(isBounded) ?? []) {
     remember(state.epsilons, clock.node, clock.epsilon);
   }
-  for (const node of views.nodes ?? []) remember(state.requests, node.node, node.requests);
 }
 
 // Calls `changed` after each poll. A hidden tab polls once a minute, which keeps its login alive.
@@ -60,5 +58,6 @@ export function watch(changed) {
   });
   repeat(1000, () => readViews('nodes', 'shards'));
   repeat(1500, () => readViews('lock_waits', 'transactions',
-    ...(location.hash === '#activity' ? ['sessions', 'slow_statements'] : ['operations'])));
+    ...(/^#(activity|node|transaction)/.test(location.hash)
+      ? ['sessions', 'slow_statements'] : ['operations'])));
 }

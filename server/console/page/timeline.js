@@ -1,12 +1,13 @@
 // Draws the rows of isochron.timeline, with a lane for the gateway and one for each shard.
 import {h} from './dom.js';
+import {shardLink} from './links.js';
 import {axis, duration, sum} from './widgets.js';
 
 const HIDDEN = 'hidden commit wait';
 // The first word that a step's name contains gives its colour.
 const COLOURS = [
   ['commit wait', 'amber'], ['lock wait', 'bad'], ['replication', 'blue'], ['prepare', 'violet'],
-  ['lock', 'accent'], ['read', 'accent'], ['', 'muted'],
+  ['lock', 'pink'], ['read', 'accent'], ['appl', 'lime'], ['session', 'faint'], ['', 'muted'],
 ];
 
 const colourOf = (name) => `color: var(--${COLOURS.find(([word]) => name.includes(word))[1]});`;
@@ -28,11 +29,11 @@ function lane(shard, steps, total) {
       title: `${name}: ${duration(length)}\n${detail ?? ''}`,
       style: `left: ${(100 * begin) / total}%; width: ${(100 * length) / total}%;` + colourOf(name),
     }));
-  return h('.lane', h('span', shard === null ? 'gateway' : `shard ${shard}`), h('.track', bars),
+  return h('.lane', h('span', shard === null ? 'gateway' : shardLink(shard)), h('.track', bars),
     h('small', duration(lengthOf(steps.filter((step) => step.name !== HIDDEN)))));
 }
 
-export function timeline(rows) {
+export function timeline(rows, title = 'Where the transaction spent its time') {
   const steps = splitCommitWait(rows
     .filter(([name]) => name !== "leader's disk") // It is a part of replication.
     .map(([name, shard, begin, length, , detail]) =>
@@ -43,7 +44,7 @@ export function timeline(rows) {
     h(`span.dot.${name === HIDDEN ? 'beside' : ''}`, {style: colourOf(name)}),
     `${name} `, h('b', duration(lengthOf(same)))));
   return h('section.card.timeline',
-    h('.heading', h('h2', 'Where the transaction spent its time'), h('b', duration(total))),
+    h('.heading', h('h2', title), h('b', duration(total))),
     lanes.map(([shard, own]) => lane(shard, own, total)),
     h('.lane', h('span'), axis('0', duration(total / 2), duration(total))),
     h('.legend', legend),

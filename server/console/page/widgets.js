@@ -1,7 +1,7 @@
 // Number formats and the small parts that several panels share.
-import {$, h} from './dom.js';
+import {$, h, render} from './dom.js';
 
-const NODE_COLOURS = ['accent', 'blue', 'violet'];
+const NODE_COLOURS = ['accent', 'blue', 'violet', 'amber', 'muted', 'text'];
 export const HISTORY_MS = 120_000;
 
 const round = (number) => Number(number.toPrecision(3)).toLocaleString('en');
@@ -9,11 +9,16 @@ export const count = (number) => Math.round(number).toLocaleString('en');
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 export const sum = (rows, value) => rows.reduce((total, row) => total + value(row), 0);
 export const clockTime = (ms) => new Date(ms).toLocaleTimeString('en-GB');
-export const colourOf = (node) => `color: var(--${NODE_COLOURS[(node - 1) % 3]});`;
+export const dateTime = (time) => new Date(time).toLocaleString('sv'); // 2026-12-31 23:59:59
+export const rate = (number) => (number >= 10 ? count(number) : String(+number.toFixed(2)));
+export const seconds = (number) => (number === 0 ? '0' : duration(1000 * number));
+export const colourOf = (node) =>
+  `color: var(--${NODE_COLOURS[(node - 1) % NODE_COLOURS.length]});`;
 
 export function duration(ms) {
   if (ms < 1) return `${Math.round(Math.max(ms, 0) * 1000)} µs`;
   if (ms < 1000) return `${round(ms)} ms`;
+  if (ms >= 7_200_000) return `${round(ms / 3_600_000)} h`;
   return ms < 120_000 ? `${round(ms / 1000)} s` : `${count(ms / 60_000)} min`;
 }
 
@@ -53,6 +58,15 @@ export function chart(series, top) {
   });
   return h('svg.chart', {viewBox: '0 0 100 100', preserveAspectRatio: 'none'}, lines);
 }
+
+// Shows `content` beside the pointer, until the pointer leaves the element.
+export function showTip({clientX, clientY}, content) {
+  const side = (place, size) => (place > size / 2 ? 'calc(-100% - 14px)' : '14px');
+  render($('#tip'), content);
+  $('#tip').style.cssText = `left: ${clientX}px; top: ${clientY}px; ` +
+    `translate: ${side(clientX, innerWidth)} ${side(clientY, innerHeight)}`;
+}
+for (const event of ['pointerout', 'hashchange']) addEventListener(event, () => render($('#tip')));
 
 let toastTimer;
 export function toast(text) {

@@ -29,6 +29,7 @@ class Workspace {
 
   // Steps spill early while this is true. The other half is for data that cannot spill.
   bool half_full() const { return reserved_ > bytes_max_ / 2; }
+  size_t reserved() const { return reserved_; }
   size_t bytes_max() const { return bytes_max_; }
   runtime::ScratchSpace& scratch() { return scratch_; }
 

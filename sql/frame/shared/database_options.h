@@ -53,6 +53,8 @@ struct DatabaseOptions {
   // If set, this is called on the session's loop after each slow statement.
   std::function<void(SlowStatement)> on_slow_statement = nullptr;
   runtime::Duration slow_after = std::chrono::milliseconds(100);
+  // Whether each kind of statement has a transaction record its timeline now and then.
+  bool samples_timelines = false;
   // If a node has several Databases, all but the first name the first, which is closed last. They
   // share its list of sessions, its sequences and its advisory locks.
   Database* primary = nullptr;

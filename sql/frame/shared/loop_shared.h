@@ -24,6 +24,7 @@
 #include "sql/frame/shared/long_texts.h"
 #include "sql/frame/shared/node_shared.h"
 #include "sql/frame/shared/statement_cache.h"
+#include "sql/frame/shared/statement_counts.h"
 #include "sql/frame/shared/temporary_schemas.h"
 #include "sql/history/history_keeper.h"
 #include "sql/jobs/job_runner.h"
@@ -84,6 +85,7 @@ class LoopShared {
   HistoryKeeper* history_keeper() { return history_keeper_ ? &*history_keeper_ : nullptr; }
   runtime::Task<absl::StatusOr<HistoryState>> ReadHistory();
   StatementCache& statements() { return statements_; }
+  StatementCounts& counts() { return counts_; }
   // Null unless this is the primary Database.
   StatisticsKeeper* own_keeper() { return own_keeper_.get(); }
   CountedTables& sizes() { return sizes_; }
@@ -160,6 +162,7 @@ class LoopShared {
   std::optional<HistoryKeeper> history_keeper_;
   SchemaService schema_;
   StatementCache statements_;
+  StatementCounts counts_{&world_.metrics()};
   const std::unique_ptr<StatisticsKeeper> own_keeper_;
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;

@@ -29,7 +29,8 @@ Task<bool> SignalSession(PartPtr part, int32_t process_id, SessionSignal signal)
   const auto found = part->sessions.find(process_id);
   if (found == part->sessions.end()) co_return false;
   if (signal == SessionSignal::kCancel) found->second->cancel();
-  if (signal == SessionSignal::kTerminate) found->second->terminate();
+  // The call may destroy the session, so it goes through a copy of the function.
+  if (signal == SessionSignal::kTerminate) std::function(found->second->terminate)();
   co_return true;
 }
 

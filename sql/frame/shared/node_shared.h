@@ -58,6 +58,8 @@ struct SessionRecord {
   std::string query = {};                                // The most recent query text.
   runtime::Timestamp since = runtime::Timestamp::Min();  // When `state` last changed.
   runtime::Timestamp connected = runtime::Timestamp::Min();
+  // When the block or the lone statement began. It means nothing while the session is idle.
+  runtime::Timestamp began = runtime::Timestamp::Min();
   std::optional<txn::TransactionId> transaction = {};  // The open transaction, if any.
   std::string database = {};
   CopyProgress copy = {};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/parse.h"
@@ -48,7 +50,17 @@ bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
          a.lookup_path() == b.lookup_path() && a.scope().transition == b.scope().transition;
 }
 
+bool MayNameMonitoringView(const std::string& text) {
+  const std::string lower = absl::AsciiStrToLower(text);
+  return absl::StrContains(lower, "isochron") || absl::StrContains(lower, "pg_stat_");
+}
+
 }  // namespace
+
+ParsedStatement::ParsedStatement(syntax::Statement statement)
+    : statement_(std::move(statement)),
+      fingerprint_(syntax::FingerprintOf(statement_.text, statement_.parameters)),
+      may_name_monitoring_view_(MayNameMonitoringView(fingerprint_.text)) {}
 
 absl::InlinedVector<PlannedPtr, 2> ParsedStatement::ValidPlans(const Catalog& catalog,
                                                                const std::vector<Type>& parameters,

@@ -24,6 +24,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "sql/plan/planner.h"
+#include "sql/syntax/fingerprint.h"
 #include "sql/syntax/statement.h"
 #include "sql/types/type.h"
 
@@ -35,11 +36,14 @@ using UsedSizes = std::map<TableId, std::pair<std::optional<double>, StatisticsP
 // A parsed statement with its cached plans.
 class ParsedStatement {
  public:
-  explicit ParsedStatement(syntax::Statement statement) : statement_(std::move(statement)) {}
+  explicit ParsedStatement(syntax::Statement statement);
   ParsedStatement(const ParsedStatement&) = delete;
   ParsedStatement& operator=(const ParsedStatement&) = delete;
 
   const syntax::Statement& statement() const { return statement_; }
+  const syntax::Fingerprint& fingerprint() const { return fingerprint_; }
+  // If this is false, the statement names no view of schema isochron and no pg_stat view.
+  bool may_name_monitoring_view() const { return may_name_monitoring_view_; }
 
   // Like PlanStatement(), but reuses a cached plan if possible.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
@@ -62,6 +66,8 @@ class ParsedStatement {
                                                 Isolation isolation);
 
   const syntax::Statement statement_;
+  const syntax::Fingerprint fingerprint_;
+  const bool may_name_monitoring_view_;
   std::vector<Made> plans_;
   uint64_t sizes_version_ = 0;  // When the plans' sizes were last checked.
 };

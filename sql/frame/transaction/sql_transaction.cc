@@ -11,6 +11,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/coordination/held_locks.h"
 #include "sql/frame/shared/error_names.h"
+#include "sql/frame/shared/statement_counts.h"
 #include "sql/frame/transaction/timeout_scope.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
@@ -81,6 +82,10 @@ SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions opti
 SqlTransaction::~SqlTransaction() {
   if (transaction_ == nullptr) return;
   if (options_.shown_id != nullptr) options_.shown_id->reset();
+  if (options_.tally != nullptr && (lost_ || transaction_->lost())) {
+    ++options_.tally->aborts;
+    options_.tally->counts.CountAbort();
+  }
   if (options_.lost_age == nullptr) return;
   options_.lost_age->reset();
   if (lost_ || transaction_->lost()) *options_.lost_age = transaction_->age();
@@ -118,7 +123,9 @@ RowAccess& SqlTransaction::Rows() {
     transaction_->WaitPatiently([session = options_.session, node = transaction_->id().gateway] {
       return session == nullptr ? std::string() : DescribeSession(*session, node);
     });
-    if (options_.timeline != nullptr) transaction_->KeepTimeline();
+    if (options_.timeline != nullptr ||
+        (options_.tally != nullptr && options_.tally->wants_timeline))
+      transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     if (speculates_) Speculate();
     if (saves_beginning_) transaction_->Save();
@@ -202,6 +209,7 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
     CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.Refresh()));
     co_return catalog_.current();
   }
+  if (assumes_catalog_) co_return lease_.catalog;
   // A snapshot has one catalog from beginning to end.
   if (lease_.catalog != nullptr && (begun() || past_.has_value())) co_return lease_.catalog;
   VersionedCatalog& catalogs = schema_.catalogs();
@@ -468,16 +476,22 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   catalog_.AfterCommit(committed);
   if (migration_ != nullptr) migration_->AfterCommit(committed.status());
   CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
-  if (options_.timeline != nullptr) KeepTimeline();
+  if (options_.tally != nullptr) options_.tally->counts.CountCommit();
+  if (transaction_->timeline() != nullptr) KeepTimeline();
   if (!channel_commands_.empty()) co_await channel_commands_.AfterCommit();
   co_return *committed;
 }
 
 void SqlTransaction::KeepTimeline() {
-  *options_.timeline = transaction_->timeline()->steps();
-  for (txn::TimelineStep& step : *options_.timeline) {
+  const auto steps =
+      std::make_shared<std::vector<txn::TimelineStep>>(transaction_->timeline()->steps());
+  for (txn::TimelineStep& step : *steps) {
     if (catalog_.current() != nullptr) step.detail = NameKeysIn(*catalog_.current(), step.detail);
   }
+  if (options_.timeline != nullptr) *options_.timeline = *steps;
+  constexpr size_t kSampledStepsMax = 500;
+  if (options_.tally == nullptr || steps->size() > kSampledStepsMax) return;
+  for (const auto& kind : options_.tally->in_transaction) kind->timeline = steps;
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {

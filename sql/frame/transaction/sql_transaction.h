@@ -38,6 +38,7 @@ namespace sql {
 
 class HeldLocks;
 struct SessionRecord;
+struct StatementTally;
 
 struct SqlTransactionOptions {
   bool read_only = false;
@@ -54,6 +55,8 @@ struct SqlTransactionOptions {
   std::optional<txn::Age>* lost_age = nullptr;
   // If not null, receives the timeline of a read-write transaction's commit.
   std::vector<txn::TimelineStep>* timeline = nullptr;
+  // If not null, learns of the commit or the abort of a read-write transaction.
+  StatementTally* tally = nullptr;
   // If not null, holds the transaction's id while it has one, for the session views.
   std::optional<txn::TransactionId>* shown_id = nullptr;
   // If not null, the session that the error of a deadlock names for this transaction.
@@ -131,6 +134,11 @@ class SqlTransaction final : public RowAccess {
 
   // Returns the catalog with which to plan the next statement.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Catalog();
+  // Gives a new snapshot a catalog that may be outdated. It must then read no table (diagnosis.h).
+  void AssumeCatalog(std::shared_ptr<const sql::Catalog> catalog) {
+    lease_ = {std::move(catalog), runtime::Timestamp::Max()};
+    assumes_catalog_ = true;
+  }
   // Returns the last result of Catalog() or BeginQuery(), with the roles and comments if it lacks
   // them. A read of the past gets those of the present, so that it shows no former password.
   runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> CatalogWithRoles();
@@ -290,6 +298,7 @@ class SqlTransaction final : public RowAccess {
   // The timestamp of a read of the past, or the reason why this node could not choose it.
   std::optional<absl::StatusOr<runtime::Timestamp>> past_;
   CatalogLease lease_;
+  bool assumes_catalog_ = false;
   std::unique_ptr<txn::ReadOnly> snapshot_;
 
   // The state of a transaction that takes snapshots.

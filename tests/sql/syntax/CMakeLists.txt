@@ -4,6 +4,7 @@ add_isochron_test(
     clients_test.cc
     errors_test.cc
     expression_test.cc
+    fingerprint_test.cc
     print.cc
     query_test.cc
     statement_test.cc

@@ -1,0 +1,132 @@
+# Alert rules for Prometheus. docs/monitoring.md says what to do about each alert.
+# Give each cluster a scrape job of its own, with a name that starts with "isochron".
+groups:
+  - name: isochron
+    rules:
+      - alert: IsochronNodeDown
+        expr: up{job=~"isochron.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus cannot reach {{ $labels.instance }}.
+
+      - alert: IsochronShardsWithoutLeader
+        expr: max without (instance) (isochron_shards_without_leader) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards have no leader, as some node sees it."
+
+      - alert: IsochronReplicasMissing
+        expr: min without (instance) (isochron_shards_missing_replicas) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards lack a replica."
+
+      - alert: IsochronDiskLow
+        expr: isochron_disk_free_bytes / isochron_disk_size_bytes < 0.15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is over 85 % full.
+
+      - alert: IsochronDiskFilling
+        expr: >-
+          predict_linear(isochron_disk_free_bytes[1h], 4 * 3600) < 0
+          and isochron_disk_free_bytes / isochron_disk_size_bytes < 0.4
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} will be full within four hours.
+
+      - alert: IsochronDiskFailing
+        expr: isochron_log_state{state=~"full|stalled|damaged"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The log of {{ $labels.instance }} is {{ $labels.state }}.
+
+      - alert: IsochronMemoryHigh
+        expr: isochron_memory_resident_bytes / isochron_memory_limit_bytes > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The node {{ $labels.instance }} uses over 90 % of its memory.
+
+      - alert: IsochronClockUnsafe
+        expr: isochron_truetime_state{state=~"waiting|unbounded|disrupted"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The clock of {{ $labels.instance }} is {{ $labels.state }}.
+
+      - alert: IsochronClockLies
+        expr: max without (instance) (isochron_truetime_liars) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A clock disagrees with those of the majority.
+
+      - alert: IsochronServerErrors
+        expr: >-
+          sum without (instance) (
+            rate(isochron_sql_errors_total{sqlstate=~"53...|57P03|58...|40003"}[5m])) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Clients keep getting the error {{ $labels.sqlstate }}.
+
+      - alert: IsochronInternalErrors
+        expr: increase(isochron_sql_internal_errors_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A statement on {{ $labels.instance }} hit a bug.
+
+      - alert: IsochronManyAborts
+        expr: rate(isochron_sql_aborts_total[5m]) > 1 + rate(isochron_sql_commits_total[5m]) / 4
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Over a fifth of the transactions on {{ $labels.instance }} are aborted.
+
+      - alert: IsochronLongLockWait
+        expr: isochron_longest_lock_wait_seconds > 60
+        labels: {severity: warning}
+        annotations:
+          summary: A transaction has waited over a minute for a lock on {{ $labels.instance }}.
+
+      - alert: IsochronOldTransaction
+        expr: isochron_oldest_transaction_seconds > 1800
+        labels: {severity: warning}
+        annotations:
+          summary: A transaction on {{ $labels.instance }} has been open for over 30 minutes.
+
+      - alert: IsochronBackupOld
+        expr: time() - max without (instance) (isochron_last_backup_timestamp_seconds) > 26 * 3600
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster has no backup of the last 26 hours.
+
+      - alert: IsochronStreamLags
+        expr: max without (instance) (isochron_stream_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A change stream is over five minutes behind.
+
+      - alert: IsochronHoldNearLimit
+        expr: >-
+          max without (instance) (
+            isochron_history_oldest_hold_seconds / isochron_history_hold_limit_seconds) > 0.75
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A reader will soon lose the old versions that it holds.
+
+      - alert: IsochronCertificateExpires
+        expr: isochron_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within two weeks.

@@ -1,0 +1,84 @@
+// Statements by fingerprint, and the page of one with its plan and timeline.
+import {
+  actionButton, bar, card, facts, filterBox, list, numeric, passes, viewButton, whenLoaded,
+} from './cards.js';
+import {h} from './dom.js';
+import {literal, query} from './fetched.js';
+import {addressOf, allTables, joined, tableLink} from './links.js';
+import {plan} from './plan.js';
+import {timeline} from './timeline.js';
+import {count, dateTime, duration, empty, rate, sum} from './widgets.js';
+
+// A fingerprint is too large for a number of JavaScript.
+const COLUMNS = 'queryid::text AS id, database, user_name, query, calls, errors, retries, rows, ' +
+  'total_ms, p50_ms, p99_ms, max_ms, last_call, tables::int8[]';
+
+// Adds what each statement has done since the previous poll, for each second.
+function withRates({value, previous, elapsedMs}) {
+  if (!previous) return value;
+  const keyOf = (row) => [row.id, row.database, row.user_name].join();
+  const before = new Map(previous.map((row) => [keyOf(row), row]));
+  const growth = (row, name) => Math.max(0, row[name] - (before.get(keyOf(row))?.[name] ?? 0));
+  return value.map((row) => ({
+    ...row,
+    rate: (1000 * growth(row, 'calls')) / elapsedMs,
+    busy: growth(row, 'total_ms') / elapsedMs,
+  }));
+}
+
+const flagged = (tone) => (number) => h(`span.${number > 0 ? tone : 'muted'}`, count(number));
+
+export function statementList(wanted) {
+  const all = query(`SELECT ${COLUMNS} FROM isochron.statements`, 5000);
+  return whenLoaded(all, () => {
+    const shown = withRates(all).filter(wanted);
+    const total = sum(shown, (row) => row.total_ms);
+    const owners = new Set(shown.map((row) => `${row.user_name} ${row.database}`));
+    return list('statements', shown, [
+      ['statement', (row) => [
+        h('a.plain', {href: addressOf('statement', row.id)}, h('code', row.query)),
+        owners.size > 1 && h('small', `${row.user_name} in ${row.database}`)]],
+      numeric('total time', (row) => row.total_ms, (ms) => [duration(ms), bar(ms / total)]),
+      numeric('running now', (row) => row.busy, rate),
+      numeric('calls/s', (row) => row.rate, rate),
+      numeric('calls', (row) => row.calls),
+      numeric('median', (row) => row.p50_ms, duration),
+      numeric('p99', (row) => row.p99_ms, duration),
+      numeric('retries', (row) => row.retries, flagged('warn')),
+      numeric('errors', (row) => row.errors, flagged('bad')),
+    ], {sortBy: 'total time', none: 'No such statement has run.'});
+  });
+}
+
+export const statements = () => card('Statements of all nodes', [
+  filterBox('statement'),
+  actionButton('Reset', 'Forget the figures of all statements, on all nodes?',
+    'SELECT pg_stat_statements_reset()'),
+  viewButton('isochron.statements'),
+], statementList((row) => passes('statement', `${row.query} ${row.user_name} ${row.database}`)));
+
+function details(row) {
+  const tables = (allTables().value ?? []).filter((table) => row.tables.includes(table.relid));
+  const time = (ms) => (ms === null ? null : duration(ms));
+  const steps = row.timeline?.map((s) =>
+    [s.step, s.shard, s.began_ms, s.lasted_ms, s.beside, s.detail]);
+  return [
+    card('Statement', h('small', `${row.user_name} in ${row.database}`), h('code.text', row.query),
+      facts({
+        calls: count(row.calls), 'total time': time(row.total_ms), median: time(row.p50_ms),
+        p99: time(row.p99_ms), slowest: time(row.max_ms),
+        'rows a call': rate(row.rows / row.calls || 0),
+        retries: count(row.retries), errors: count(row.errors),
+      }),
+      h('p.muted', `Last run: ${dateTime(row.last_call)}. `,
+        tables.length > 0 && ['Tables: ', joined(tables.map(tableLink))])),
+    row.plan && plan(row.plan.split('\n')),
+    steps ? timeline(steps, 'A recent transaction with this statement') : card('Timeline', null,
+      empty('None was recorded. Only a read-write transaction that commits has a timeline.')),
+  ];
+}
+
+export const statementPage = (id) => whenLoaded(
+  query(`SELECT ${COLUMNS}, plan, timeline FROM isochron.statements ` +
+    `WHERE queryid = ${literal(id)} ORDER BY total_ms DESC`, 5000),
+  (found) => (found.length > 0 ? found.map(details) : empty('No such statement has ended yet.')));

@@ -1,0 +1,270 @@
+#include "server/monitor/monitor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "runtime/blocking.h"
+#include "runtime/clocks.h"
+#include "runtime/cluster_level.h"
+#include "runtime/log.h"
+#include "runtime/metrics.h"
+#include "runtime/rpc.h"
+#include "runtime/sleep.h"
+#include "runtime/when.h"
+#include "server/monitor/history.h"
+#include "server/node_builtins.h"
+#include "sql/exec/spill/workspace.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "storage/store/whole_file.h"
+
+namespace server {
+
+namespace wire = ::isochron::server;
+
+using runtime::NodeId;
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr runtime::Method<wire::FiguresRequest, wire::NodeFigures> kReadFigures{
+    "/isochron.server.Node/Figures"};
+constexpr char kHistoryFile[] = "metrics-history";
+constexpr runtime::Duration kSampleEvery = std::chrono::seconds(History::kResolutions[0].step);
+constexpr runtime::Duration kSaveHistoryEvery = 5min;
+// Each further thousand shards skip one sample before the leaders are asked again.
+constexpr size_t kShardsPerSample = 1000;
+
+Task<absl::StatusOr<wire::NodeFigures>> FiguresMessage(NodeId node, std::vector<float> values) {
+  if (values.empty()) co_return absl::UnavailableError("the node has no figures yet");
+  wire::NodeFigures figures;
+  figures.set_node(node.value());
+  figures.mutable_values()->Add(values.begin(), values.end());
+  co_return figures;
+}
+
+}  // namespace
+
+struct Monitor::Gauges {
+  explicit Gauges(runtime::Metrics* of_node) : metrics(*of_node) {}
+
+  runtime::Metrics& metrics;
+  runtime::Counter& processor =
+      metrics.GetCounter("isochron_cpu_seconds_total", "Processor time of the process", {});
+  runtime::Gauge& disk_size = metrics.GetGauge("isochron_disk_size_bytes",
+                                               "Size of the file system of the data directory", {});
+  runtime::Gauge& disk_free = metrics.GetGauge(
+      "isochron_disk_free_bytes", "Free space on the file system of the data directory", {});
+  runtime::Gauge& data =
+      metrics.GetGauge("isochron_data_bytes", "Size of all files in the data directory", {});
+  runtime::Gauge& memory = metrics.GetGauge(
+      "isochron_memory_resident_bytes", "Resident memory of the process, without mapped files", {});
+  runtime::Gauge& memory_limit = metrics.GetGauge(
+      "isochron_memory_limit_bytes", "Memory of the machine, or the limit of the container", {});
+  runtime::Gauge& sql_memory = metrics.GetGauge(
+      "isochron_sql_memory_bytes", "The part of --sql-memory that statements have reserved", {});
+  runtime::Gauge& sql_memory_limit =
+      metrics.GetGauge("isochron_sql_memory_limit_bytes", "The value of --sql-memory", {});
+  runtime::Gauge& oldest_transaction =
+      metrics.GetGauge("isochron_oldest_transaction_seconds",
+                       "Age of the oldest open transaction of this node's sessions", {});
+  runtime::Gauge& waiting =
+      metrics.GetGauge("isochron_lock_waiters",
+                       "Transactions that wait for a lock in the shards that this node leads", {});
+  runtime::Gauge& longest_wait =
+      metrics.GetGauge("isochron_longest_lock_wait_seconds",
+                       "How long the first of the present lock waiters has waited", {});
+  runtime::Gauge& silent_nodes =
+      metrics.GetGauge("isochron_nodes_silent", "Nodes that do not answer this node", {});
+  runtime::Gauge& shards = metrics.GetGauge("isochron_shards", "Shards of the cluster", {});
+  runtime::Gauge& leaderless = metrics.GetGauge("isochron_shards_without_leader",
+                                                "Shards that no node within reach leads", {});
+  runtime::Gauge& missing_replicas =
+      metrics.GetGauge("isochron_shards_missing_replicas",
+                       "Shards with a voting replica that is lost or on a silent node", {});
+};
+
+Monitor::Monitor(runtime::World* world, cluster::ShardDirectory* directory,
+                 shardmaster::ShardMaster* master, ClusterViews* views)
+    : world_(*world),
+      directory_(*directory),
+      master_(*master),
+      views_(*views),
+      history_(std::make_shared<History>()) {}
+
+Monitor::~Monitor() = default;
+
+void Monitor::Start(MonitorOptions options, sql::Database* database) {
+  if (!options.read_machine) return;
+  options_ = std::move(options);
+  database_ = database;
+  gauges_ = std::make_unique<Gauges>(&world_.metrics());
+  answering_ = runtime::Serve<wire::FiguresRequest, wire::NodeFigures>(
+      &world_.network(), kReadFigures, &runtime::Executor::Current(),
+      [this](NodeId, const wire::FiguresRequest&) {
+        return FiguresMessage(world_.node(), figures_);
+      });
+  scope_.Spawn(Run());
+}
+
+Task<void> Monitor::Close() {
+  answering_ = {};
+  co_await scope_.Close();
+  co_await Save();
+}
+
+int64_t Monitor::Now() const {
+  return runtime::Duration(world_.clocks().Realtime().nanoseconds()) / 1s;
+}
+
+Task<void> Monitor::Run() {
+  co_await MeasureMachine();
+  history_ = co_await runtime::RunBlocking(&world_.blocking(), [this] {
+    const auto bytes =
+        storage::ReadWholeFile(&world_.files(), options_.directory + "/" + kHistoryFile);
+    return std::make_shared<History>(bytes.ok() && *bytes ? History::Decode(**bytes) : History());
+  });
+  co_await DeriveFigures();
+  runtime::MonotonicTime saved = runtime::Now();
+  Heat heat;
+  for (size_t round = 0;; ++round) {
+    // All nodes derive their figures at the same moment, and fetch each other's a little later.
+    const runtime::Duration now(world_.clocks().Realtime().nanoseconds());
+    if (!(co_await runtime::SleepFor(kSampleEvery - now % kSampleEvery + 10ms)).ok()) co_return;
+    const int64_t time = Now() - 1;  // The sample describes the step that has just ended.
+    co_await MeasureMachine();
+    co_await MeasureTransactions();
+    co_await DeriveFigures();
+    if (round % (1 + heat.size() / kShardsPerSample) == 0) heat = co_await MeasureShards();
+    if (!(co_await runtime::SleepFor(200ms)).ok()) co_return;
+    co_await Record(time, heat);
+    if (runtime::Now() - saved < kSaveHistoryEvery) continue;
+    saved = runtime::Now();
+    co_await Save();
+  }
+}
+
+// --- The gauges ---
+
+Task<void> Monitor::MeasureMachine() {
+  const MachineUse use = co_await runtime::RunBlocking(&world_.blocking(), options_.read_machine);
+  gauges_->disk_size.Set(static_cast<double>(use.disk_size));
+  gauges_->disk_free.Set(static_cast<double>(use.disk_free));
+  gauges_->data.Set(static_cast<double>(use.data));
+  gauges_->memory.Set(static_cast<double>(use.memory));
+  gauges_->memory_limit.Set(static_cast<double>(use.memory_limit));
+  gauges_->processor.Add(std::max(
+      0.0, std::chrono::duration<double>(use.processor).count() - gauges_->processor.value()));
+  if (const sql::Workspace* const workspace = database_->options().workspace) {
+    gauges_->sql_memory.Set(static_cast<double>(workspace->reserved()));
+    gauges_->sql_memory_limit.Set(static_cast<double>(workspace->bytes_max()));
+  }
+}
+
+Task<void> Monitor::MeasureTransactions() {
+  runtime::Duration oldest{};
+  for (const sql::SessionRecord& session : co_await database_->core().shared().Sessions()) {
+    if (session.state != "idle" && session.began != runtime::Timestamp::Min())
+      oldest = std::max(oldest, database_->core().Now() - session.began);
+  }
+  gauges_->oldest_transaction.Set(std::chrono::duration<double>(oldest).count());
+
+  const sql::Table* const view = NodeBuiltins().FindView("isochron", "lock_waits");
+  const auto waits = co_await views_.OfNode(world_.node(), view);
+  if (!waits.ok()) co_return;
+  const size_t waiter = *view->FindColumn("waiter");
+  const size_t since = *view->FindColumn("since");
+  std::set<std::string> waiters;
+  int64_t longest = 0;
+  for (const sql::Row& wait : *waits) {
+    waiters.insert(wait[waiter].text());
+    longest = std::max(longest, wait[since].interval().microseconds);
+  }
+  gauges_->waiting.Set(static_cast<double>(waiters.size()));
+  gauges_->longest_wait.Set(static_cast<double>(longest) / 1e6);
+}
+
+Task<Heat> Monitor::MeasureShards() {
+  using shardmaster::Picture;
+  const Picture picture = co_await master_.TakePicture();
+  std::set<NodeId> live;
+  for (const Picture::Node& node : picture.nodes) {
+    if (node.standing == Picture::Standing::kAlive) live.insert(node.node);
+  }
+  std::map<storage::GroupId, const Picture::Shard*> led;
+  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
+  const auto is_missing = [&live](const paxos::Member& member) {
+    return member.voter && !live.contains(member.node);
+  };
+  Heat heat;
+  int leaderless = 0;
+  int incomplete = 0;
+  for (const auto& [group, record] : directory_.known().shards()) {
+    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
+    const Picture::Shard* const shard = led[group];
+    leaderless += shard == nullptr;
+    incomplete += std::ranges::any_of(record.configuration.members(), is_missing) ||
+                  (shard != nullptr && !shard->absent.empty());
+    heat.push_back({record.descriptor.range.start});
+    if (shard == nullptr) continue;
+    heat.back().requests = static_cast<float>(shard->load.requests);
+    heat.back().writes = static_cast<float>(shard->load.writes);
+  }
+  gauges_->silent_nodes.Set(static_cast<double>(picture.nodes.size() - live.size()));
+  gauges_->shards.Set(static_cast<double>(heat.size()));
+  gauges_->leaderless.Set(leaderless);
+  gauges_->missing_replicas.Set(incomplete);
+  co_return heat;
+}
+
+// --- The history ---
+
+Task<void> Monitor::DeriveFigures() {
+  const std::chrono::duration<double> elapsed = runtime::Now() - read_at_;
+  read_at_ = runtime::Now();
+  figures_ = co_await runtime::RunBlocking(&world_.blocking(), [this, elapsed] {
+    const MetricsReading before =
+        std::exchange(reading_, ParseMetrics(world_.metrics().PrometheusText()));
+    return before.empty() ? std::vector<float>()
+                          : FiguresBetween(before, reading_, elapsed.count());
+  });
+}
+
+Task<void> Monitor::Record(int64_t time, Heat heat) {
+  std::vector<Task<absl::StatusOr<wire::NodeFigures>>> asking;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    if (node != world_.node() && !world_.level().Allows(runtime::Level::k2)) continue;
+    asking.push_back(
+        runtime::Call(&world_.network(), kReadFigures, node, wire::FiguresRequest(), 1s));
+  }
+  std::vector<wire::NodeFigures> nodes;
+  for (auto& reply : co_await runtime::WhenAll(std::move(asking))) {
+    if (reply.ok()) nodes.push_back(*std::move(reply));
+  }
+  history_ = co_await runtime::RunBlocking(
+      &world_.blocking(),
+      [old = history_, time, nodes = std::move(nodes), heat = std::move(heat)]() mutable {
+        std::ranges::sort(heat, {}, &HeatCell::start);
+        auto longer = std::make_shared<History>(*old);
+        longer->Add(time, nodes, heat);
+        return longer;
+      });
+  unsaved_ = true;
+}
+
+Task<void> Monitor::Save() {
+  if (!std::exchange(unsaved_, false) || !world_.level().Allows(runtime::Level::k2)) co_return;
+  const absl::Status written =
+      co_await runtime::RunBlocking(&world_.blocking(), [this, history = history_] {
+        return storage::WriteWholeFile(&world_.files(), options_.directory, kHistoryFile,
+                                       history->Encode());
+      });
+  if (written.ok()) co_return;
+  world_.log().Write(runtime::Severity::kWarning, "server.metrics_history_not_saved",
+                     {{"why", written.message()}});
+}
+
+}  // namespace server

@@ -1,0 +1,223 @@
+#include "server/monitor/session_calls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/blocking.h"
+#include "runtime/clocks.h"
+#include "runtime/cluster_level.h"
+#include "runtime/json_text.h"
+#include "runtime/rpc.h"
+#include "runtime/run_on.h"
+#include "runtime/status_macros.h"
+#include "runtime/when.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/plan/explain.h"
+#include "sql/types/internal_error.h"
+
+namespace server {
+
+namespace wire = ::isochron::server;
+
+using runtime::NodeId;
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Method<wire::StatementsRequest, wire::StatementsReply> kReadStatements{
+    "/isochron.server.Node/Statements"};
+constexpr runtime::Method<wire::SignalRequest, wire::SignalReply> kSignalSession{
+    "/isochron.server.Node/Signal"};
+constexpr runtime::Duration kSessionCallTimeout = std::chrono::seconds(3);
+
+// The members are the columns of isochron.timeline.
+std::string TimelineAsJson(const std::vector<txn::TimelineStep>& steps) {
+  using Milliseconds = std::chrono::duration<double, std::milli>;
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const txn::TimelineStep& step : steps) {
+    all.push_back({{"step", txn::StepName(step.kind)},
+                   {"shard", nullptr},
+                   {"began_ms", Milliseconds(step.begin).count()},
+                   {"lasted_ms", Milliseconds(step.length).count()},
+                   {"beside", step.beside()},
+                   {"detail", step.detail}});
+    if (step.group.value() != 0) all.back()["shard"] = step.group.value();
+  }
+  return runtime::JsonText(all);
+}
+
+void EncodeKind(const sql::StatementKind& kind, bool details, wire::StatementFigures* out) {
+  out->set_query(kind.query);
+  out->set_calls(kind.calls);
+  out->set_errors(kind.errors);
+  out->set_retries(kind.retries);
+  out->set_rows(kind.rows);
+  out->set_total_ms(kind.total_ms);
+  out->set_sum_of_squares(kind.sum_of_squares);
+  out->set_min_ms(kind.min_ms);
+  out->set_max_ms(kind.max_ms);
+  out->mutable_buckets()->Add(kind.buckets.begin(), kind.buckets.end());
+  out->set_last_call(kind.last_call.nanoseconds());
+  if (details && kind.timeline != nullptr) out->set_timeline(TimelineAsJson(*kind.timeline));
+  if (kind.plan == nullptr) return;
+  for (const sql::TableId table : kind.plan->relations) out->add_tables(table.value());
+  if (!details) return;
+  const absl::Status explained =
+      sql::Guarded([&] { out->set_plan(absl::StrJoin(sql::Explain(*kind.plan), "\n")); });
+  if (!explained.ok()) out->clear_plan();
+}
+
+bool ResetsAll(const wire::StatementsRequest& request) {
+  return request.reset() && request.fingerprints().empty() && !request.has_database() &&
+         !request.has_user();
+}
+
+// Runs on the loop of `database`.
+Task<wire::StatementsReply> StatementsOfLoop(sql::Database* database,
+                                             wire::StatementsRequest request) {
+  const auto matches = [&request](const sql::StatementCounts::Key& key) {
+    const auto& [fingerprint, in, user] = key;
+    const auto& wanted = request.fingerprints();
+    return (wanted.empty() || std::count(wanted.begin(), wanted.end(), fingerprint) > 0) &&
+           (!request.has_database() || request.database() == in.value()) &&
+           (!request.has_user() || request.user() == user);
+  };
+  sql::StatementCounts& counts = database->core().counts();
+  if (request.reset()) counts.Reset(matches);
+  if (ResetsAll(request)) counts.ResetEvictions();
+  wire::StatementsReply reply;
+  reply.set_evictions(counts.evictions());
+  for (const auto& [key, kind] : counts.kinds()) {
+    if (!matches(key) || kind->calls + kind->errors == 0) continue;
+    wire::StatementFigures* const out = reply.add_statements();
+    out->set_fingerprint(std::get<0>(key));
+    out->set_database(std::get<1>(key).value());
+    out->set_user(std::get<2>(key));
+    EncodeKind(*kind, request.details(), out);
+  }
+  co_return reply;
+}
+
+void AddStatement(wire::StatementFigures other, wire::StatementFigures* sum) {
+  if (other.last_call() > sum->last_call()) sum->Swap(&other);
+  if (sum->plan().empty()) sum->set_plan(other.plan());
+  if (sum->tables().empty()) *sum->mutable_tables() = other.tables();
+  if (sum->timeline().empty()) sum->set_timeline(other.timeline());
+  if (other.calls() > 0 && (sum->calls() == 0 || other.min_ms() < sum->min_ms()))
+    sum->set_min_ms(other.min_ms());
+  sum->set_max_ms(std::max(sum->max_ms(), other.max_ms()));
+  sum->set_calls(sum->calls() + other.calls());
+  sum->set_errors(sum->errors() + other.errors());
+  sum->set_retries(sum->retries() + other.retries());
+  sum->set_rows(sum->rows() + other.rows());
+  sum->set_total_ms(sum->total_ms() + other.total_ms());
+  sum->set_sum_of_squares(sum->sum_of_squares() + other.sum_of_squares());
+  for (int i = 0; i < std::min(sum->buckets_size(), other.buckets_size()); ++i)
+    sum->set_buckets(i, sum->buckets(i) + other.buckets(i));
+}
+
+}  // namespace
+
+wire::StatementsReply SumOfStatements(std::vector<wire::StatementsReply> parts) {
+  wire::StatementsReply sum;
+  std::map<std::tuple<int64_t, uint64_t, std::string>, wire::StatementFigures*> known;
+  for (wire::StatementsReply& part : parts) {
+    sum.set_evictions(sum.evictions() + part.evictions());
+    sum.set_since(std::max(sum.since(), part.since()));
+    for (wire::StatementFigures& one : *part.mutable_statements()) {
+      wire::StatementFigures*& same = known[{one.fingerprint(), one.database(), one.user()}];
+      if (same != nullptr) {
+        AddStatement(std::move(one), same);
+      } else {
+        same = sum.add_statements();
+        *same = std::move(one);
+      }
+    }
+  }
+  return sum;
+}
+
+void SessionCalls::Start(std::vector<sql::Database*> databases) {
+  databases_ = std::move(databases);
+  counted_since_ = databases_.front()->core().shared().started();
+  runtime::Executor* const loop = &runtime::Executor::Current();
+  answering_.push_back(runtime::Serve<StatementsRequest, StatementsReply>(
+      &world_.network(), kReadStatements, loop,
+      [this](NodeId, StatementsRequest request) { return AnswerStatements(std::move(request)); }));
+  answering_.push_back(runtime::Serve<SignalRequest, SignalReply>(
+      &world_.network(), kSignalSession, loop,
+      [this](NodeId, SignalRequest request) { return AnswerSignal(std::move(request)); }));
+}
+
+// --- At the caller's node ---
+
+absl::Status SessionCalls::CheckReach(NodeId node) const {
+  if (node == world_.node() || world_.level().Allows(runtime::Level::k2)) return absl::OkStatus();
+  return sql::NotSupported("access to the sessions of other nodes before isochron finalize");
+}
+
+Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AskNode(NodeId node,
+                                                                  StatementsRequest request) {
+  CO_RETURN_IF_ERROR(CheckReach(node));
+  co_return co_await runtime::Call(&world_.network(), kReadStatements, node, std::move(request),
+                                   kSessionCallTimeout);
+}
+
+Task<SessionCalls::Replies> SessionCalls::AskForStatements(StatementsRequest request) {
+  Replies replies;
+  std::vector<Task<absl::StatusOr<StatementsReply>>> asking;
+  for (const auto& [node, record] : directory_.known().nodes()) replies.try_emplace(node);
+  for (const auto& [node, reply] : replies) asking.push_back(AskNode(node, request));
+  auto answers = co_await runtime::WhenAll(std::move(asking));
+  for (size_t i = 0; auto& [node, reply] : replies) reply = std::move(answers[i++]);
+  co_return replies;
+}
+
+Task<absl::StatusOr<wire::SignalReply>> SessionCalls::Signal(NodeId node, SignalRequest request) {
+  if (!directory_.known().nodes().contains(node)) co_return SignalReply();
+  CO_RETURN_IF_ERROR(CheckReach(node));
+  auto reply = co_await runtime::Call(&world_.network(), kSignalSession, node, std::move(request),
+                                      kSessionCallTimeout);
+  if (reply.ok()) co_return reply;
+  co_return sql::SqlError(sql::sqlstate::kCannotConnectNow,
+                          absl::StrCat("node ", node.value(), " does not answer"));
+}
+
+// --- At the called node ---
+
+Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AnswerStatements(
+    StatementsRequest request) {
+  if (ResetsAll(request)) counted_since_ = world_.clocks().Realtime();
+  // This object may be closed during the waits.
+  const runtime::Timestamp since = counted_since_;
+  runtime::Blocking* const blocking = &world_.blocking();
+  std::vector<Task<StatementsReply>> asking;
+  asking.reserve(databases_.size());
+  for (sql::Database* const database : databases_)
+    asking.push_back(runtime::RunOn(database->loop(), StatementsOfLoop(database, request)));
+  std::vector<StatementsReply> parts = co_await runtime::WhenAll(std::move(asking));
+  parts.front().set_since(since.nanoseconds());
+  co_return co_await runtime::RunBlocking(
+      blocking, [parts = std::move(parts)]() mutable { return SumOfStatements(std::move(parts)); });
+}
+
+Task<absl::StatusOr<wire::SignalReply>> SessionCalls::AnswerSignal(SignalRequest request) {
+  sql::NodeShared& node = databases_.front()->core().shared();
+  SignalReply reply;
+  if (request.cancel() || request.terminate()) {
+    co_await node.Signal(request.session(), request.terminate() ? sql::SessionSignal::kTerminate
+                                                                : sql::SessionSignal::kCancel);
+    co_return reply;
+  }
+  for (const sql::SessionRecord& session : co_await node.Sessions()) {
+    if (session.process_id == request.session()) reply.set_user(session.user);
+  }
+  co_return reply;
+}
+
+}  // namespace server

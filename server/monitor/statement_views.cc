@@ -1,0 +1,198 @@
+#include "server/monitor/statement_views.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/run_on.h"
+#include "runtime/status_macros.h"
+#include "server/node_services.h"
+#include "server/sql_values.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
+#include "sql/frame/frame.h"
+#include "sql/types/decimal.h"
+#include "sql/views/view_rows.h"
+
+namespace server {
+
+namespace wire = ::isochron::server;
+
+using runtime::Task;
+using sql::Datum;
+
+namespace {
+
+Datum Counted(uint64_t count) { return Datum(static_cast<int64_t>(count)); }
+
+// Warns of each node that does not answer.
+Task<wire::StatementsReply> StatementsOfCluster(sql::Frame* frame,
+                                                wire::StatementsRequest request) {
+  NodeServices& node = NodeServices::Of(*frame);
+  std::vector<wire::StatementsReply> parts;
+  for (auto& [id, reply] :
+       co_await runtime::RunOn(node.home, node.sessions.AskForStatements(std::move(request)))) {
+    if (reply.ok()) {
+      parts.push_back(*std::move(reply));
+    } else {
+      frame->Warn("01000", absl::StrCat("the statements of node ", id.value(),
+                                        " are left out: ", reply.status().message()));
+    }
+  }
+  co_return SumOfStatements(std::move(parts));
+}
+
+Task<absl::Status> FillStatStatements(sql::Frame* frame, sql::ViewRows* rows) {
+  const wire::StatementsReply all = co_await StatementsOfCluster(frame, {});
+  const sql::Catalog& catalog = frame->catalog();
+  const bool sees_all = sql::Rights(catalog).HasRightsOf(sql::kReadAllStatsRole);
+  for (const wire::StatementFigures& one : all.statements()) {
+    const sql::Object* const database = catalog.FindDatabase(sql::TableId(one.database()));
+    if (one.calls() == 0 || database == nullptr) continue;
+    const bool shown = sees_all || one.user() == frame->user();
+    const auto calls = static_cast<double>(one.calls());
+    const double mean = one.total_ms() / calls;
+    rows->Add(
+        {{"userid", Counted(sql::OidOfRole(catalog, catalog.FindRole(one.user()), frame->user()))},
+         {"dbid", Counted(sql::OidOf(*database))},
+         {"toplevel", Datum(true)},
+         {"queryid", shown ? Datum(one.fingerprint()) : Datum()},
+         {"query", Datum(shown ? one.query() : "<insufficient privilege>")},
+         {"calls", Counted(one.calls())},
+         {"total_exec_time", Datum(one.total_ms())},
+         {"min_exec_time", Datum(one.min_ms())},
+         {"max_exec_time", Datum(one.max_ms())},
+         {"mean_exec_time", Datum(mean)},
+         {"stddev_exec_time",
+          Datum(std::sqrt(std::max(0.0, one.sum_of_squares() / calls - mean * mean)))},
+         {"rows", Counted(one.rows())},
+         {"wal_bytes", Datum(sql::Decimal())}});
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FillStatStatementsInfo(sql::Frame* frame, sql::ViewRows* rows) {
+  wire::StatementsRequest of_nobody;
+  of_nobody.set_user("");
+  const wire::StatementsReply all = co_await StatementsOfCluster(frame, of_nobody);
+  rows->Add({{"dealloc", Counted(all.evictions())},
+             {"stats_reset", ToTimestamptz(runtime::Timestamp(all.since()))}});
+  co_return absl::OkStatus();
+}
+
+Datum QuantileOfCalls(const wire::StatementFigures& figures, double fraction) {
+  if (figures.calls() == 0) return {};
+  size_t bucket = 0;
+  for (uint64_t below = 0; const uint64_t count : figures.buckets()) {
+    below += count;
+    if (static_cast<double>(below) >= fraction * static_cast<double>(figures.calls())) break;
+    ++bucket;
+  }
+  return Datum(std::min(sql::StatementKind::UpperBoundMs(bucket), figures.max_ms()));
+}
+
+Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {
+  wire::StatementsRequest request;
+  request.set_details(rows->Wants("plan") || rows->Wants("timeline"));
+  if (const sql::Row* const keys = rows->KeysOf("queryid")) {
+    for (const Datum& key : *keys) request.add_fingerprints(key.integer());
+  }
+  const wire::StatementsReply all = co_await StatementsOfCluster(frame, std::move(request));
+  const sql::Catalog& catalog = frame->catalog();
+  for (const wire::StatementFigures& one : all.statements()) {
+    const sql::Object* const database = catalog.FindDatabase(sql::TableId(one.database()));
+    if (database == nullptr) continue;
+    std::vector<int64_t> tables;
+    for (const uint64_t id : one.tables()) {
+      const sql::Table* const table = catalog.FindTable(sql::TableId(id));
+      if (table != nullptr && table->kind == sql::Table::Kind::kStored)
+        tables.push_back(sql::OidOf(*table));
+    }
+    Datum timeline;
+    if (!one.timeline().empty()) {
+      CO_ASSIGN_OR_RETURN(timeline, sql::FromText({.id = sql::TypeId::kJson}, one.timeline(), {}));
+    }
+    rows->Add({{"queryid", Datum(one.fingerprint())},
+               {"database", Datum(database->name)},
+               {"user_name", Datum(one.user())},
+               {"query", Datum(one.query())},
+               {"calls", Counted(one.calls())},
+               {"errors", Counted(one.errors())},
+               {"retries", Counted(one.retries())},
+               {"rows", Counted(one.rows())},
+               {"total_ms", Datum(one.total_ms())},
+               {"p50_ms", QuantileOfCalls(one, 0.5)},
+               {"p99_ms", QuantileOfCalls(one, 0.99)},
+               {"max_ms", one.calls() == 0 ? Datum() : Datum(one.max_ms())},
+               {"last_call", ToTimestamptz(runtime::Timestamp(one.last_call()))},
+               {"tables", sql::Numbers(tables)},
+               {"plan", sql::TextOrNull(one.plan())},
+               {"timeline", std::move(timeline)}});
+  }
+  co_return absl::OkStatus();
+}
+
+// As in PostgreSQL, an argument of 0 matches all, and an unknown OID matches nothing.
+Task<absl::StatusOr<Datum>> ResetStatements(const sql::Function*, sql::Row arguments,
+                                            sql::Frame* frame) {
+  arguments.resize(3, sql::Number(0));
+  const sql::Catalog& catalog = frame->catalog();
+  wire::StatementsRequest request;
+  request.set_reset(true);
+  if (const auto role = static_cast<uint32_t>(arguments[0].integer())) {
+    const std::string* const name = sql::NameOfRole(catalog, role, frame->user());
+    request.set_user(name != nullptr ? *name : "");
+  }
+  if (arguments[1].integer() != 0) request.set_database(UINT64_MAX);
+  for (const sql::Object* const database : catalog.databases()) {
+    if (sql::OidOf(*database) == arguments[1].integer()) request.set_database(database->id.value());
+  }
+  if (arguments[2].integer() != 0) request.add_fingerprints(arguments[2].integer());
+  co_await StatementsOfCluster(frame, std::move(request));
+  co_return Datum("");
+}
+
+constexpr sql::FunctionEntry kStatementFunctions[] = {
+    {"pg_stat_statements_reset(userid oid = 0, dbid oid = 0, queryid int8 = 0) void",
+     ResetStatements,
+     sql::kLastingEffect | sql::kRecorded | sql::kForSuperusers | sql::kReadsRoles |
+         sql::kSinceLevel2},
+};
+
+// clang-format off
+constexpr sql::SystemView kStatementViews[] = {
+    {12247, "pg_catalog", "pg_stat_statements",
+     "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, "
+     "total_plan_time float8, min_plan_time float8, max_plan_time float8, "
+     "mean_plan_time float8, stddev_plan_time float8, calls int8, total_exec_time float8, "
+     "min_exec_time float8, max_exec_time float8, mean_exec_time float8, "
+     "stddev_exec_time float8, rows int8, shared_blks_hit int8, shared_blks_read int8, "
+     "shared_blks_dirtied int8, shared_blks_written int8, local_blks_hit int8, "
+     "local_blks_read int8, local_blks_dirtied int8, local_blks_written int8, "
+     "temp_blks_read int8, temp_blks_written int8, blk_read_time float8, "
+     "blk_write_time float8, temp_blk_read_time float8, temp_blk_write_time float8, "
+     "wal_records int8, wal_fpi int8, wal_bytes numeric, jit_functions int8, "
+     "jit_generation_time float8, jit_inlining_count int8, jit_inlining_time float8, "
+     "jit_optimization_count int8, jit_optimization_time float8, jit_emission_count int8, "
+     "jit_emission_time float8",
+     FillStatStatements, sql::kSinceLevel2},
+    {12248, "pg_catalog", "pg_stat_statements_info",
+     "dealloc int8, stats_reset timestamptz",
+     FillStatStatementsInfo, sql::kSinceLevel2},
+    {15073, "isochron", "statements",
+     "queryid int8, database text, user_name text, query text, calls int8, errors int8, "
+     "retries int8, rows int8, total_ms float8, p50_ms float8, p99_ms float8, max_ms float8, "
+     "last_call timestamptz, tables oid[], plan text, timeline json",
+     FillStatements, sql::kSinceLevel2, {{"queryid", sql::NoTables}}},
+};
+// clang-format on
+
+}  // namespace
+
+sql::SystemViews StatementViews() { return kStatementViews; }
+sql::FunctionEntries StatementFunctions() { return kStatementFunctions; }
+
+}  // namespace server

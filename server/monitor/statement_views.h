@@ -1,0 +1,15 @@
+// pg_stat_statements and isochron.statements: the figures of all nodes for each kind of statement.
+#ifndef SERVER_MONITOR_STATEMENT_VIEWS_H_
+#define SERVER_MONITOR_STATEMENT_VIEWS_H_
+
+#include "sql/expression/registry.h"
+#include "sql/plan/system_view.h"
+
+namespace server {
+
+sql::SystemViews StatementViews();
+sql::FunctionEntries StatementFunctions();
+
+}  // namespace server
+
+#endif  // SERVER_MONITOR_STATEMENT_VIEWS_H_

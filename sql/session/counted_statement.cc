@@ -1,0 +1,59 @@
+#include "sql/session/counted_statement.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace sql {
+
+namespace {
+
+constexpr runtime::Duration kTimelineEvery = std::chrono::seconds(1);
+constexpr size_t kKindsInTransactionMax = 32;
+// The plan of a longer text holds its constants, and so too much memory.
+constexpr size_t kPlannedTextMax = 8 << 10;
+
+}  // namespace
+
+CountedStatement::CountedStatement(SessionState* session, ParsedStatementPtr parsed,
+                                   ResultSink* sink)
+    : tally_(session->tally), parsed_(std::move(parsed)), sink_(*sink) {
+  if (!tally_.enabled) return;
+  kind_ = tally_.counts.Use(parsed_->fingerprint(), session->scope.database(),
+                            session->settings.effects().user);
+  kind_->last_call = session->record.since;
+  tally_.running = parsed_.get();
+  tally_.aborts = 0;
+  if (!session->database.options().samples_timelines) return;
+  auto& kinds = tally_.in_transaction;
+  if (kinds.size() < kKindsInTransactionMax && std::ranges::count(kinds, kind_) == 0)
+    kinds.push_back(kind_);
+  if (kind_->next_timeline > began_) return;
+  kind_->next_timeline = began_ + kTimelineEvery;
+  tally_.wants_timeline = true;
+}
+
+runtime::Task<absl::Status> CountedStatement::Complete(std::string tag) {
+  if (rows_ == 0)
+    std::from_chars(tag.data() + (tag.rfind(' ') + 1), tag.data() + tag.size(), rows_);
+  return sink_.Complete(std::move(tag));
+}
+
+absl::Status CountedStatement::End(absl::Status status) {
+  if (kind_ == nullptr) return status;
+  tally_.running = nullptr;
+  if (status.ok()) {
+    kind_->AddCall(runtime::Now() - began_, rows_);
+  } else {
+    ++kind_->errors;
+  }
+  kind_->retries += tally_.aborts;
+  PlannedPtr plan = std::exchange(tally_.plan, nullptr);
+  if (plan != nullptr && parsed_->statement().text.size() <= kPlannedTextMax) {
+    kind_->plan = std::move(plan);
+    kind_->planned = std::move(parsed_);
+  }
+  return status;
+}
+
+}  // namespace sql

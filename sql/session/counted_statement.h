@@ -1,0 +1,61 @@
+// CountedStatement: measures one statement of a client for pg_stat_statements. It passes the
+// results on to the client's sink, and takes the number of rows from them.
+//
+// Concurrency: the session's loop.
+#ifndef SQL_SESSION_COUNTED_STATEMENT_H_
+#define SQL_SESSION_COUNTED_STATEMENT_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/frame/results/result_sink.h"
+#include "sql/frame/session_state.h"
+
+namespace sql {
+
+class CountedStatement final : public ResultSink {
+ public:
+  CountedStatement(SessionState* session, ParsedStatementPtr parsed, ResultSink* sink);
+  // Records the statement, and returns `status`.
+  absl::Status End(absl::Status status);
+
+  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override {
+    return sink_.Columns(std::move(columns));
+  }
+  runtime::Task<absl::Status> Rows(std::vector<Row> rows) override {
+    rows_ += rows.size();
+    return sink_.Rows(std::move(rows));
+  }
+  runtime::Task<absl::Status> Complete(std::string tag) override;
+  runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) override {
+    return sink_.BeginCopyIn(format);
+  }
+  runtime::Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
+    return sink_.CopyData();
+  }
+  runtime::Task<absl::Status> BeginCopyOut(CopyFormat format) override {
+    return sink_.BeginCopyOut(format);
+  }
+  runtime::Task<absl::Status> PutCopyData(std::string data) override {
+    return sink_.PutCopyData(std::move(data));
+  }
+  runtime::Task<absl::Status> EndCopyOut() override { return sink_.EndCopyOut(); }
+
+ private:
+  StatementTally& tally_;
+  ParsedStatementPtr parsed_;
+  ResultSink& sink_;
+  const runtime::MonotonicTime began_ = runtime::Now();
+  std::shared_ptr<StatementKind> kind_;  // Null if the session is not counted.
+  uint64_t rows_ = 0;
+};
+
+}  // namespace sql
+
+#endif  // SQL_SESSION_COUNTED_STATEMENT_H_

@@ -1,0 +1,84 @@
+"""Checks the packaged alert rules with promtool. Exits with 77 (skipped) if that is missing."""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+del sys.argv[1]  # The executable is not needed.
+PROMTOOL = shutil.which("promtool") or sys.exit(77)
+ROOT = Path(__file__).resolve().parents[2]
+RULES = ROOT / "packaging/alerts.yml"
+
+# For each alert: a series, its values on a healthy node, and values that must fire only that alert.
+# "a+b" starts at a and grows by b a minute. The clock starts at 0.
+CASES = {
+    "NodeDown": ("up", "1+0", "0+0"),
+    "ShardsWithoutLeader": ("isochron_shards_without_leader", "0+0", "2+0"),
+    "ReplicasMissing": ("isochron_shards_missing_replicas", "0+0", "2+0"),
+    "DiskLow": ("isochron_disk_size_bytes", "1000+0", "9000+0"),
+    "DiskFilling": ("isochron_disk_free_bytes", "300+0", "390-3"),
+    "DiskFailing": ('isochron_log_state state="full"', "0+0", "1+0"),
+    "MemoryHigh": ("isochron_memory_resident_bytes", "50+0", "95+0"),
+    "ClockUnsafe": ('isochron_truetime_state state="unbounded"', "0+0", "1+0"),
+    "ClockLies": ("isochron_truetime_liars", "0+0", "1+0"),
+    "ServerErrors": ('isochron_sql_errors_total sqlstate="53100"', "9+0", "0+60"),
+    "InternalErrors": ("isochron_sql_internal_errors_total", "1+0", "0+1"),
+    "ManyAborts": ("isochron_sql_aborts_total", "0+600", "0+3000"),
+    "LongLockWait": ("isochron_longest_lock_wait_seconds", "1+0", "0+60"),
+    "OldTransaction": ("isochron_oldest_transaction_seconds", "9+0", "900+60"),
+    "BackupOld": ("isochron_last_backup_timestamp_seconds", "-80000+0", "-99000+0"),
+    "StreamLags": ("isochron_stream_lag_seconds", "2+0", "0+60"),
+    "HoldNearLimit": ("isochron_history_oldest_hold_seconds", "10+0", "80+0"),
+    "CertificateExpires": ("isochron_certificate_expiry_timestamp_seconds", "9e6+0", "9e4+0"),
+}
+HEALTHY = {series: values for series, values, _ in CASES.values()} | {
+    "isochron_memory_limit_bytes": "100+0",
+    "isochron_history_hold_limit_seconds": "100+0",
+    "isochron_sql_commits_total": "0+6000",
+    'isochron_sql_errors_total sqlstate="23505"': "0+600",
+    'isochron_log_state state="healthy"': "1+0",
+}
+
+
+def scenario(changes, alerts):
+    inputs = []
+    for series, values in (HEALTHY | changes).items():
+        name, _, label = series.partition(" ")
+        labels = f'job="isochron",instance="db1",{label}'
+        inputs.append({"series": f"{name}{{{labels}}}", "values": f"{values}x25"})
+    check = {
+        "expr": 'count by (alertname) (ALERTS{alertstate="firing"})',
+        "eval_time": "25m",
+        "exp_samples": [{"labels": f'{{alertname="Isochron{a}"}}', "value": 1} for a in alerts],
+    }
+    return {"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}
+
+
+class AlertsTest(unittest.TestCase):
+    def test_each_alert_fires_for_its_fault_and_for_no_other(self):
+        subprocess.run([PROMTOOL, "check", "rules", "--lint-fatal", RULES], check=True)
+        tests = [scenario({series: bad}, [name]) for name, (series, _, bad) in CASES.items()]
+        with tempfile.NamedTemporaryFile("w") as file:
+            json.dump({"rule_files": [str(RULES)], "tests": [scenario({}, []), *tests]}, file)
+            file.flush()
+            subprocess.run([PROMTOOL, "test", "rules", file.name], check=True)
+
+    def test_each_alert_is_tested_and_explained(self):
+        for path, pattern in ((RULES, "alert: "), (ROOT / "docs/monitoring.md", "`")):
+            names = re.findall(pattern + r"Isochron(\w+)", path.read_text("utf-8"))
+            self.assertEqual(names, list(CASES), path)
+
+    def test_the_alerts_and_the_history_use_metrics_that_exist(self):
+        listed = (ROOT / "docs/reference/metrics.md").read_text("utf-8")
+        for path in (RULES, ROOT / "server/monitor/figures.cc"):
+            used = re.findall(r"(isochron_\w+?)(?:_count|_bucket)?\b", path.read_text("utf-8"))
+            self.assertEqual([name for name in used if f"`{name}`" not in listed], [], path)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,183 @@
+"""Does what docs/monitoring.md describes, on three nodes."""
+
+import concurrent.futures
+import json
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+import psycopg2
+from node_process import LIMIT, Node, start_cluster, until
+
+ISOCHRON = sys.argv.pop(1)
+
+
+def fetch(node, path, fields=None, token=""):
+    headers = {"Content-Type": "application/json", "X-Isochron-Token": token}
+    body = None if fields is None else json.dumps(fields).encode()
+    request = urllib.request.Request(f"http://{node.host}:{node.ports[2]}/{path}", body, headers)
+    with urllib.request.urlopen(request, timeout=LIMIT) as reply:
+        return reply.read().decode()
+
+
+def metric(node, name):
+    return float(re.search(rf"(?m)^isochron_{re.escape(name)} (.*)", fetch(node, "metrics"))[1])
+
+
+class Cluster(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
+        for node in cls.nodes:
+            cls.addClassCleanup(node.end)
+        start_cluster(cls.nodes, "--shards", "1")
+        cls.first, cls.second, cls.third = cls.nodes
+        cls.first.sql("CREATE TABLE t (id int PRIMARY KEY, v int)")
+        cls.first.sql("INSERT INTO t SELECT g, 0 FROM generate_series(1, 10) g")
+        cls.first.sql("CREATE ROLE ada LOGIN NOSUPERUSER; GRANT SELECT ON t TO ada")
+
+    def connect(self, node):
+        connection = psycopg2.connect(f"postgresql://isochron@{node.sql_address}")
+        connection.autocommit = True
+        self.addCleanup(connection.close)
+        return connection.cursor()
+
+
+class ClusterTest(Cluster):
+    def test_statements_are_summed_over_the_nodes_and_reset_on_all(self):
+        self.first.sql("CREATE EXTENSION pg_stat_statements")
+        for node in self.nodes:
+            node.sql(f"UPDATE t SET v = 6 / {node.number} WHERE id <= {node.number}")
+        failing = "UPDATE t SET v = 6 / 0 WHERE id <= 1"
+        self.assertRaisesRegex(RuntimeError, "division by zero", self.third.sql, failing)
+        self.assertEqual(metric(self.third, 'sql_errors_total{sqlstate="22012"}'), 1)
+        queryid = f"isochron.queryid('{failing}')"
+        figures = (
+            "SELECT query, calls, rows, mean_exec_time BETWEEN min_exec_time AND max_exec_time,"
+            " rolname, datname FROM pg_stat_statements JOIN pg_roles r ON r.oid = userid"
+            f" JOIN pg_database d ON d.oid = dbid WHERE queryid = {queryid}"
+        )
+        expected = ["UPDATE t SET v = $1 / $2 WHERE id <= $3|3|6|t|isochron|isochron"]
+        self.assertEqual(self.second.sql(figures), expected)
+        details = (
+            "SELECT errors, tables[1]::regclass, plan LIKE 'Update%', timeline::text LIKE"
+            f" '%replication%', p99_ms = max_ms FROM isochron.statements WHERE queryid = {queryid}"
+        )
+        self.assertEqual(self.second.sql(details), ["1|t|t|t|t"])
+        self.first.sql("SELECT pg_stat_statements_reset(queryid => 1)")
+        self.assertEqual(self.second.sql(figures), expected)
+        self.first.sql("SELECT pg_stat_statements_reset()")
+        self.assertEqual(self.second.sql(figures), [])
+
+    def test_a_flood_of_unique_statements_spares_a_regular_one(self):
+        cursor = self.connect(self.first)
+        cursor.execute("SELECT 1 AS regular;" * 5)
+        cursor.execute("".join(f"SELECT 1 AS once{i};" for i in range(2100)))
+        cursor.execute(
+            "SELECT calls, dealloc FROM pg_stat_statements, pg_stat_statements_info"
+            " WHERE query LIKE '% regular'"
+        )
+        self.assertEqual(cursor.fetchall(), [(5, 1)])
+        cursor.execute("SELECT pg_stat_statements_reset()")
+
+    def test_a_plain_role_sees_and_ends_only_its_own(self):
+        cursor = self.connect(self.first)
+        cursor.execute("SELECT pg_backend_pid() AS marked")
+        self.first.sql("SELECT 1 AS marked", "ada")
+        texts = "SELECT query FROM pg_stat_statements WHERE query LIKE '% marked'"
+        self.assertEqual(self.second.sql(texts, "ada"), ["SELECT $1 AS marked"])
+        for text in (
+            f"SELECT isochron.terminate_session(1, {cursor.fetchone()[0]})",
+            "SELECT pg_stat_statements_reset()",
+            *(f"TABLE isochron.{view}" for view in ("statements", "tables", "metrics_history")),
+        ):
+            self.assertRaisesRegex(RuntimeError, "denied|superuser", self.second.sql, text, "ada")
+        token = json.loads(fetch(self.first, "console/login", {"user": "ada"}))["token"]
+        panel = fetch(self.first, "console/query", {"text": "TABLE isochron.tables"}, token)
+        self.assertIn("42501", panel)
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            fetch(self.first, "console/history", {"seconds": "60"}, token)
+
+    def test_a_blocker_shows_in_the_metrics_and_is_ended_from_another_node(self):
+        def total(name):
+            return sum(metric(node, name) for node in self.nodes)
+
+        holder, waiter = self.connect(self.second), self.connect(self.third)
+        holder.execute("BEGIN; UPDATE t SET v = 100 WHERE id = 9")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waiting = pool.submit(waiter.execute, "UPDATE t SET v = v + 1 WHERE id = 9 RETURNING v")
+            try:
+                until("a waiter", lambda: total("lock_waiters") == 1, every=0.3)
+                until("its blocker", lambda: metric(self.second, "oldest_transaction_seconds") > 0)
+                ended = self.first.sql(
+                    "SELECT isochron.terminate_session(node, session) FROM isochron.sessions"
+                    " WHERE transaction IN (SELECT holder FROM isochron.lock_waits)"
+                )
+                self.assertEqual(ended, ["t"])
+                waiting.result(LIMIT)
+            finally:
+                holder.connection.close()
+        self.assertEqual(waiter.fetchall(), [(1,)])
+        self.assertGreater(total("lock_wait_seconds_count"), 0)
+        self.assertEqual(self.first.sql("SELECT isochron.cancel_statement(-1, 1)"), ["f"])
+
+    def test_a_deadlock_counts_as_an_abort_and_a_retry(self):
+        cursors = [self.connect(self.first) for _ in range(2)]
+        before = metric(self.first, "sql_aborts_total")
+        update = "UPDATE t AS crossed SET v = 1 WHERE id = %s"
+        for cursor, key in zip(cursors, (7, 8)):
+            cursor.execute(f"BEGIN; {update}", [key])
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda c, key: c.execute(f"{update}; COMMIT", [key]), cursors, (8, 7)))
+        self.assertGreater(metric(self.first, "sql_aborts_total"), before)
+        retried = "SELECT calls, retries > 0 FROM isochron.statements WHERE query LIKE '%crossed%'"
+        self.assertEqual(self.first.sql(retried), ["4|t"])
+
+    def test_sizes_of_tables_disk_and_memory(self):
+        sizes = "SELECT name, rows, bytes = pg_table_size('t'), shards FROM isochron.tables"
+        self.assertEqual(self.first.sql(sizes), ["t|10|t|{1}"])
+        for part, whole in (("disk_free", "disk_size"), ("memory_resident", "memory_limit")):
+            share = metric(self.first, f"{part}_bytes") / metric(self.first, f"{whole}_bytes")
+            self.assertTrue(0 < share < 1, part)
+
+
+class OutageTest(Cluster):
+    def test_the_last_node_says_what_is_wrong_also_after_a_restart(self):
+        node = self.first
+        history = "SELECT count(DISTINCT node) FROM isochron.metrics_history WHERE memory_bytes > 0"
+        until("the figures of all nodes", lambda: node.sql(history) == ["3"], every=1)
+        self.assertEqual(metric(node, "shards_missing_replicas"), 0)
+        self.third.end()
+        until("a missing replica", lambda: metric(node, "shards_missing_replicas") == 1, every=1)
+        cursor = self.connect(node)
+        self.second.end()
+        until("no leader", lambda: metric(node, "shards_without_leader") == 1, every=1)
+
+        silent = "SELECT node FROM isochron.nodes WHERE NOT live ORDER BY 1"
+        self.assertEqual(node.sql(silent), ["2", "3"])
+        cursor.execute("SELECT tables FROM isochron.shards WHERE leader IS NULL")
+        self.assertEqual(cursor.fetchall(), [("t",)])
+        for view in ("groups", "truetime", "sessions", "lock_waits", "transactions", "statements"):
+            cursor.execute(f"TABLE isochron.{view}")
+        cursor.execute("TABLE pg_stat_activity")
+        cursor.execute("TABLE pg_stat_statements")
+        self.assertIn("node 3 are left out", cursor.connection.notices[-1])
+        cursor.execute("SET statement_timeout = '2s'")
+        self.assertRaises(psycopg2.Error, cursor.execute, "SELECT * FROM isochron.nodes, t")
+        self.assertRaises(RuntimeError, node.sql, silent, "ada")
+        prepared = f"pgbench -n -t 1 -M prepared -f - postgresql://isochron@{node.sql_address}"
+        subprocess.run(prepared.split(), input=silent.encode(), timeout=LIMIT, check=True)
+
+        node.stop()
+        node.start()
+        self.assertEqual(node.sql(silent), ["2", "3"])
+        self.assertEqual(node.sql(history), ["3"])
+
+
+if __name__ == "__main__":
+    unittest.main()
