@@ -7,6 +7,7 @@ find_library(LIBXLSXWRITER xlsxwriter REQUIRED)
 add_floor(
   cli EXCEPTIONS
   SOURCES  # The commands come first, so that the slow CLI11 code is in few unity files.
+    commands/backup_commands.cc
     commands/bank_command.cc
     commands/check_command.cc
     commands/commit_wait_command.cc

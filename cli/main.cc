@@ -51,6 +51,8 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeSqlCommand());
   commands.push_back(MakeImportCommand());
   commands.push_back(MakeShardsCommand());
+  commands.push_back(MakeBackupCommand());
+  commands.push_back(MakeRestoreCommand());
   commands.push_back(MakeFinalizeCommand());
   commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeBankCommand());

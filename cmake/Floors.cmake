@@ -10,7 +10,7 @@ set(ISOCHRON_FLOORS
     sql/catalog sql/history sql/jobs
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
     sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
-    cluster shardmaster server/http server workload/checker workload simulation/explorer
+    sql/backup cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "server/backup_builtins.h"
 #include "server/node_services.h"
 #include "server/transaction_rows.h"
 #include "sql/catalog/catalog.h"
@@ -140,6 +141,7 @@ const ClusterView* FindClusterView(const sql::Table* table) {
 std::vector<sql::SystemViews> ClusterViews::Records() {
   std::vector<sql::SystemViews> records;
   for (const ClusterView& view : kClusterViews) records.emplace_back(&view.record, 1);
+  records.push_back(BackupViews());
   return records;
 }
 

@@ -19,6 +19,19 @@ sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options)
   return options;
 }
 
+Task<sql::backup::Survey> SurveyForBackups(shardmaster::ShardMaster* master) {
+  const shardmaster::Picture picture = co_await master->TakePicture();
+  sql::backup::Survey survey;
+  for (const auto& node : picture.nodes) {
+    if (node.can_lead) survey.nodes.push_back(node.node);
+  }
+  for (const auto& shard : picture.shards) {
+    survey.leaders[shard.group] = shard.leader;
+    survey.requests += shard.load.requests;
+  }
+  co_return survey;
+}
+
 }  // namespace
 
 Front::Front(FrontBase base, FrontOptions options)
@@ -36,9 +49,12 @@ Front::Front(FrontBase base, FrontOptions options)
               .services = &services_,
               .primary = &database_,
               .gateway = base_.gateway->options()}),
+      backups_(&database_.core(), base_.directory->cluster(),
+               std::bind_front(SurveyForBackups, base_.master), options_.backup),
       clients_(base_.world, &database_, options_.clients),
       http_(options_.http) {
   own_views_.SetDatabase(&database_);
+  services_.backups = &backups_;
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();
                         }});
@@ -46,6 +62,7 @@ Front::Front(FrontBase base, FrontOptions options)
 
 Task<void> Front::Open() {
   co_await loops_.Open();
+  co_await backups_.Open(loops_.databases().back()->loop(), &loops_.databases().back()->core());
   clients_.UseSessionLoops(loops_.databases());
   services_.sessions.Start(loops_.databases());
   services_.monitor.Start(options_.monitor, &database_);
@@ -71,6 +88,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   if (console_) co_await console_->Close();
   services_.sessions.Close();
   co_await services_.monitor.Close();
+  co_await backups_.Close();
   co_await loops_.Close();
   co_await database_.Close();
   services_.views.Close();

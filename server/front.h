@@ -30,6 +30,7 @@ struct FrontOptions {
   sql::wire::ClientServerOptions clients;
   HttpServerOptions http;
   MonitorOptions monitor;
+  sql::backup::BackupOptions backup;
   bool console = true;
 };
 
@@ -61,6 +62,7 @@ class Front {
 
   // The primary Database, on loop 0. It serves logins and the shard master.
   sql::Database& database() { return database_; }
+  sql::backup::BackupService& backups() { return backups_; }
   const std::vector<sql::Database*>& session_databases() const { return loops_.databases(); }
 
  private:
@@ -74,6 +76,7 @@ class Front {
   NodeServices services_;
   sql::Database database_;
   SessionLoops loops_;
+  sql::backup::BackupService backups_;
   std::optional<Console> console_;
   sql::wire::ClientServer clients_;
   HttpServer http_;

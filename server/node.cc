@@ -131,7 +131,7 @@ Task<absl::Status> Node::Open() {
   level_keeper_.Start();
   shard_agent_.Start();
   master_.Start(
-      &loops_, [this] { return front_.database().NewestCatalog(); }, front_.session_databases());
+      &loops_, [this] { return front_.backups().CatalogInUse(); }, front_.session_databases());
   new_shards_.Start(host());
   row_counts_.Start(&loops_);
   co_return absl::OkStatus();

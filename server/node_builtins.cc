@@ -8,6 +8,7 @@
 #include "cluster/finalize.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
+#include "server/backup_builtins.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "sql/frame/frame.h"
@@ -91,9 +92,10 @@ NodeServices& NodeServices::Of(const sql::Frame& frame) {
 }
 
 const sql::Builtins& NodeBuiltins() {
-  static const auto* const builtins = new sql::Builtins(sql::ExtendBuiltins(
-      WithMonitoring(sql::SessionBuiltins()), {{"Schema isochron", kClusterFunctions, "isochron"}},
-      ClusterViews::Records()));
+  static const auto* const builtins = new sql::Builtins(
+      sql::ExtendBuiltins(WithMonitoring(sql::SessionBuiltins()),
+                          {{"Schema isochron", kClusterFunctions, "isochron"}, BackupFunctions()},
+                          ClusterViews::Records()));
   return *builtins;
 }
 

@@ -11,6 +11,7 @@
 #include "server/monitor/session_calls.h"
 #include "server/node_builtins.h"
 #include "shardmaster/functions.h"
+#include "sql/backup/backup_service.h"
 #include "sql/frame/shared/database_options.h"
 
 namespace server {
@@ -42,6 +43,7 @@ struct NodeServices final : sql::ClusterServices {
   Monitor monitor;
   SessionCalls sessions;
   shardmaster::ShardFunctions shards;
+  const sql::backup::BackupService* backups = nullptr;  // Set before any session starts.
 };
 
 }  // namespace server

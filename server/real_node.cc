@@ -10,6 +10,7 @@
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
 #include "runtime/format.h"
+#include "runtime/real/objects/object_stores.h"
 #include "runtime/real/process/resource_use.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/listen_address.h"
@@ -461,6 +462,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
+  options.front.backup.open_store = real::OpenObjectStore;
+  options.front.backup.cores = world->ReadProcessorTime().cores;
   options.front.console = node->options_.console;
   options.front.monitor = {std::bind_front(&ReadMachineUse, node->options_.data),
                            node->options_.data};

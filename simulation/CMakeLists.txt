@@ -21,7 +21,7 @@ add_floor(
           scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
           scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc
           scenarios/transaction_scenarios.cc scenarios/truetime_liar_scenario.cc
-          scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc
+          scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc scenarios/backup_scenario.cc
           servers/schema_leftovers.cc servers/server_node.cc servers/loop_shuffler.cc servers/session_connection.cc
           steered/aimed_harms.cc steered/lease_watcher.cc steered/schema_moments.cc
           steered/server_moments.cc steered/transaction_moments.cc

@@ -6,6 +6,7 @@ add_floor(
           network/message_handlers.cc network/message_sender.cc network/peer_listener.cc
           network/peer_stream.cc network/real_network.cc network/served_method.cc
           network/served_stream.cc network/shared_call.cc network/wire.cc
+          objects/bucket_store.cc objects/object_stores.cc
           process/host_clocks.cc process/output_queue.cc process/server_process.cc
           process/resource_use.cc process/service_manager.cc process/text_log.cc
           sockets/client_listener.cc sockets/connection_limit.cc sockets/listen_address.cc
@@ -19,7 +20,7 @@ add_floor(
   PROTOS peer.proto
   FLOORS runtime
   PACKAGES absl::btree absl::flat_hash_map absl::synchronization gRPC::grpc gRPC::grpc++
-           OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb absl::time)
+           OpenSSL::Crypto OpenSSL::SSL leveldb::leveldb absl::time curl tinyxml2)
 
 # The thread sanitizer cannot see libgrpc++ pass objects between threads, so it must ignore gRPC's
 # inline code. Our own code is still checked (see threads/hand_over.h). ccache does not read the

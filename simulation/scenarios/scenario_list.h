@@ -49,6 +49,7 @@ void RunSqlAuditScenario(simulated::Universe* universe);
 void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
+Scenario SqlBackupScenario();
 Scenario SqlUpgradeScenario();
 Scenario CyclesScenario();
 Scenario WoundWaitScenario();

@@ -134,6 +134,7 @@ std::vector<Scenario> SqlScenarios() {
        RunSqlCoordinateScenario,
        {"sql.advisory_lease_revoked", "sql.wait.sequence_blocks",
         "steered.sql.wait.sequence_commit"}},
+      SqlBackupScenario(),
       SqlUpgradeScenario(),
       SqlClocksScenario(),
       SqlLeaseScenario(),

@@ -86,7 +86,9 @@ void AddArgument(absl::string_view written, TypeId element, Function* function) 
   function->arguments.push_back(TypeOf(words[words.size() == 1 ? 0 : 1], element));
   if (words.size() == 1) return;
   function->parameters.push_back({.name = std::string(words[0])});
-  if (words.size() > 2) function->parameters.back().default_text = std::string(words.back());
+  if (words.size() > 2)
+    function->parameters.back().default_text =
+        std::string(words.back() == "''" ? "" : words.back());
 }
 
 Function FunctionOf(const FunctionEntry& entry, TypeId element) {

@@ -87,6 +87,11 @@ EXEMPTIONS: List[Exemption] = [
         {"sleep", "socket", "thread"},
         "watches the demo's processes and takes requests, outside any World",
     ),
+    Exemption(
+        "cli/commands/backup_commands.cc",
+        {"environment", "file"},
+        "the user's credentials and passphrase, outside any World",
+    ),
     Exemption("cli/commands/recover_command.cc", {"file"}, "sets the umask of the process"),
     Exemption("cli/shell/shell*", {"file"}, "scripts, data and output files that the user names"),
     Exemption("cli/shell/shell_output.cc", {"thread"}, "pipes results to the user's program"),

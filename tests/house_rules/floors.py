@@ -10,7 +10,7 @@ STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
 
 # The subfolders (rooms) of each floor, lowest first.
 ROOMS = {
-    "runtime/real": ["threads", "process", "files", "tls", "sockets", "network"],
+    "runtime/real": ["threads", "process", "files", "tls", "sockets", "network", "objects"],
     "storage": ["log", "store", "repair"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
     "sql/expression": ["patterns", "terms", "casts", "functions", "json", "search", "resolver"],
@@ -36,6 +36,7 @@ LIBRARY_HOMES = [
     ("grpc++/", {"runtime/real", "server"}),
     ("boost/asio", {"runtime/real", "server"}),
     ("boost/beast", {"server/http"}),
+    ("curl/", {"runtime/real"}),
     ("toml++/", {"cli"}),
     ("prometheus/", {"runtime"}),
     ("CLI/", {"cli"}),

@@ -3,6 +3,7 @@ target_link_libraries(
   sql_no_internal_errors
   PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
 
+add_subdirectory(backup)
 add_subdirectory(properties)
 
 foreach(folder types syntax catalog rows expression plan exec migration roles session wire)

@@ -1,6 +1,6 @@
-"""Runs the commands of docs/backup.md: a backup, a restore into a new cluster, a dump of the past.
+"""Runs the commands of docs/dumps.md: a backup, a restore into a new cluster, a dump of the past.
 
-Usage: backup_test.py ISOCHRON [TEST...]
+Usage: dumps_test.py ISOCHRON [TEST...]
 """
 
 import os
@@ -14,7 +14,7 @@ from pathlib import Path
 from node_process import LIMIT, Node
 
 ISOCHRON = sys.argv.pop(1)
-PAGE = (Path(__file__).parents[2] / "docs/backup.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/dumps.md").read_text(encoding="utf-8")
 TABLES = """
     CREATE TABLE orders (id serial PRIMARY KEY, note text) WITH (split_at = '(2)');
     CREATE TABLE lines (id int REFERENCES orders, n int, PRIMARY KEY (id, n))

@@ -1,0 +1,83 @@
+"""Compares backup and restore with pg_dump and pg_restore, and measures what clients lose.
+
+Both pairs of tools work on the same cluster, with pgbench's tables and one more index.
+"""
+
+import argparse
+import os
+import re
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+from servers import Isochron, pgbench  # noqa: E402
+
+
+def seconds(*command: str) -> float:
+    began = time.monotonic()
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    return time.monotonic() - began
+
+
+def compare_tools(isochron: str, server: Isochron, folder: str) -> None:
+    login = ["-h", "127.0.0.1", "-p", str(server.port), "-U", server.user]
+    scope = ["--database", "isochron", server.nodes[0].sql_address]
+    place, dump = f"{folder}/full", f"{folder}/dump"
+    server.psql("CREATE DATABASE dumped")
+    saving = (seconds(isochron, "backup", "--to", place, "--hurry", *scope),
+              seconds("pg_dump", *login, "-Fc", "-f", dump, "isochron"))
+    loading = (seconds(isochron, "restore", "--from", place, "--into-database", "copy", *scope),
+               seconds("pg_restore", *login, "-d", "dumped", dump))
+    print(f"{'':10}{'isochron':>10}{'pg_dump, pg_restore':>22}{'ratio':>8}")
+    for name, (ours, theirs) in {"back up": saving, "restore": loading}.items():
+        print(f"{name:10}{ours:8.2f} s{theirs:20.2f} s{theirs / ours:8.1f}")
+
+
+def rate(server: Isochron, length: int) -> float:
+    output = pgbench(server, "-n", "-N", "-c", "8", "-T", str(length), "--max-tries", "10")
+    return float(re.findall(r"tps = ([\d.]+)", output)[0])
+
+
+def measure_loss(server: Isochron, folder: str, length: int) -> None:
+    """Alternates between clients alone, and clients beside one full backup after the other."""
+    backups = f"SELECT isochron.backup('{folder}/busy') FROM generate_series(1, 1000)"
+    client = ["psql", "-h", "127.0.0.1", "-p", str(server.port), "-U", server.user, "-c", backups]
+    rate(server, length)  # The shards' meters take a moment to show the clients.
+    alone, beside = [rate(server, length)], []
+    for _ in range(2):
+        with subprocess.Popen(client, stderr=subprocess.DEVNULL) as running:
+            beside.append(rate(server, length))
+            assert running.poll() is None, "a backup has failed"
+            running.send_signal(signal.SIGINT)
+        alone.append(rate(server, length))
+    for name, rates in {"alone": alone, "beside backups": beside}.items():
+        print(f"transactions/s {name}:", ", ".join(f"{each:.0f}" for each in rates))
+    print(f"clients lose {1 - statistics.mean(beside) / statistics.mean(alone):.0%}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("isochron")
+    parser.add_argument("--nodes", type=int, default=3, choices=[1, 3])
+    parser.add_argument("--scale", type=int, default=3, help="in units of 100,000 rows")
+    parser.add_argument("--seconds", type=int, default=4, help="of each run of the clients, or 0")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory() as folder:
+        server = Isochron(options.isochron, folder, options.nodes)
+        try:
+            pgbench(server, "-i", "-I", "dtpg", "-s", str(options.scale))
+            server.psql("CREATE INDEX ON pgbench_accounts (bid)")
+            print(f"{server.name}, {options.scale * 100_000:,} rows")
+            compare_tools(options.isochron, server, folder)
+            if options.seconds:
+                measure_loss(server, folder, options.seconds)
+        finally:
+            server.end()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,202 @@
+// isochron backup and isochron restore. Each calls a function of schema isochron, whose named
+// arguments are the command's flags.
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "cli/client/client_address.h"
+#include "cli/client/sql_client.h"
+#include "cli/command.h"
+#include "cli/terminal/printable.h"
+#include "cli/terminal/progress_line.h"
+#include "sql/types/error.h"
+
+namespace cli {
+
+namespace {
+
+class ArchiveCommand : public Command {
+ public:
+  int Run() final {
+    const absl::StatusOr<std::string> secrets = SecretSettings();
+    if (!secrets.ok()) return Refuse(secrets.status());
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+    if (!client.ok()) return Refuse(client.status());
+    ProgressLine progress;
+    SqlHearer hearer;
+    hearer.waiting = [&] { progress.Show("working"); };
+    hearer.answer = [&](SqlAnswer answer) {
+      progress.Erase();
+      if (answer.table)
+        absl::PrintF("%s\n", Printable(answer.table->rows.at(0).at(0).value_or("")));
+    };
+    // The secrets go first and alone, because views show the text of a long statement.
+    absl::Status done = (*client)->Run("SET statement_timeout = 0;" + *secrets, hearer);
+    if (done.ok()) done = (*client)->Run(Statement(), hearer);
+    if (done.ok()) return kExitOk;
+    progress.Erase();
+    const bool lost = sql::HasState(done, sql::sqlstate::kConnectionFailure);
+    absl::FPrintF(stderr, "isochron: %s%s\n", Printable(std::string(done.message())),
+                  lost ? "; the job may go on, see isochron.jobs" : "");
+    return kExitFailed;
+  }
+
+ protected:
+  virtual const char* function() const = 0;
+
+  CLI::App* AddCommand(CLI::App* app, const char* name, const char* summary, const char* place) {
+    command_ = app->add_subcommand(name, summary);
+    command_->add_option("address", address_, "Any node's SQL address")->capture_default_str();
+    command_
+        ->add_option(place, place_, "A directory on the nodes, or s3://bucket/path?endpoint=URL")
+        ->type_name("PLACE")
+        ->required();
+    AddText("database", "NAME", "Only this database");
+    command_->add_option("--table", tables_, "Only this table; may be repeated")
+        ->type_name("NAME")
+        ->allow_extra_args(false);
+    command_
+        ->add_option("--passphrase-file", passphrase_file_,
+                     "Its first line is the passphrase of an encrypted backup")
+        ->check(CLI::ExistingFile);
+    AddSwitch("detached", "Print the job's number and do not wait");
+    return command_;
+  }
+
+  CLI::Option* AddText(const std::string& argument, const char* type, const char* help) {
+    std::string flag = "--" + argument;
+    std::ranges::replace(flag, '_', '-');
+    const auto keep = [this, argument](const std::string& text) { arguments_[argument] = text; };
+    // To the function, an empty argument is one that was left out.
+    const auto filled = [](const std::string& text) { return text.empty() ? "it is empty" : ""; };
+    return command_->add_option_function<std::string>(flag, keep, help)
+        ->type_name(type)
+        ->check(filled);
+  }
+
+  CLI::Option* AddSwitch(const std::string& argument, const char* help) {
+    return command_->add_flag_callback(
+        "--" + argument, [this, argument] { arguments_[argument] = "true"; }, help);
+  }
+
+  bool Has(const char* flag) const { return command_->count(flag) > 0; }
+
+ private:
+  static std::string Variable(const char* name) {
+    const char* const value = std::getenv(name);
+    return value != nullptr ? value : "";
+  }
+
+  absl::StatusOr<std::string> SecretSettings() const {
+    std::string text;
+    const auto set = [&text](const char* name, const std::string& value) {
+      if (!value.empty())
+        absl::StrAppend(&text, "SET backup.", name, " = ", QuotedText(value), ";");
+    };
+    if (!passphrase_file_.empty()) {
+      std::string passphrase;
+      std::getline(std::ifstream(passphrase_file_), passphrase);
+      if (passphrase.empty() || absl::StrContains(passphrase, '\0'))
+        return absl::InvalidArgumentError(passphrase_file_ + " must start with a line of text");
+      set("passphrase", passphrase);
+    }
+    if (place_.starts_with("s3://")) {
+      set("access_key_id", Variable("AWS_ACCESS_KEY_ID"));
+      set("secret_access_key", Variable("AWS_SECRET_ACCESS_KEY"));
+    }
+    return text;
+  }
+
+  // Completes the place from this process's working directory and environment.
+  std::string Place() const {
+    std::error_code ignored;
+    if (!absl::StrContains(place_, "://"))
+      return std::filesystem::absolute(place_, ignored).lexically_normal();
+    std::string url = place_;
+    const auto add = [&url](const char* parameter, const std::string& value) {
+      if (value.empty() || absl::StrContains(url, parameter)) return;
+      absl::StrAppend(&url, absl::StrContains(url, '?') ? "&" : "?", parameter, value);
+    };
+    add("endpoint=", Variable("AWS_ENDPOINT_URL"));
+    add("region=", Variable("AWS_REGION"));
+    return url;
+  }
+
+  std::string Statement() const {
+    std::string text = absl::StrCat("SELECT isochron.", function(), "(", QuotedText(Place()));
+    for (const auto& [name, value] : arguments_)
+      absl::StrAppend(&text, ", ", name, " => ", QuotedText(value));
+    const auto quote = [](std::string* out, const std::string& name) { *out += QuotedText(name); };
+    if (!tables_.empty())
+      absl::StrAppend(&text, ", tables => ARRAY[", absl::StrJoin(tables_, ", ", quote), "]");
+    return text + ")";
+  }
+
+  CLI::App* command_ = nullptr;
+  std::string address_ = kDefaultClientAddress;
+  std::string place_;
+  std::string passphrase_file_;
+  std::vector<std::string> tables_;
+  std::map<std::string, std::string> arguments_;
+};
+
+class BackupCommand final : public ArchiveCommand {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* const backup =
+        AddCommand(app, "backup", "Back up the cluster, a database or tables", "--to");
+    AddSwitch("incremental", "Save the changes since the last backup in the place, if it has one");
+    AddSwitch("hurry", "Work at full speed, even while clients are busy");
+    AddText("every", "INTERVAL", "Create a schedule that takes an increment this often")
+        ->excludes("--incremental", "--hurry", "--detached");
+    AddText("full_every", "INTERVAL", "Take a full backup this often (default: 1 day)")
+        ->needs("--every");
+    AddText("keep", "INTERVAL", "Delete backups that only older times need (default: 7 days)")
+        ->needs("--every");
+    backup->add_flag("--verify", "Check the newest backup in the place, and take none")
+        ->excludes("--incremental", "--hurry", "--every", "--database", "--table");
+    return backup;
+  }
+
+ private:
+  const char* function() const override {
+    if (Has("--verify")) return "verify_backup";
+    return Has("--every") ? "schedule_backup" : "backup";
+  }
+};
+
+class RestoreCommand final : public ArchiveCommand {
+ public:
+  CLI::App* Describe(CLI::App* app) override {
+    CLI::App* const restore = AddCommand(app, "restore", "Restore or verify a backup", "--from");
+    AddText("as_of", "TIME", "The time to return to (default: that of the newest backup)");
+    AddText("before", "TRANSACTION", "Return to just before this transaction")->excludes("--as-of");
+    AddText("into_database", "NAME", "Restore a database or tables into this database");
+    AddText("into_schema", "NAME", "Restore tables into this schema");
+    restore->add_flag("--verify", "Check all files and checksums, and restore nothing")
+        ->excludes("--database", "--table", "--before", "--into-database", "--into-schema");
+    return restore;
+  }
+
+ private:
+  const char* function() const override { return Has("--verify") ? "verify_backup" : "restore"; }
+};
+
+}  // namespace
+
+std::unique_ptr<Command> MakeBackupCommand() { return std::make_unique<BackupCommand>(); }
+std::unique_ptr<Command> MakeRestoreCommand() { return std::make_unique<RestoreCommand>(); }
+
+}  // namespace cli

@@ -1,0 +1,116 @@
+#include "runtime/real/objects/object_stores.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "runtime/real/file_descriptor.h"
+#include "runtime/status_macros.h"
+
+namespace real {
+namespace {
+
+class DirectoryStore final : public runtime::ObjectStore {
+ public:
+  explicit DirectoryStore(std::filesystem::path root) : root_(std::move(root)) {}
+
+  absl::Status Put(const std::string& name, absl::string_view bytes) override {
+    const std::filesystem::path path = root_ / name;
+    RETURN_IF_ERROR(MakeFolder(path.parent_path()));
+    std::string draft = path.string() + ".XXXXXX";
+    const FileDescriptor file(mkostemp(draft.data(), O_CLOEXEC));
+    if (!file.open()) return ErrorOf(errno);
+    absl::Status written = WriteAndSync(file, bytes);
+    if (written.ok() && rename(draft.c_str(), path.c_str()) != 0) written = ErrorOf(errno);
+    if (written.ok()) return SyncFolder(path.parent_path());
+    unlink(draft.c_str());
+    return written;
+  }
+
+  absl::StatusOr<std::string> Get(const std::string& name) override {
+    const FileDescriptor file(open((root_ / name).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    struct stat facts = {};
+    if (!file.open() || fstat(file.number(), &facts) != 0) return ErrorOf(errno);
+    if (static_cast<size_t>(facts.st_size) > kObjectBytesMax) return ErrorOf(EFBIG);
+    std::string bytes(static_cast<size_t>(facts.st_size), '\0');
+    for (size_t done = 0; done < bytes.size();) {
+      const ssize_t got = read(file.number(), bytes.data() + done, bytes.size() - done);
+      if (got < 0 && errno != EINTR) return ErrorOf(errno);
+      if (got == 0) bytes.resize(done);
+      if (got > 0) done += static_cast<size_t>(got);
+    }
+    return bytes;
+  }
+
+  absl::Status Delete(const std::string& name) override {
+    const std::filesystem::path path = root_ / name;
+    if (unlink(path.c_str()) != 0) return errno == ENOENT ? absl::OkStatus() : ErrorOf(errno);
+    return SyncFolder(rmdir(path.parent_path().c_str()) == 0 ? root_ : path.parent_path());
+  }
+
+  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+    std::vector<std::string> names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(root_ / folder, error);
+         !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+      names.push_back(entry->path().filename());
+    }
+    if (error && error.value() != ENOENT) return ErrorOf(error.value());
+    return names;
+  }
+
+ private:
+  static absl::Status ErrorOf(int number) {
+    const std::string text = std::generic_category().message(number);
+    if (number == ENOENT) return absl::NotFoundError(text);
+    const bool passes = number == EIO || number == ESTALE || number == EMFILE;
+    return passes ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+  }
+
+  static absl::Status WriteAndSync(const FileDescriptor& file, absl::string_view bytes) {
+    while (!bytes.empty()) {
+      const ssize_t taken = write(file.number(), bytes.data(), bytes.size());
+      if (taken < 0 && errno != EINTR) return ErrorOf(errno);
+      if (taken > 0) bytes.remove_prefix(static_cast<size_t>(taken));
+    }
+    return fsync(file.number()) == 0 ? absl::OkStatus() : ErrorOf(errno);
+  }
+
+  static absl::Status SyncFolder(const std::filesystem::path& path) {
+    const FileDescriptor folder(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return folder.open() && fsync(folder.number()) == 0 ? absl::OkStatus() : ErrorOf(errno);
+  }
+
+  static absl::Status MakeFolder(const std::filesystem::path& path) {
+    if (access(path.c_str(), F_OK) == 0) return absl::OkStatus();
+    RETURN_IF_ERROR(MakeFolder(path.parent_path()));
+    if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return ErrorOf(errno);
+    return SyncFolder(path.parent_path());
+  }
+
+  const std::filesystem::path root_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<runtime::ObjectStore>> OpenObjectStore(
+    const runtime::ObjectStoreAddress& address) {
+  constexpr size_t kUrlBytesMax = 2000;
+  if (address.url.size() > kUrlBytesMax)
+    return absl::InvalidArgumentError("the name of the place is too long");
+  if (address.url.starts_with("s3://")) return OpenBucket(address);
+  if (address.url.starts_with('/')) return std::make_shared<DirectoryStore>(address.url);
+  return absl::InvalidArgumentError("the place must be an absolute path or s3://bucket/path");
+}
+
+}  // namespace real

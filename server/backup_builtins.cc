@@ -1,0 +1,264 @@
+#include "server/backup_builtins.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "runtime/deadline.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "server/node_services.h"
+#include "sql/backup/backup_job.h"
+#include "sql/backup/selection.h"
+#include "sql/backup/system_rows.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
+#include "sql/frame/frame.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/jobs/jobs.h"
+#include "sql/types/error.h"
+#include "sql/views/view_rows.h"
+
+namespace server {
+
+using runtime::Task;
+using runtime::Timestamp;
+using sql::Datum;
+namespace backup = sql::backup;
+
+namespace {
+
+// One call of a function. Its arguments are found by name, and those at the end may be left out.
+class BackupCall {
+ public:
+  BackupCall(const sql::Function* function, sql::Row arguments, sql::Frame* frame)
+      : function_(*function), arguments_(std::move(arguments)), frame_(*frame) {}
+
+  // Checks the arguments that all functions share.
+  absl::Status Open();
+  Task<absl::StatusOr<Datum>> Backup();
+  Task<absl::StatusOr<Datum>> Schedule();
+  Task<absl::StatusOr<Datum>> Restore();
+  Task<absl::StatusOr<Datum>> Verify();
+
+ private:
+  Datum Get(absl::string_view name) const;
+  std::string TextOf(absl::string_view name) const {
+    return Get(name).is_null() ? "" : Get(name).text();
+  }
+  bool Is(absl::string_view name) const { return !Get(name).is_null() && Get(name).boolean(); }
+  // Returns an interval in nanoseconds.
+  absl::StatusOr<int64_t> LengthOf(absl::string_view name, int32_t default_days) const;
+  absl::StatusOr<backup::pb::RestoreRequest> MakeRestoreRequest() const;
+  // Adds the place and the scope to the request.
+  sql::JobSpec MakeBackupJob(backup::pb::BackupRequest request);
+  Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
+  std::string place() const { return backup::NameOfPlace(archive_->place()); }
+
+  const sql::Function& function_;
+  const sql::Row arguments_;
+  sql::Frame& frame_;
+  sql::LoopShared& shared_ = frame_.session().database;
+  const backup::BackupService& service_ = *NodeServices::Of(frame_).backups;
+  std::optional<backup::Archive> archive_;
+  backup::pb::Scope scope_;
+};
+
+Datum BackupCall::Get(absl::string_view name) const {
+  for (size_t i = 0; i < arguments_.size(); ++i) {
+    if (function_.parameters[i].name == name) return arguments_[i];
+  }
+  return {};
+}
+
+absl::Status BackupCall::Open() {
+  // A grant is not enough: these read all data, and write to any directory of the nodes.
+  RETURN_IF_ERROR(sql::Rights(frame_.catalog()).RequireSuperuser("back up or restore"));
+  const std::string name = QualifiedName(function_) + "()";
+  if (frame_.block().is_explicit())
+    return sql::SqlError(sql::sqlstate::kActiveTransaction,
+                         name + " cannot run inside a transaction block");
+  const sql::Row tables = Get("tables").is_null() ? sql::Row() : Get("tables").array().elements;
+  if (std::ranges::any_of(arguments_, &Datum::is_null) ||
+      std::ranges::any_of(tables, &Datum::is_null))
+    return sql::SqlError(sql::sqlstate::kNullNotAllowed, name + " takes no null");
+  scope_.set_database(TextOf("database"));
+  std::set<std::string> sorted;
+  for (const Datum& table : tables) sorted.insert(table.text());
+  scope_.mutable_tables()->Add(sorted.begin(), sorted.end());
+  backup::pb::Place place;
+  place.set_url(TextOf("place"));
+  place.set_passphrase(frame_.Setting("backup.passphrase").value_or(""));
+  place.set_access_key_id(frame_.Setting("backup.access_key_id").value_or(""));
+  place.set_secret_access_key(frame_.Setting("backup.secret_access_key").value_or(""));
+  ASSIGN_OR_RETURN(archive_,
+                   backup::Archive::Open(&shared_.world(), service_.options().open_store, place));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<int64_t> BackupCall::LengthOf(absl::string_view name, int32_t default_days) const {
+  constexpr double kDay = 86'400;
+  const sql::Interval length =
+      Get(name).is_null() ? sql::Interval{.days = default_days} : Get(name).interval();
+  const double seconds =
+      (30.0 * length.months + length.days) * kDay + static_cast<double>(length.microseconds) / 1e6;
+  if (seconds >= 1 && seconds <= 36'500 * kDay) return static_cast<int64_t>(seconds * 1e9);
+  return sql::SqlError(sql::sqlstate::kInvalidParameter,
+                       absl::StrCat("\"", name, "\" must be between a second and 100 years"));
+}
+
+Task<absl::StatusOr<Datum>> BackupCall::RunJob(sql::JobSpec spec) {
+  sql::Jobs& jobs = shared_.jobs();
+  CO_ASSIGN_OR_RETURN(const sql::JobId id, co_await jobs.Start(std::move(spec)));
+  if (Is("detached")) co_return Datum(absl::StrCat(id));
+  absl::StatusOr<std::string> result = co_await jobs.Await(id);
+  if (result.ok()) co_return Datum(*std::move(result));
+  // The job ends with a statement that is cancelled, but outlives a node that stops.
+  if (const absl::Status stop = co_await runtime::Yield();
+      !stop.ok() && sql::HasState(stop, sql::sqlstate::kQueryCancelled))
+    (co_await runtime::Shielded(runtime::WithTimeout(std::chrono::seconds(2), jobs.Cancel(id))))
+        .IgnoreError();
+  co_return result.status();
+}
+
+sql::JobSpec BackupCall::MakeBackupJob(backup::pb::BackupRequest request) {
+  if (scope_.database().empty() && !scope_.tables().empty()) scope_.set_database(frame_.database());
+  *request.mutable_scope() = scope_;
+  *request.mutable_place() = archive_->place();
+  return {"backup", backup::DescribeScope(scope_) + " to " + place(), frame_.user(),
+          request.SerializeAsString()};
+}
+
+Task<absl::StatusOr<Datum>> BackupCall::Backup() {
+  backup::pb::BackupRequest request;
+  request.set_incremental(Is("incremental"));
+  request.set_hurry(Is("hurry"));
+  return RunJob(MakeBackupJob(request));
+}
+
+Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
+  CO_RETURN_IF_ERROR(frame_.CheckWritable("isochron.schedule_backup()"));
+  CO_ASSIGN_OR_RETURN(const int64_t every, LengthOf("every", 0));
+  CO_ASSIGN_OR_RETURN(const int64_t full_every, LengthOf("full_every", 1));
+  CO_ASSIGN_OR_RETURN(const int64_t keep, LengthOf("keep", 7));
+  backup::pb::BackupRequest request;
+  request.set_incremental(true);
+  request.set_full_every(full_every);
+  request.set_keep(keep);
+  const sql::JobSpec spec = MakeBackupJob(request);
+  // A mistake shows now, and not only in the jobs.
+  CO_RETURN_IF_ERROR(backup::CheckScope(frame_.catalog(), scope_));
+  CO_RETURN_IF_ERROR(
+      (co_await backup::ReadPredecessor(&*archive_, service_.cluster(), scope_)).status());
+  CO_RETURN_IF_ERROR(co_await archive_->CheckWritable());
+  CO_RETURN_IF_ERROR(
+      co_await shared_.jobs().SetSchedule({place(), spec, runtime::Duration(every)}));
+  co_return Datum("scheduled backups of " + spec.description);
+}
+
+absl::StatusOr<backup::pb::RestoreRequest> BackupCall::MakeRestoreRequest() const {
+  constexpr size_t kNameBytesMax = 63;
+  backup::pb::RestoreRequest request;
+  *request.mutable_place() = archive_->place();
+  *request.mutable_scope() = scope_;
+  request.set_session_database(frame_.database());
+  request.set_into_database(TextOf("into_database"));
+  request.set_into_schema(TextOf("into_schema"));
+  const std::string& schema = request.into_schema();
+  if (std::max(schema.size(), request.into_database().size()) > kNameBytesMax)
+    return sql::SqlError(sql::sqlstate::kInvalidName, "a name has at most 63 bytes");
+  if (schema.starts_with("pg_") || (sql::OidOfSchema(schema) != 0 && schema != "public"))
+    return sql::SqlError(sql::sqlstate::kReservedName,
+                         absl::StrCat("unacceptable schema name \"", schema, "\""));
+  const std::string as_of = TextOf("as_of");
+  const std::string before = TextOf("before");
+  if (as_of.empty() && before.empty()) return request;
+  if (!as_of.empty() && !before.empty())
+    return sql::SqlError(sql::sqlstate::kInvalidParameter, "give either as_of or before");
+  ASSIGN_OR_RETURN(const Timestamp time, sql::ParseExactTime(as_of + before));
+  request.set_as_of((time - runtime::Duration(before.empty() ? 0 : 1)).nanoseconds());
+  return request;
+}
+
+Task<absl::StatusOr<Datum>> BackupCall::Restore() {
+  CO_RETURN_IF_ERROR(frame_.CheckWritable("isochron.restore()"));
+  CO_ASSIGN_OR_RETURN(const backup::pb::RestoreRequest request, MakeRestoreRequest());
+  co_return co_await RunJob(
+      {"restore", "from " + place(), frame_.user(), request.SerializeAsString()});
+}
+
+Task<absl::StatusOr<Datum>> BackupCall::Verify() {
+  CO_ASSIGN_OR_RETURN(const backup::pb::RestoreRequest request, MakeRestoreRequest());
+  co_return co_await RunJob({"verify", place(), frame_.user(), request.SerializeAsString()});
+}
+
+template <auto kMethod>
+Task<absl::StatusOr<Datum>> CallBackup(const sql::Function* function, sql::Row arguments,
+                                       sql::Frame* frame) {
+  BackupCall call(function, std::move(arguments), frame);
+  CO_RETURN_IF_ERROR(call.Open());
+  co_return co_await (call.*kMethod)();
+}
+
+Task<absl::Status> FillBackups(sql::Frame* frame, sql::ViewRows* rows) {
+  CO_ASSIGN_OR_RETURN(const auto summaries,
+                      co_await backup::ReadSummaries(&frame->session().database.gateway()));
+  const auto moment = [](int64_t nanoseconds) {
+    return Datum(sql::ToTimestamptz(Timestamp(nanoseconds)));
+  };
+  for (const backup::pb::Summary& backup : summaries) {
+    rows->Add({{"name", sql::Text(backup.name())},
+               {"place", sql::Text(backup.place())},
+               {"kind", sql::Text(backup.name().substr(backup.name().rfind('-') + 1))},
+               {"scope", sql::Text(backup.scope())},
+               {"since", backup.has_since() ? moment(backup.since()) : Datum()},
+               {"as_of", moment(backup.as_of())},
+               {"finished", moment(backup.finished())},
+               {"files", sql::Number(static_cast<int64_t>(backup.files()))},
+               {"rows", sql::Number(static_cast<int64_t>(backup.rows()))},
+               {"bytes", sql::Number(static_cast<int64_t>(backup.bytes()))},
+               {"encrypted", Datum(backup.encrypted())}});
+  }
+  co_return absl::OkStatus();
+}
+
+constexpr unsigned kStartsJob =
+    sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls | sql::kSinceLevel2;
+constexpr sql::FunctionEntry kBackupFunctions[] = {
+    {"backup(place text, database text = '', tables text[] = {}, incremental bool = false, "
+     "hurry bool = false, detached bool = false) text",
+     CallBackup<&BackupCall::Backup>, kStartsJob},
+    {"schedule_backup(place text, every interval, full_every interval = 1day, "
+     "keep interval = 7days, database text = '', tables text[] = {}) text",
+     CallBackup<&BackupCall::Schedule>, kStartsJob},
+    {"restore(place text, database text = '', tables text[] = {}, as_of any = '', "
+     "before text = '', into_database text = '', into_schema text = '', "
+     "detached bool = false) text",
+     CallBackup<&BackupCall::Restore>, kStartsJob},
+    {"verify_backup(place text, as_of any = '', detached bool = false) text",
+     CallBackup<&BackupCall::Verify>, kStartsJob},
+};
+
+constexpr sql::SystemView kBackupViews[] = {
+    {15043, "isochron", "backups",
+     "name text, place text, kind text, scope text, since timestamptz, as_of timestamptz, "
+     "finished timestamptz, files int8, rows int8, bytes int8, encrypted bool",
+     FillBackups, sql::kSinceLevel2},
+};
+
+}  // namespace
+
+sql::FunctionTable BackupFunctions() { return {"Schema isochron", kBackupFunctions, "isochron"}; }
+sql::SystemViews BackupViews() { return kBackupViews; }
+
+}  // namespace server

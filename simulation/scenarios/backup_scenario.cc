@@ -1,0 +1,299 @@
+// sql-backup: one client changes rows and definitions, one takes increments, and one restores the
+// tables to the times of known commits. Every copy must equal the model at that time.
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "runtime/experiments.h"
+#include "runtime/object_store.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "simulation/frame/steering.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+#include "simulation/servers/schema_leftovers.h"
+#include "simulation/servers/session_connection.h"
+#include "simulation/transactions/server_cluster.h"
+#include "sql/types/error.h"
+#include "workload/sql_trouble.h"
+
+namespace simulation {
+
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+// A store that fails one call in ten. A failed write may still have happened.
+class FlakyStore final : public runtime::ObjectStore {
+ public:
+  explicit FlakyStore(runtime::Random random) : random_(random) {}
+
+  absl::Status Put(const std::string& name, absl::string_view bytes) override {
+    const absl::Status outcome = Draw();
+    if (outcome.ok() || random_.Chance(0.5)) files_[name] = std::string(bytes);
+    return outcome;
+  }
+  absl::StatusOr<std::string> Get(const std::string& name) override {
+    RETURN_IF_ERROR(Draw());
+    if (!files_.contains(name)) return absl::NotFoundError("there is no such file");
+    return files_.at(name);
+  }
+  absl::Status Delete(const std::string& name) override {
+    RETURN_IF_ERROR(Draw());
+    files_.erase(name);
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+    RETURN_IF_ERROR(Draw());
+    std::set<std::string> entries;
+    for (const auto& [name, bytes] : files_) {
+      absl::string_view rest = name;
+      if (folder.empty() || absl::ConsumePrefix(&rest, folder + "/"))
+        entries.emplace(rest.substr(0, rest.find('/')));
+    }
+    return std::vector(entries.begin(), entries.end());
+  }
+
+ private:
+  absl::Status Draw() {
+    return random_.Chance(0.1) ? absl::UnavailableError("the store failed") : absl::OkStatus();
+  }
+
+  runtime::Random random_;
+  std::map<std::string, std::string> files_;
+};
+
+class BackupClients {
+ public:
+  explicit BackupClients(simulated::Universe* universe)
+      : universe_(*universe), random_(universe->random().Fork()), connector_(universe) {
+    connector_.BeSteady();
+  }
+
+  Task<absl::Status> Open();
+  // Runs `step` until Stop().
+  Task<absl::Status> Repeat(Task<absl::Status> (BackupClients::*step)(), runtime::Duration pause);
+  void Stop() { stopped_ = true; }
+  Task<absl::Status> Change();
+  Task<absl::Status> BackUp();
+  Task<absl::Status> RestoreSome();
+  // Restores a copy that was itself restored while increments were taken.
+  Task<absl::Status> RestoreCopy();
+
+ private:
+  // The model after a change.
+  struct State {
+    std::map<int64_t, size_t> items = {};
+    bool indexed = false;
+    std::string committed = {};  // Empty if the reply was lost.
+  };
+
+  Task<absl::StatusOr<std::string>> Ask(std::string query);
+  std::string DrawChange(State* state);
+  Task<absl::StatusOr<std::string>> StartRestore(std::string from, std::string arguments,
+                                                 std::string* schema);
+  Task<absl::Status> Compare(std::string schema, size_t step);
+
+  simulated::Universe& universe_;
+  runtime::Random random_;
+  SessionConnector connector_;
+  std::vector<State> states_ = {{}};
+  size_t backed_up_ = 0;  // The backups cover the states up to this one.
+  size_t schemas_ = 0;
+  std::pair<std::string, size_t> copy_ = {};  // The last restored schema, and its state.
+  bool stopped_ = false;
+};
+
+// Returns the first value of the last result, or "".
+Task<absl::StatusOr<std::string>> BackupClients::Ask(std::string query) {
+  workload::PatientClient client(&connector_, 300s);
+  CO_ASSIGN_OR_RETURN(const auto results, co_await client.Run(std::move(query)));
+  co_return results.back().rows.empty() ? "" : results.back().rows[0][0].value_or("");
+}
+
+Task<absl::Status> BackupClients::Open() {
+  CO_RETURN_IF_ERROR(
+      (co_await Ask(
+           "CREATE TABLE IF NOT EXISTS steps (n int PRIMARY KEY);"
+           "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY, n int) WITH (split_at = '(20)')"))
+          .status());
+  CO_RETURN_IF_ERROR(co_await BackUp());
+  for (int i = 0; i < 5; ++i) CO_RETURN_IF_ERROR(co_await Change());
+  co_return co_await BackUp();
+}
+
+Task<absl::Status> BackupClients::Repeat(Task<absl::Status> (BackupClients::*step)(),
+                                         runtime::Duration pause) {
+  while (!stopped_) {
+    CO_RETURN_IF_ERROR(co_await (this->*step)());
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(pause)));
+  }
+  co_return absl::OkStatus();
+}
+
+std::string BackupClients::DrawChange(State* state) {
+  if (random_.Chance(0.1)) {
+    state->indexed = !state->indexed;
+    return state->indexed ? "CREATE INDEX by_n ON items (n)" : "DROP INDEX by_n";
+  }
+  if (random_.Chance(0.03)) {
+    state->items.clear();
+    return "TRUNCATE items";
+  }
+  const int64_t low = random_.Uniform(0, 30);
+  const int64_t high = low + random_.Uniform(0, 12);
+  if (random_.Chance(0.25)) {
+    state->items.erase(state->items.lower_bound(low), state->items.upper_bound(high));
+    return absl::StrCat("DELETE FROM items WHERE id BETWEEN ", low, " AND ", high);
+  }
+  for (int64_t id = low; id <= high; ++id) state->items[id] = states_.size();
+  return absl::StrCat("INSERT INTO items SELECT generate_series(", low, ", ", high, "), ",
+                      states_.size(), " ON CONFLICT (id) DO UPDATE SET n = excluded.n");
+}
+
+// The row in `steps` makes each change happen once.
+Task<absl::Status> BackupClients::Change() {
+  State next = states_.back();
+  const auto committed =
+      co_await Ask(absl::StrCat("ROLLBACK; BEGIN; INSERT INTO steps VALUES (", states_.size(), ");",
+                                DrawChange(&next), "; COMMIT; SHOW isochron.commit_timestamp"));
+  if (!committed.ok() && !sql::HasState(committed.status(), sql::sqlstate::kUniqueViolation))
+    co_return committed.status();
+  next.committed = committed.value_or("");
+  states_.push_back(std::move(next));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> BackupClients::BackUp() {
+  const size_t known = states_.size() - 1;
+  CO_ASSIGN_OR_RETURN(
+      const std::string job,
+      co_await Ask(
+          "SELECT isochron.backup('/b', incremental => true, hurry => true, detached => true)"));
+  CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
+  backed_up_ = known;
+  co_return absl::OkStatus();
+}
+
+// Each try has a schema of its own, because one whose reply is lost may have started a job.
+Task<absl::StatusOr<std::string>> BackupClients::StartRestore(std::string from,
+                                                              std::string arguments,
+                                                              std::string* schema) {
+  for (;;) {
+    *schema = absl::StrCat("copy", ++schemas_);
+    workload::PatientClient client(&connector_, {});
+    const auto job = co_await client.RunOnce(
+        absl::StrCat("SELECT isochron.restore('/b', tables => '{", from, ".steps,", from,
+                     ".items}', into_schema => '", *schema, "', detached => true", arguments, ")"));
+    if (job.ok()) co_return *job->front().rows[0][0];
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1s));
+  }
+}
+
+Task<absl::Status> BackupClients::RestoreSome() {
+  const auto step = static_cast<size_t>(random_.Uniform(1, static_cast<int64_t>(backed_up_)));
+  if (states_[step].committed.empty()) co_return absl::OkStatus();
+  const bool before = random_.Chance(0.5);
+  const std::string time =
+      absl::StrCat(before ? ", before" : ", as_of", " => '", states_[step].committed, "'");
+  std::string schema;
+  CO_ASSIGN_OR_RETURN(const std::string job, co_await StartRestore("public", time, &schema));
+  if (!stopped_ && random_.Chance(0.25)) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(500ms)));
+    if ((co_await Ask("SELECT isochron.cancel_job(" + job + ")")).ok())
+      universe_.experiments().Probe("simulation.restore_cancelled");
+    co_return absl::OkStatus();
+  }
+  CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
+  copy_ = {schema, before ? step - 1 : step};
+  co_return co_await Compare(schema, copy_.second);
+}
+
+Task<absl::Status> BackupClients::RestoreCopy() {
+  if (copy_.first.empty()) co_return absl::OkStatus();
+  std::string schema;
+  CO_ASSIGN_OR_RETURN(const std::string job, co_await StartRestore(copy_.first, "", &schema));
+  CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
+  CO_RETURN_IF_ERROR(co_await Compare(schema, copy_.second));
+  co_return (co_await Ask("SELECT isochron.verify_backup('/b')")).status();
+}
+
+// It reads the items by their key, and again by the index if there is one.
+Task<absl::Status> BackupClients::Compare(std::string schema, size_t step) {
+  const std::string items =
+      "(SELECT coalesce(string_agg(id || '=' || n, ',' ORDER BY id), '') FROM " + schema + ".items";
+  CO_ASSIGN_OR_RETURN(
+      const std::string found,
+      co_await Ask(absl::StrCat("SELECT concat_ws(' ', count(*), to_regclass('", schema,
+                                ".by_n') IS NOT NULL, ", items, "), ", items,
+                                " WHERE n BETWEEN 0 AND 1000000)) FROM ", schema, ".steps")));
+  const std::string pairs = absl::StrJoin(states_[step].items, ",", absl::PairFormatter("="));
+  const std::string expected =
+      absl::StrCat(step, states_[step].indexed ? " t " : " f ", pairs, " ", pairs);
+  universe_.experiments().Probe("simulation.restore_compared");
+  if (found == expected) co_return absl::OkStatus();
+  co_return absl::DataLossError(
+      absl::StrCat("BK-CHAIN: ", schema, " has \"", found, "\", but the model \"", expected, "\""));
+}
+
+void RunSqlBackup(simulated::Universe* universe) {
+  runtime::Random& random = universe->random();
+  ServerCluster cluster(universe, random.Chance(0.5) ? ServerCluster::Master::kRestless
+                                                     : ServerCluster::Master::kUsual);
+  cluster.node_options().front.backup = {
+      .open_store =
+          [store = std::make_shared<FlakyStore>(random.Fork())](const auto&) { return store; },
+      .file_bytes = static_cast<size_t>(random.Uniform(400, 3000)),
+      .save_every = 0s};
+  BackupClients clients(universe);
+  const auto finish = [&cluster](Task<absl::Status> work) {
+    cluster.Begin(std::move(work));
+    cluster.DemandEnd("a backup or a restore does not end in a healthy cluster");
+  };
+  cluster.Open();
+  finish(clients.Open());
+  const std::vector<Harm> faults =
+      AllOf({ProcessHarms(universe), NetworkHarms(universe), DiskHarms(universe)});
+  Steering steering(universe, {{{"backup.wait.reads", "backup.wait.loads", "backup.wait.publish"},
+                                Only({"crash", "deaf", "mute"}, faults),
+                                /*every=*/8s}});
+  cluster.Begin(clients.Repeat(&BackupClients::Change, 300ms));
+  cluster.Begin(clients.Repeat(&BackupClients::BackUp, 1s));
+  cluster.Begin(clients.Repeat(&BackupClients::RestoreSome, 2s));
+  universe->RunFor(10s);
+  cluster.Chaos(faults, 12s);
+  steering.Stop();
+  clients.Stop();
+  cluster.Settle();
+  cluster.DemandEnd("a client waits for an answer long after all has healed");
+  finish(clients.BackUp());
+  finish(clients.RestoreCopy());
+  finish(clients.RestoreSome());
+  DemandNoLeftovers(universe);
+}
+
+}  // namespace
+
+Scenario SqlBackupScenario() {
+  return {"sql-backup",
+          "increments and restores under faults: each copy equals the model at its time",
+          RunSqlBackup,
+          {"simulation.restore_compared", "backup.step_taken_back", "backup.backup_resumed",
+           "backup.restore_resumed"}};
+}
+
+}  // namespace simulation

@@ -1,0 +1,77 @@
+// Archive: reads and writes the files of one place. It seals and checks them, and repeats a call
+// that the store fails.
+//
+// Errors:      name the file. 58P01: it is missing. XX001: it is damaged. 58030: the store fails.
+// Concurrency: one loop, and one call at a time. The work runs on helper threads.
+#ifndef SQL_BACKUP_ARCHIVE_H_
+#define SQL_BACKUP_ARCHIVE_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/object_store.h"
+#include "runtime/task.h"
+#include "runtime/world.h"
+#include "sql/backup/file_format.h"
+
+namespace sql::backup {
+
+// Each backup is a folder. It has the first file while it is written or deleted, and the second
+// once it is complete.
+inline constexpr char kUnfinishedFile[] = "/UNFINISHED";
+inline constexpr char kManifestFile[] = "/MANIFEST";
+
+// Returns the URL without its parameters and its last slash.
+std::string NameOfPlace(const pb::Place& place);
+
+class Archive {
+ public:
+  static absl::StatusOr<Archive> Open(runtime::World* world,
+                                      const runtime::ObjectStoreOpener& opener, pb::Place place);
+
+  // It has the key of the last file that was read.
+  const pb::Place& place() const { return place_; }
+  // Derives a key unless there is one. `unique` differs between places.
+  runtime::Task<absl::Status> EnsureKey(std::string unique);
+
+  // The result is sorted.
+  runtime::Task<absl::StatusOr<std::vector<std::string>>> List(std::string folder);
+  runtime::Task<absl::Status> Delete(std::string name);
+  // Writes a file and deletes it.
+  runtime::Task<absl::Status> CheckWritable();
+
+  runtime::Task<absl::Status> WriteManifest(std::string name, const pb::Manifest* manifest);
+  runtime::Task<absl::StatusOr<pb::Manifest>> ReadManifest(std::string name);
+
+  // Writes a file into `file->folder()`, and sets its sizes and its hash. The hash names the file,
+  // so a step that runs twice never overwrites other data.
+  runtime::Task<absl::Status> WriteData(std::string plain, pb::File* file);
+  runtime::Task<absl::StatusOr<std::string>> ReadData(const pb::File* file);
+
+  // Returns the error `backup file "..." problem`.
+  absl::Status Refuse(const char* state, const std::string& name, absl::string_view problem) const;
+
+ private:
+  Archive(runtime::World* world, std::shared_ptr<runtime::ObjectStore> store, pb::Place place)
+      : world_(world), store_(std::move(store)), place_(std::move(place)) {}
+
+  runtime::Task<absl::Status> Try(const char* verb, std::string name,
+                                  std::function<absl::Status()> call);
+  runtime::Task<absl::StatusOr<std::string>> SealOffLoop(std::string plain);
+  // `hash` is the expected one, or empty.
+  runtime::Task<absl::StatusOr<std::string>> Read(std::string name, std::string hash);
+
+  runtime::World* world_;
+  std::shared_ptr<runtime::ObjectStore> store_;
+  pb::Place place_;
+};
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_ARCHIVE_H_

@@ -1,0 +1,125 @@
+#include "sql/backup/catalog_history.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "sql/backup/selection.h"
+#include "sql/catalog/builtins.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/legacy_rows.h"
+#include "storage/key_encoding.h"
+#include "storage/store/version_scan.h"
+#include "txn/gateway/read_only.h"
+
+namespace sql::backup {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+using ChangesByTime = std::map<Timestamp, CatalogChanges>;
+
+absl::Status AddRecord(const RowVersion& version, CatalogChanges* changes) {
+  uint64_t id = 0;  // It is the last eight bytes.
+  for (const char byte : version.key) id = id << 8 | static_cast<uint8_t>(byte);
+  std::shared_ptr<const Object>& object = (*changes)[ObjectId(id)] = nullptr;
+  if (!version.value) return absl::OkStatus();
+  ASSIGN_OR_RETURN(object, DecodeObject(*version.value));
+  if (object->temporary()) object = nullptr;
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<ChangesByTime>> ReadCatalogChanges(txn::Gateway* gateway, Timestamp since,
+                                                       Timestamp through) {
+  const auto first = gateway->BeginReadOnly(txn::ReadBound::At(since));
+  CO_ASSIGN_OR_RETURN(auto catalog, co_await ReadCatalog(first.get(), 0, nullptr, nullptr));
+  CO_ASSIGN_OR_RETURN(const std::optional<LegacyRows> legacy, co_await ReadLegacyRows(first.get()));
+  if (legacy) {
+    CO_ASSIGN_OR_RETURN(catalog, WithLegacyRows(*catalog, *legacy));
+  }
+  ChangesByTime changes = {{since, catalog->objects().ChangesSince(ObjectSet())}};
+  const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(through));
+  std::optional rest = storage::VersionQuery{
+      .ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))}, .after = since};
+  while (rest && since < through) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*rest));
+    for (const storage::KeyVersion& each : page.versions)
+      CO_RETURN_IF_ERROR(
+          AddRecord({each.key, each.timestamp, each.value}, &changes[each.timestamp]));
+    rest = std::move(page.rest);
+  }
+  co_return changes;
+}
+
+// Returns `before` with the changes, whose definitions are resolved if they were stored as text.
+absl::StatusOr<ObjectSet> WithResolved(const ObjectSet& before, CatalogChanges changes) {
+  std::erase_if(changes, [&](const auto& change) {
+    return change.second == nullptr && before.Find(change.first) == nullptr;
+  });
+  if (const auto resolve = before.builtins().take_over_texts)
+    RETURN_IF_ERROR(resolve(before, &changes));
+  return before.With(changes);
+}
+
+std::optional<std::string> RecordForBackup(const Object* object, const pb::Scope& scope) {
+  if (object == nullptr) return std::nullopt;
+  if (object->kind != Object::Kind::kRole || scope.database().empty()) return EncodeObject(*object);
+  Role role = *object->As<Role>();
+  role.verifier.clear();
+  return EncodeObject(role);
+}
+
+}  // namespace
+
+Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
+                                                        const Builtins* builtins,
+                                                        const pb::Manifest* backup) {
+  CO_ASSIGN_OR_RETURN(
+      const ChangesByTime history,
+      co_await ReadCatalogChanges(gateway, Timestamp(backup->since()), Timestamp(backup->as_of())));
+  CatalogHistory result;
+  std::set<ObjectId> kept;
+  ObjectSet objects = ObjectSet().WithBuiltins(builtins);
+  for (const auto& [time, changes] : history) {
+    CO_ASSIGN_OR_RETURN(objects, WithResolved(objects, changes));
+    const Catalog catalog(0, objects);
+    for (const ObjectId id : SelectObjects(catalog, backup->scope())) {
+      kept.insert(id);
+      // Large objects do not belong to tables.
+      if (!backup->scope().tables().empty() && catalog.FindDatabase(id) != nullptr) continue;
+      if (const auto span = SpanOf(catalog, *catalog.Find(id))) result.spans.insert(*span);
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::Yield());
+  }
+  for (const auto& [time, changes] : history) {
+    for (const auto& [id, object] : changes) {
+      if (id < IdOfRole(0) && !kept.contains(id)) continue;
+      AppendVersion({DefinitionKey(id), time, RecordForBackup(object.get(), backup->scope())},
+                    &result.versions);
+    }
+  }
+  co_return result;
+}
+
+absl::StatusOr<std::shared_ptr<const Catalog>> CatalogAt(absl::string_view versions, Timestamp at,
+                                                         const Builtins* builtins) {
+  CatalogChanges changes;
+  absl::Status decoded;
+  RETURN_IF_ERROR(ForEachVersion(versions, [&](const RowVersion& version) {
+    if (version.timestamp <= at) decoded.Update(AddRecord(version, &changes));
+  }));
+  RETURN_IF_ERROR(decoded);
+  ASSIGN_OR_RETURN(ObjectSet objects,
+                   WithResolved(ObjectSet().WithBuiltins(builtins), std::move(changes)));
+  return std::make_shared<const Catalog>(0, std::move(objects));
+}
+
+}  // namespace sql::backup

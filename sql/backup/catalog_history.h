@@ -1,0 +1,35 @@
+// The catalog in a backup. Each backup has one file with the catalog's rows at its start, and all
+// their versions up to its end. So it knows the definitions at any time in between.
+#ifndef SQL_BACKUP_CATALOG_HISTORY_H_
+#define SQL_BACKUP_CATALOG_HISTORY_H_
+
+#include <memory>
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
+#include "sql/backup/file_format.h"
+#include "sql/catalog/catalog.h"
+#include "txn/gateway/gateway.h"
+
+namespace sql::backup {
+
+struct CatalogHistory {
+  std::string versions;      // The content of the file.
+  std::set<ObjectId> spans;  // Those of all objects that were in the scope at any time.
+};
+
+// Leaves out the objects beyond the scope. Roles have their passwords only for the whole cluster.
+runtime::Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
+                                                                 const Builtins* builtins,
+                                                                 const pb::Manifest* backup);
+
+absl::StatusOr<std::shared_ptr<const Catalog>> CatalogAt(absl::string_view versions,
+                                                         runtime::Timestamp at,
+                                                         const Builtins* builtins);
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_CATALOG_HISTORY_H_

@@ -1,0 +1,39 @@
+// What the server tells backups about the node and its cluster.
+#ifndef SQL_BACKUP_OPTIONS_H_
+#define SQL_BACKUP_OPTIONS_H_
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "runtime/object_store.h"
+#include "runtime/strong_id.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "runtime/world.h"
+#include "storage/ids.h"
+
+namespace sql::backup {
+
+struct BackupOptions {
+  runtime::ObjectStoreOpener open_store = nullptr;
+  // The size of a file before compression. It also bounds the memory of a step.
+  size_t file_bytes = 8 << 20;
+  double cores = 1;  // Those of the node.
+  // How often a backup saves its progress.
+  runtime::Duration save_every = std::chrono::seconds(10);
+};
+
+// A recent look at the cluster. It only steers the work, so it may be out of date.
+struct Survey {
+  std::vector<runtime::NodeId> nodes = {};  // Those that answer.
+  std::map<storage::GroupId, runtime::NodeId> leaders = {};
+  double requests = 0;  // Per second, over all shards.
+};
+using Surveyor = std::function<runtime::Task<Survey>()>;
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_OPTIONS_H_

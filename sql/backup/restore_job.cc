@@ -1,0 +1,343 @@
+#include "sql/backup/restore_job.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "sql/backup/catalog_history.h"
+#include "sql/backup/chain.h"
+#include "sql/backup/new_ids.h"
+#include "sql/backup/pieces.h"
+#include "sql/backup/restore_plan.h"
+#include "sql/backup/selection.h"
+#include "sql/backup/system_rows.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/versioned_catalog.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/migration/commits.h"
+#include "sql/migration/transaction_catalog.h"
+#include "sql/types/error.h"
+#include "truetime/truetime.h"
+
+namespace sql::backup {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// Completes the request's scope from that of the backup, which has `catalog` at the time `at`.
+absl::Status ResolveScope(const pb::Scope& saved, const Catalog& catalog, Timestamp at,
+                          pb::RestoreRequest* request) {
+  pb::Scope& scope = *request->mutable_scope();
+  if (scope.database().empty()) scope.set_database(saved.database());
+  if (scope.tables().empty()) *scope.mutable_tables() = saved.tables();
+  if (scope.database().empty() && !scope.tables().empty())
+    scope.set_database(request->session_database());
+  if (!saved.database().empty() && scope.database() != saved.database())
+    return SqlError(sqlstate::kInvalidDatabase, "the backup has only " + DescribeScope(saved));
+  if (scope.database().empty() && !request->into_database().empty())
+    return SqlError(sqlstate::kInvalidParameter, "name the database to restore into another one");
+  if (scope.tables().empty() && !request->into_schema().empty())
+    return SqlError(sqlstate::kInvalidParameter, "name the tables to restore into another schema");
+  const absl::Status found = CheckScope(catalog, scope);
+  if (found.ok()) return found;
+  return SqlError(ReportOf(found).sqlstate,
+                  absl::StrCat(found.message(), " in the backup as of ", ExactText(at)));
+}
+
+class RestoreJob {
+ public:
+  RestoreJob(const JobBase* base, JobRun* run, pb::RestoreRequest request, Archive archive)
+      : base_(*base), run_(*run), request_(std::move(request)), archive_(std::move(archive)) {}
+
+  // Reads the checkpoint, the manifests and the backup's catalog.
+  Task<absl::Status> Open();
+  Task<absl::StatusOr<std::string>> Verify();
+  Task<absl::StatusOr<std::string>> Restore();
+
+ private:
+  Task<absl::Status> Prepare();
+  Task<absl::Status> SavePlan(const CatalogChanges* changes, txn::Transaction* transaction);
+  // Returns the pieces of a span, which write the rows of `objects`.
+  absl::StatusOr<std::vector<pb::Load>> PiecesOf(ObjectId span,
+                                                 const std::vector<const Object*>& objects) const;
+  Task<absl::Status> Load(std::vector<pb::Load> pieces);
+  // Adds a piece's rows to `read`. After a span's last piece, it compares that and resets it.
+  absl::Status Compare(const pb::Load& piece, const pb::StepResult& result,
+                       pb::Checksum* read) const;
+  Task<absl::Status> ReadBack();
+  Task<absl::Status> Publish(TransactionCatalog* catalog, txn::Transaction* transaction);
+  Task<absl::Status> LoadLargeObjects(const Object* database, txn::Transaction* transaction);
+  Timestamp at() const { return Timestamp(state_.as_of()); }
+
+  const JobBase& base_;
+  JobRun& run_;
+  txn::Gateway& gateway_ = base_.schema->gateway();
+  pb::RestoreRequest request_;
+  Archive archive_;
+  Dispatcher dispatcher_{&base_, /*gently=*/false};
+  pb::RestoreProgress state_;  // The job's checkpoint.
+  pb::Manifest chain_;
+  std::shared_ptr<const Catalog> backup_;
+  Renumbering ids_;
+  std::string result_;
+};
+
+Task<absl::Status> RestoreJob::Open() {
+  CO_ASSIGN_OR_RETURN(const std::string checkpoint, co_await run_.ReadCheckpoint());
+  CO_ASSIGN_OR_RETURN(state_, ParseMessage<pb::RestoreProgress>(checkpoint));
+  if (state_.pieces_done() > 0) base_.world->experiments().Probe("backup.restore_resumed");
+  if (state_.backup().empty()) {
+    std::optional<Timestamp> wanted;
+    if (request_.has_as_of()) wanted = Timestamp(request_.as_of());
+    CO_ASSIGN_OR_RETURN(const pb::Manifest found, co_await FindBackup(&archive_, wanted));
+    state_.set_backup(found.name());
+    state_.set_as_of(
+        std::clamp(wanted.value_or(Timestamp::Max()).nanoseconds(), found.since(), found.as_of()));
+    state_.set_piece_bytes(base_.options->file_bytes);
+  }
+  CO_ASSIGN_OR_RETURN(chain_, co_await ReadChain(&archive_, state_.backup()));
+  CO_ASSIGN_OR_RETURN(const std::string versions, co_await archive_.ReadData(&chain_.catalog()));
+  CO_ASSIGN_OR_RETURN(backup_, CatalogAt(versions, at(), base_.builtins));
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<std::string>> RestoreJob::Verify() {
+  state_.set_as_of(chain_.as_of());  // The manifest has the checksums for this time.
+  std::vector<pb::Load> pieces;
+  uint64_t rows = 0;
+  for (const pb::Span& span : chain_.spans()) {
+    rows += span.checksum().rows();
+    for (pb::Load& piece : CutIntoPieces(span, at(), state_.piece_bytes()))
+      pieces.push_back(std::move(piece));
+  }
+  CO_RETURN_IF_ERROR(co_await Load(std::move(pieces)));
+  for (const pb::File& file : chain_.earlier_files())
+    CO_RETURN_IF_ERROR((co_await archive_.ReadData(&file)).status());
+  co_return absl::StrCat("verified backup ", chain_.name(), " of ", DescribeScope(chain_.scope()),
+                         " as of ", ExactText(at()), ": all files are intact, and the checksum of ",
+                         rows, " rows matches");
+}
+
+Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
+  CO_RETURN_IF_ERROR(ResolveScope(chain_.scope(), *backup_, at(), &request_));
+  if (!state_.has_ids()) CO_RETURN_IF_ERROR(co_await Prepare());
+  ids_ = Renumbering(state_.ids());
+  std::map<ObjectId, std::vector<const Object*>> spans;
+  for (const uint64_t id : state_.loaded()) {
+    const Object* const object = backup_->Find(ObjectId(id));
+    spans[*SpanOf(*backup_, *object)].push_back(object);
+  }
+  std::vector<pb::Load> pieces;
+  for (const auto& [span, objects] : spans) {
+    CO_ASSIGN_OR_RETURN(std::vector<pb::Load> more, PiecesOf(span, objects));
+    for (pb::Load& piece : more) pieces.push_back(std::move(piece));
+  }
+  CO_RETURN_IF_ERROR(co_await Load(std::move(pieces)));
+  CO_RETURN_IF_ERROR(co_await ReadBack());
+  base_.world->experiments().Probe("backup.wait.publish");
+  CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&gateway_, &base_.schema->catalogs(),
+                                                   std::bind_front(&RestoreJob::Publish, this)));
+  co_return result_;
+}
+
+Task<absl::Status> RestoreJob::Prepare() {
+  TransactionCatalog catalog(&base_.schema->catalogs());
+  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  CO_RETURN_IF_ERROR(co_await catalog.LoadLegacyRows());
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
+                      RestorePlan::Make(backup_.get(), catalog.current().get(), request_));
+  CO_ASSIGN_OR_RETURN(const Renumbering ids, co_await TakeNewIds(&plan.created(), plan.reused(),
+                                                                 catalog.current(), base_.schema));
+  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids));
+  *state_.mutable_ids() = ids.Encode();
+  const Catalog restored(0, ObjectSet().With(changes));
+  for (const auto& [id, object] : plan.created()) {
+    const bool only_a_frame =
+        object->kind == Object::Kind::kDatabase && !request_.scope().tables().empty();
+    if (only_a_frame || !SpanOf(*backup_, *object)) continue;
+    state_.add_loaded(id.value());
+    if (SpanOf(restored, *changes.at(ids.Map(id))) == ids.Map(id))
+      state_.add_new_spans(ids.Map(id).value());
+  }
+  CO_RETURN_IF_ERROR(co_await FoundShards(&changes, base_.schema));
+  co_return (co_await gateway_.Run(std::bind_front(&RestoreJob::SavePlan, this, &changes)))
+      .status();
+}
+
+Task<absl::Status> RestoreJob::SavePlan(const CatalogChanges* changes,
+                                        txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await run_.PutCheckpoint(state_.SerializeAsString(), transaction));
+  std::vector<const Object*> loading;
+  for (const uint64_t id : state_.new_spans()) loading.push_back(changes->at(ObjectId(id)).get());
+  co_return OpenFence(transaction, run_.id(), loading);
+}
+
+absl::StatusOr<std::vector<pb::Load>> RestoreJob::PiecesOf(
+    ObjectId span, const std::vector<const Object*>& objects) const {
+  const pb::Span* const saved = FindSpan(chain_, span.value());
+  if (saved == nullptr) {
+    return archive_.Refuse(sqlstate::kUndefinedTable, chain_.name() + kManifestFile,
+                           absl::StrCat("lacks the rows of \"", objects.front()->name, "\""));
+  }
+  pb::Load target;
+  target.set_job(run_.id());
+  Renumbering own;
+  bool needs_all = false;
+  for (const Object* object : objects) {
+    target.add_objects(EncodeObject(*object));
+    own.Add(object->id, ids_.Map(object->id));
+    const Table* const table = object->As<Table>();
+    needs_all |= table == nullptr || std::ranges::any_of(table->columns, HoldsOids, &Column::type);
+  }
+  *target.mutable_ids() = needs_all ? state_.ids() : own.Encode();
+  std::vector<pb::Load> pieces = CutIntoPieces(*saved, at(), state_.piece_bytes());
+  for (pb::Load& piece : pieces) piece.MergeFrom(target);
+  return pieces;
+}
+
+Task<absl::Status> RestoreJob::Load(std::vector<pb::Load> pieces) {
+  for (;;) {
+    size_t done = state_.pieces_done();
+    run_.progress() = {"reading files", static_cast<int64_t>(done), std::ssize(pieces)};
+    if (done >= pieces.size()) co_return absl::OkStatus();
+    std::vector<pb::Step> steps(std::min(dispatcher_.round_size(), pieces.size() - done));
+    for (size_t i = 0; i < steps.size(); ++i) {
+      *steps[i].mutable_place() = archive_.place();
+      *steps[i].mutable_load() = pieces[done + i];
+    }
+    base_.world->experiments().Probe("backup.wait.loads");
+    CO_ASSIGN_OR_RETURN(const auto results, co_await dispatcher_.Run(std::move(steps)));
+    for (const pb::StepResult& result : results) {
+      CO_RETURN_IF_ERROR(Compare(pieces[done++], result, state_.mutable_read()));
+      AddChecksum(result.written(), state_.mutable_written());
+    }
+    state_.set_pieces_done(done);
+    CO_RETURN_IF_ERROR(co_await run_.SaveCheckpoint(state_.SerializeAsString()));
+  }
+}
+
+absl::Status RestoreJob::Compare(const pb::Load& piece, const pb::StepResult& result,
+                                 pb::Checksum* read) const {
+  AddChecksum(result.read(), read);
+  if (piece.end() != TableRange(ObjectId(piece.span())).end) return absl::OkStatus();
+  const pb::Checksum found = std::exchange(*read, {});
+  const pb::Checksum& expected = FindSpan(chain_, piece.span())->checksum();
+  if (state_.as_of() != chain_.as_of() || SameRows(found, expected)) return absl::OkStatus();
+  return archive_.Refuse(
+      sqlstate::kDataCorrupted, chain_.name() + kManifestFile,
+      absl::StrCat("has a checksum of ", expected.rows(), " rows for object ", piece.span(),
+                   ", which the ", found.rows(), " rows in the files do not match"));
+}
+
+Task<absl::Status> RestoreJob::ReadBack() {
+  run_.progress().phase = "comparing checksums";
+  const Timestamp now = base_.schema->catalogs().truetime().Now().latest;
+  const auto holds_history = gateway_.BeginReadOnly(txn::ReadBound::At(now));
+  std::vector<pb::Read> unread;
+  for (const uint64_t span : state_.new_spans()) {
+    pb::Read read;
+    read.set_span(span);
+    read.set_at(now.nanoseconds());
+    for (pb::Read& part : ReadsByShard(gateway_.map(), read)) unread.push_back(std::move(part));
+  }
+  pb::Checksum found;
+  while (!unread.empty()) {
+    std::vector<pb::Step> steps(std::min(dispatcher_.round_size(), unread.size()));
+    for (pb::Step& step : steps) {
+      *step.mutable_place() = archive_.place();
+      *step.mutable_read() = std::move(unread.back());
+      unread.pop_back();
+    }
+    const auto results = co_await dispatcher_.Run(std::move(steps));
+    // The job's next run reads at a later time.
+    if (absl::IsOutOfRange(results.status()))
+      co_return absl::AbortedError(results.status().message());
+    CO_RETURN_IF_ERROR(results.status());
+    for (const pb::StepResult& result : *results) {
+      AddChecksum(result.read(), &found);
+      if (result.has_rest()) unread.push_back(result.rest());
+    }
+  }
+  if (SameRows(found, state_.written())) co_return absl::OkStatus();
+  co_return SqlError(sqlstate::kDataCorrupted,
+                     absl::StrCat("the checksum of the ", found.rows(),
+                                  " restored rows does not match that of the ",
+                                  state_.written().rows(), " rows in the backup"));
+}
+
+Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await catalog->Refresh());
+  CO_RETURN_IF_ERROR(co_await catalog->LoadLegacyRows());
+  const std::shared_ptr<const Catalog> cluster = catalog->current();
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
+                      RestorePlan::Make(backup_.get(), cluster.get(), request_));
+  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_));
+  for (const Object* database : backup_->databases()) {
+    if (!plan.reused().Has(database->id) || !request_.scope().tables().empty()) continue;
+    CO_RETURN_IF_ERROR(co_await LoadLargeObjects(database, transaction));
+  }
+  result_ = absl::StrCat("restored ", DescribeScope(request_.scope()), " as of ", ExactText(at()),
+                         ": the checksum of ", state_.written().rows(), " rows matches");
+  if (!plan.dropped_keys().empty())
+    absl::StrAppend(&result_, "; left out the foreign keys to other tables: ",
+                    absl::StrJoin(plan.dropped_keys(), ", "));
+  CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
+  CO_RETURN_IF_ERROR(co_await run_.Succeed(result_, transaction));
+  catalog->Change(changes);
+  co_return (co_await catalog->PrepareCommit(transaction)).status();
+}
+
+// The large objects of an existing database would be visible at once, so they come last.
+Task<absl::Status> RestoreJob::LoadLargeObjects(const Object* database,
+                                                txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(const std::vector<pb::Load> pieces, PiecesOf(database->id, {database}));
+  if (pieces.front().files().empty()) co_return absl::OkStatus();
+  const txn::ScanQuery any{.range = TableRange(ids_.Map(database->id)), .rows_max = 1};
+  CO_ASSIGN_OR_RETURN(const txn::ScanPage present,
+                      co_await transaction->Scan(any, txn::LockMode::kExclusive));
+  if (!present.rows.empty()) {
+    co_return SqlError(sqlstate::kDuplicateObject,
+                       "the database has large objects already: restore into another one");
+  }
+  const LoadTarget target{base_.world, &gateway_, base_.options->file_bytes, transaction};
+  pb::Checksum read;
+  for (const pb::Load& piece : pieces) {
+    CO_ASSIGN_OR_RETURN(const pb::StepResult result, co_await LoadPiece(&piece, &archive_, target));
+    CO_RETURN_IF_ERROR(Compare(piece, result, &read));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::StatusOr<std::string>> RunRestore(const JobBase* base, RestoreMode mode, JobRun* run) {
+  CO_ASSIGN_OR_RETURN(const auto request, ParseMessage<pb::RestoreRequest>(run->spec().arguments));
+  CO_ASSIGN_OR_RETURN(Archive archive,
+                      Archive::Open(base->world, base->options->open_store, request.place()));
+  RestoreJob job(base, run, request, std::move(archive));
+  CO_RETURN_IF_ERROR(co_await job.Open());
+  co_return co_await (mode == RestoreMode::kVerify ? job.Verify() : job.Restore());
+}
+
+Task<absl::Status> CleanUpRestore(const JobBase* base, JobRun* run) {
+  const txn::Gateway::Body discard = [run](txn::Transaction* transaction) {
+    return CloseFence(transaction, run->id(), /*discard=*/true);
+  };
+  CO_RETURN_IF_ERROR((co_await base->schema->gateway().Run(discard)).status());
+  base->schema->removals().Wake();
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql::backup

@@ -1,0 +1,241 @@
+#include "sql/backup/restore_plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/backup/selection.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/routine.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::backup {
+namespace {
+
+// Stands for the schema that `into_schema` creates. No object has this id.
+constexpr ObjectId kNewSchema(kTableIdsEnd* uint64_t{511});
+
+bool CanStandFor(const Object& existing, const Object& object, const Renumbering& ids) {
+  if (existing.kind != object.kind) return false;
+  if (const auto* const routine = object.As<Routine>())
+    return ids.Map(routine->result) == existing.As<Routine>()->result;
+  if (const auto* const collation = object.As<CollationDefinition>()) {
+    const auto& other = *existing.As<CollationDefinition>();
+    return collation->locale == other.locale && collation->deterministic == other.deterministic;
+  }
+  return !object.is_type() || ReadsAlike(object.As<Table>()->type, existing.As<Table>()->type);
+}
+
+bool RestrictsAccess(const Object& object) {
+  const Table* const table = object.As<Table>();
+  return !object.acls.empty() || (table != nullptr && table->row_security.enabled);
+}
+
+}  // namespace
+
+RestorePlan::RestorePlan(const Catalog* backup, const Catalog* cluster, pb::RestoreRequest request)
+    : backup_(backup),
+      cluster_(cluster),
+      request_(std::move(request)),
+      selected_(SelectObjects(*backup, request_.scope())) {}
+
+absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catalog* cluster,
+                                              pb::RestoreRequest request) {
+  RestorePlan plan(backup, cluster, std::move(request));
+  std::vector<const Object*> objects;
+  for (const ObjectId id : plan.selected_) {
+    if (const DatabaseDefinition* const database = backup->FindDatabase(id)) {
+      RETURN_IF_ERROR(plan.AddDatabase(*database));
+    } else {
+      objects.push_back(backup->Find(id));
+    }
+  }
+  // Types come before routines, whose names include them.
+  std::ranges::sort(objects, {},
+                    [](const Object* each) { return std::pair(each->kind, each->id); });
+  for (const Object* object : objects) RETURN_IF_ERROR(plan.AddObject(*object));
+  const std::string& schema = plan.request_.into_schema();
+  const auto is_target = [&](const Object* object) {
+    return object->kind == Object::Kind::kSchema && object->name == schema;
+  };
+  if (!schema.empty() && schema != "public" && std::ranges::none_of(objects, is_target)) {
+    const ObjectId database = backup->FindDatabase(plan.request_.scope().database())->id;
+    RETURN_IF_ERROR(plan.AddObject(*NewObject({.id = kNewSchema,
+                                               .schema = "",
+                                               .name = schema,
+                                               .kind = Object::Kind::kSchema,
+                                               .database = database})));
+  }
+  RETURN_IF_ERROR(plan.AddRoles());
+  return plan;
+}
+
+absl::Status RestorePlan::AddDatabase(const DatabaseDefinition& database) {
+  const auto copy = std::make_shared<DatabaseDefinition>(database);
+  if (!request_.into_database().empty()) copy->name = request_.into_database();
+  const DatabaseDefinition* const existing = cluster_->FindDatabase(copy->name);
+  if (!request_.scope().database().empty())
+    std::erase_if(copy->settings, std::mem_fn(&StoredSetting::every_database));
+  if (existing == nullptr) {
+    created_[database.id] = copy;
+    return absl::OkStatus();
+  }
+  if (existing->id == kTemplateDatabase || existing->locale() != database.locale()) {
+    return SqlError(sqlstate::kDuplicateDatabase,
+                    absl::StrCat("database \"", copy->name,
+                                 "\" already exists, as a template or with another locale"));
+  }
+  reused_.Add(database.id, existing->id);
+  const auto inside = [&](const Object& object) {
+    return object.database == existing->id && !object.schema.empty() && !object.temporary();
+  };
+  if (!only_tables() && existing->settings.empty() && existing->acls.empty() &&
+      cluster_->objects().FindIn(ObjectSet::List::All(), inside) == nullptr) {
+    adopted_[database.id] = copy;
+  }
+  return absl::OkStatus();
+}
+
+std::pair<const Object*, std::string> RestorePlan::FindNamesake(const Object& object) const {
+  if (!reused_.Has(object.database)) return {};
+  const Routine* const routine = object.As<Routine>();
+  const auto here = [this](uint32_t type) { return reused_.Map(type); };
+  for (ObjectName name : NamesOf(object)) {
+    name.database = reused_.Map(name.database);
+    std::vector<NameSpace> spaces = {name.space};
+    if (name.space == NameSpace::kIndex) spaces.push_back(NameSpace::kRelation);
+    if (name.space == NameSpace::kRelation) spaces.push_back(NameSpace::kIndex);
+    for (const NameSpace space : spaces) {
+      name.space = space;
+      for (const Object* other : cluster_->objects().FindAll(name)) {
+        if (routine == nullptr ||
+            std::ranges::equal(routine->InputTypes(), other->As<Routine>()->InputTypes(), {}, here))
+          return {other, std::string(name.name)};
+      }
+    }
+  }
+  return {};
+}
+
+absl::Status RestorePlan::AddObject(const Object& original) {
+  const std::shared_ptr<Object> object = CopyObject(original);
+  Table* const table = object->As<Table>();
+  if (table != nullptr) {
+    for (std::string& key : CutTies(selected_, table)) dropped_keys_.push_back(std::move(key));
+  }
+  const bool only_used =
+      table == nullptr || table->is_type() || (table->sequence && !table->sequence->owner_table);
+  if (!only_used && !request_.into_schema().empty()) object->schema = request_.into_schema();
+  const auto [existing, name] = FindNamesake(*object);
+  if (existing == nullptr) {
+    created_[object->id] = object;
+    return absl::OkStatus();
+  }
+  if (object->kind == Object::Kind::kSchema || object->kind == Object::Kind::kExtension ||
+      (only_tables() && only_used))
+    return Reuse(*object, *existing);
+  return SqlError(object->is_relation() ? sqlstate::kDuplicateTable : sqlstate::kDuplicateObject,
+                  absl::StrCat("\"", object->schema, ".", name, "\" already exists in database \"",
+                               cluster_->Find(existing->database)->name,
+                               "\": restore into another database or schema"));
+}
+
+absl::Status RestorePlan::Reuse(const Object& object, const Object& existing) {
+  if (!CanStandFor(existing, object, reused_)) {
+    return SqlError(
+        sqlstate::kDuplicateObject,
+        absl::StrCat(
+            "\"", object.schema, ".", object.name,
+            "\" has another definition than in the backup: restore into another database"));
+  }
+  reused_.Add(object.id, existing.id);
+  if (!object.is_type()) return absl::OkStatus();
+  reused_.Add(ObjectId(OidOfArrayType(*object.As<Table>())),
+              ObjectId(OidOfArrayType(*existing.As<Table>())));
+  reused_types_.push_back(existing.As<Table>()->type);
+  return absl::OkStatus();
+}
+
+absl::Status RestorePlan::AddRoles() {
+  const bool all = request_.scope().database().empty();
+  std::set<ObjectId> named;
+  for (const CatalogChanges* objects : {&created_, &adopted_}) {
+    for (const auto& [id, object] : *objects) {
+      named.insert(object->owner.id);
+      for (const ObjectId role : RolesNamedBy(*object)) named.insert(role);
+      if (all || cluster_->enforces_rights() || !backup_->enforces_rights() ||
+          !RestrictsAccess(*object))
+        continue;
+      return SqlError(
+          sqlstate::kNotInPrerequisiteState,
+          absl::StrCat(
+              "\"", object->name,
+              "\" has privileges, but this cluster does not enforce rights: run a GRANT first"));
+    }
+  }
+  for (const Role* role : backup_->roles()) {
+    if (const Role* const existing = cluster_->FindRole(role->name)) {
+      reused_.Add(role->id, existing->id);
+    } else if (all) {
+      created_[role->id] = CopyObject(*role);
+    } else if (named.contains(role->id) && OidOf(*role) >= kFirstTableId) {
+      // The role keeps its objects and privileges, but nobody can use it yet.
+      const auto bare =
+          NewObject({.id = role->id, .schema = "", .name = role->name, .kind = role->kind});
+      if (cluster_->enforces_rights()) bare->As<Role>()->attributes = Role::Attributes::None();
+      created_[role->id] = bare;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids) const {
+  const auto changed = [](const std::string& name) {
+    return SqlError(sqlstate::kObjectInUse,
+                    absl::StrCat("\"", name, "\" was created or dropped during the restore"));
+  };
+  const pb::Ids reused = reused_.Encode();
+  for (int i = 0; i < reused.from_size(); ++i) {
+    const Object* const existing = cluster_->Find(ObjectId(reused.to(i)));
+    const ObjectId old(reused.from(i));
+    if (existing != nullptr && ids.Has(old) && ids.Map(old) != existing->id)
+      return changed(existing->name);
+  }
+  for (const Type& type : reused_types_) ids.UseExisting(type);
+  CatalogChanges changes;
+  for (const CatalogChanges* objects : {&created_, &adopted_}) {
+    for (const auto& [id, original] : *objects) {
+      const std::shared_ptr<Object> object = CopyObject(*original);
+      ids.Apply(object.get());
+      if (!ids.Has(id) || (objects == &created_ && cluster_->Find(object->id) != nullptr))
+        return changed(object->name);
+      changes[object->id] = object;
+    }
+  }
+  const std::shared_ptr<const Catalog> draft = cluster_->With(Catalog::kFirstDraft, changes);
+  for (const auto& [id, original] : created_) {
+    const std::shared_ptr<Object> object = CopyObject(*changes[ids.Map(id)]);
+    const Catalog to(*draft, {.database = object->database});
+    if (!object->schema.empty() && !to.HasSchema(object->schema))
+      return SqlError(sqlstate::kInvalidSchema,
+                      absl::StrCat("schema \"", object->schema, "\" does not exist"));
+    for (const ObjectName& name : NamesOf(*object)) {
+      if (name.space == NameSpace::kRoutine || draft->objects().Find(name)->id == object->id)
+        continue;
+      return SqlError(
+          sqlstate::kDuplicateTable,
+          absl::StrCat("two restored objects would be named \"", std::string(name.name), "\""));
+    }
+    RETURN_IF_ERROR(
+        ids.ApplyToTrees(Catalog(*backup_, {.database = original->database}), to, object.get()));
+    changes[object->id] = object;
+  }
+  return changes;
+}
+
+}  // namespace sql::backup

@@ -1,0 +1,37 @@
+// Which objects a scope means, and where their keys are. Nothing here waits.
+#ifndef SQL_BACKUP_SELECTION_H_
+#define SQL_BACKUP_SELECTION_H_
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "sql/backup/file_format.h"
+#include "sql/catalog/catalog.h"
+
+namespace sql::backup {
+
+// Returns "cluster", "database shop" or "tables a, b of database shop".
+std::string DescribeScope(const pb::Scope& scope);
+
+// Returns the span with the object's keys: the id with which they start. Returns nullopt if it has
+// no keys.
+std::optional<ObjectId> SpanOf(const Catalog& catalog, const Object& object);
+
+// Fails if the catalog lacks the scope's database or one of its tables.
+absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope);
+
+// Returns the objects of the scope, with their databases but without roles. Tables bring their
+// partitions, their sequences and all that their definitions use. They do not bring the tables
+// that their foreign keys reference, nor does a partition bring its parent.
+std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope);
+
+// Removes a table's ties to the objects that SelectObjects() has left out. Returns the names of the
+// foreign keys that this drops.
+std::vector<std::string> CutTies(const std::set<ObjectId>& selected, Table* table);
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_SELECTION_H_
