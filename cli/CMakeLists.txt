@@ -9,6 +9,7 @@ add_floor(
   SOURCES  # The commands come first, so that the slow CLI11 code is in few unity files.
     commands/backup_commands.cc
     commands/bank_command.cc
+    commands/changes_command.cc
     commands/check_command.cc
     commands/commit_wait_command.cc
     commands/demo_command.cc

@@ -20,6 +20,8 @@ add_floor(
           scenarios/history_scenario.cc scenarios/jobs_scenario.cc
           scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
           scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc
+          scenarios/stream_scenario.cc servers/stream_subscriber.cc
+         
           scenarios/transaction_scenarios.cc scenarios/truetime_liar_scenario.cc
           scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc scenarios/backup_scenario.cc
           servers/schema_leftovers.cc servers/server_node.cc servers/loop_shuffler.cc servers/session_connection.cc

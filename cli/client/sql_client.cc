@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 #include <poll.h>
+#include <sys/socket.h>
 
 #include <atomic>
 #include <csignal>
@@ -141,7 +142,8 @@ PGconn* OpenTarget(const SqlTarget& target) {
   // libpq expands the first dbname as a connection string. Later values override its parts, unless
   // they are empty.
   const char* const names[] = {
-      "dbname", "dbname", "user", "host", "port", "password", "fallback_application_name", nullptr};
+      "dbname",      "dbname", "user", "host", "port", "password", "fallback_application_name",
+      "replication", nullptr};
   const char* const values[] = {
       info.c_str(),
       target.database.empty() ? DefaultDatabase(info) : target.database.c_str(),
@@ -149,7 +151,8 @@ PGconn* OpenTarget(const SqlTarget& target) {
       target.host.c_str(),
       target.port.c_str(),
       target.password.c_str(),
-      "isochron sql",
+      target.replication ? "isochron changes" : "isochron sql",
+      target.replication ? "database" : "",
       nullptr};
   return PQconnectdbParams(names, values, /*expand_dbname=*/1);
 }
@@ -252,6 +255,8 @@ absl::Status SqlClient::Run(const std::string& text, const SqlHearer& hearer) {
   while (PGresult* const result = AwaitResult(pg, hearer)) {
     error.Update(TakeAnswer(result, hearer));
     PQclear(result);
+    // libpq would report an unfinished COPY for ever.
+    if (!error.ok() && PQstatus(pg) != CONNECTION_OK) break;
   }
   connection_->hearer = nullptr;
   connection_->progress.reset();
@@ -364,6 +369,8 @@ absl::Status SqlClient::TakeAnswer(void* result, const SqlHearer& hearer) {
       return CopyIn(hearer);
     case PGRES_COPY_OUT:
       return CopyOut(hearer);
+    case PGRES_COPY_BOTH:
+      return CopyBoth(hearer);
     default:
       return ErrorOf(answer);
   }
@@ -389,6 +396,29 @@ absl::Status SqlClient::CopyOut(const SqlHearer& hearer) {
     PQfreemem(data);
   }
   return length == -1 ? absl::OkStatus() : connection_->Broken();
+}
+
+absl::Status SqlClient::CopyBoth(const SqlHearer& hearer) {
+  constexpr int kSilenceMaxMilliseconds = 15'000;  // A node sends a keepalive each second.
+  PGconn* const pg = connection_->pg;
+  const CopySender reply = [this, pg](const std::string& data) {
+    const bool sent = PQputCopyData(pg, data.data(), static_cast<int>(data.size())) == 1;
+    return sent && PQflush(pg) == 0 ? absl::OkStatus() : connection_->Broken();
+  };
+  for (bool wanted = true;;) {
+    char* data = nullptr;
+    const int length = PQgetCopyData(pg, &data, /*async=*/1);
+    if (length == -1) return absl::OkStatus();
+    if (length > 0 && wanted) {
+      wanted = hearer.copy_both && hearer.copy_both({data, static_cast<size_t>(length)}, reply);
+      if (!wanted) PQputCopyEnd(pg, nullptr);
+    }
+    PQfreemem(data);
+    if (length > 0) continue;
+    pollfd input{PQsocket(pg), POLLIN, 0};
+    if (length < 0 || poll(&input, 1, kSilenceMaxMilliseconds) == 0) shutdown(input.fd, SHUT_RDWR);
+    if (PQconsumeInput(pg) == 0) return connection_->Broken();
+  }
 }
 
 char SqlClient::transaction_mark() const {

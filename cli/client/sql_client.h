@@ -37,6 +37,8 @@ struct SqlHearer {
   std::function<void(const std::string& data)> copy_out;
   // Called several times a second while the server is silent.
   std::function<void()> waiting;
+  // Receives each message of START_REPLICATION, and may reply. Returns false to end the stream.
+  std::function<bool(const std::string& data, const CopySender& reply)> copy_both = {};
 };
 
 // These quote an identifier and a string for use in a statement.
@@ -54,6 +56,7 @@ struct SqlTarget {
   std::string port = {};
   std::string password = {};
   Prompt prompt = Prompt::kIfNeeded;  // When to ask for the password.
+  bool replication = false;           // The connection also takes replication commands.
 };
 
 struct SqlNotification {
@@ -113,6 +116,7 @@ class SqlClient {
   absl::Status TakeAnswer(void* result, const SqlHearer& hearer);
   absl::Status CopyIn(const SqlHearer& hearer);
   absl::Status CopyOut(const SqlHearer& hearer);
+  absl::Status CopyBoth(const SqlHearer& hearer);
 
   const std::unique_ptr<Connection> connection_;
 };

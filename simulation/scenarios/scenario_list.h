@@ -46,6 +46,7 @@ void RunSqlHistoryScenario(simulated::Universe* universe);
 void RunSqlJobsScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);
+void RunSqlStreamScenario(simulated::Universe* universe);
 void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);

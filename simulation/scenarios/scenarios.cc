@@ -120,6 +120,8 @@ std::vector<Scenario> SqlScenarios() {
        {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
       {"sql-audit", "audit triggers record each committed change once, and nothing else",
        RunSqlAuditScenario},
+      {"sql-stream", "a subscriber gets every transaction whole and in order, from any node",
+       RunSqlStreamScenario},
       {"sql-rights", "no statement runs with a revoked right", RunSqlRightsScenario},
       {"sql-history",
        "readers hold old versions while shards collect, split and merge",

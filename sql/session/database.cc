@@ -10,6 +10,7 @@
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/changes/slot_keeper.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/settings/exact_time.h"
@@ -72,7 +73,9 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
           world, truetime, gateway, cluster,
           cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,
           options.primary != nullptr ? &options.primary->core() : nullptr,
-          std::bind_front(&DropTemporarySchema, this))) {
+          std::bind_front(&DropTemporarySchema, this))),
+      slot_keeper_(options.primary == nullptr ? std::make_unique<changes::SlotKeeper>(core_.get())
+                                              : nullptr) {
   if (JobRunner* const runner = core_->job_runner()) {
     runner->Register(SchemaJob::kKind, {.run = std::bind_front(&RunSchemaJob, this)});
   }
@@ -88,6 +91,7 @@ Task<void> Database::Close() {
   CHECK(part.sessions.empty());
   part.sizes = nullptr;
   part.gateway = nullptr;
+  if (slot_keeper_ != nullptr) co_await slot_keeper_->Close();
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();
   if (StatisticsKeeper* const keeper = core_->own_keeper()) co_await keeper->Close();

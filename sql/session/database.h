@@ -37,6 +37,10 @@ class Catalog;
 class LoopShared;
 struct SessionOptions;
 
+namespace changes {
+class SlotKeeper;
+}
+
 class Database {
  public:
   // `cluster` may be null.
@@ -76,6 +80,7 @@ class Database {
  private:
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   const std::unique_ptr<LoopShared> core_;
+  const std::unique_ptr<changes::SlotKeeper> slot_keeper_;  // Null unless it is the primary.
 };
 
 }  // namespace sql

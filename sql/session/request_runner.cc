@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "runtime/status_macros.h"
+#include "sql/changes/replication_commands.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
@@ -110,6 +111,18 @@ Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (!session_.block.open()) session_.commands->ClosePortals();
   session_.request.lasting = false;
+  EndStatement();
+  co_return status;
+}
+
+Task<absl::Status> RequestRunner::RunReplicationCommand(std::string text, ResultSink* sink) {
+  BeginStatement(text);
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  running_ = &scope;
+  const absl::Status status = co_await runtime::Under(
+      &scope, changes::RunReplicationCommand(&base_, std::move(text), sink));
+  running_ = nullptr;
+  if (!status.ok()) Fail();
   EndStatement();
   co_return status;
 }

@@ -33,6 +33,8 @@ class RequestRunner {
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
   runtime::Task<absl::Status> Sync();
   void Cancel();
+  // Cancel() ends such a command, but statement_timeout does not.
+  runtime::Task<absl::Status> RunReplicationCommand(std::string text, ResultSink* sink);
 
   // The parts of a request, which the extended protocol puts together itself.
   void BeginStatement(absl::string_view text);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/changes/replication_commands.h"
 #include "sql/commands/commands.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
@@ -30,12 +31,14 @@ struct Session::Parts {
               options.database_id, options.database_aliases) {
     state.commands = &commands;
     state.tally.enabled = options.counts_statements;
+    replicates = options.replication;
   }
 
   SessionState state;
   RequestRunner requests{&state};
   SessionCommands commands;
   absl::Status opened;
+  bool replicates = false;
 };
 
 Session::Session(Database* database, SessionOptions options)
@@ -58,6 +61,9 @@ Session::~Session() = default;
 const absl::Status& Session::opened() const { return parts_->opened; }
 
 Task<absl::Status> Session::Run(std::string text, ResultSink* sink) {
+  if (parts_->replicates && changes::IsReplicationCommand(text)) {
+    return parts_->requests.RunReplicationCommand(std::move(text), sink);
+  }
   return parts_->requests.Run(std::move(text), sink);
 }
 

@@ -9,6 +9,7 @@ add_floor(
     job_control.cc
     large_objects.cc
     password_functions.cc
+    replication.cc
     schema_job.cc
     sequences.cc
     session_builtins.cc
@@ -18,5 +19,5 @@ add_floor(
     trigger_functions.cc
     search_functions.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
-         sql/roles sql/views sql/coordination sql/frame sql/commands
+         sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

@@ -16,12 +16,13 @@ const Builtins& SessionBuiltins() {
        {"History and jobs", HoldFunctions(), "isochron", {}, kSinceLevel2},
        {"History and jobs", JobFunctions(), "isochron", {}, kSinceLevel2},
        {"Text search", SearchFunctions()},
+       {.subject = "Change streams", .entries = ReplicationFunctions(), .traits = kSinceLevel2},
        {"Triggers", TriggerFunctions()},
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = SessionFactFunctions(), .traits = kSinceLevel2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
-       ColumnStatisticsViews(), HoldViews(), JobViews()}));
+       ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews()}));
   return *builtins;
 }
 

@@ -3,17 +3,14 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/expression/wrap.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/history/snapshot_name.h"
 #include "sql/system/system_tables.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "txn/gateway/write_buffer.h"
@@ -78,33 +75,6 @@ Task<absl::StatusOr<Datum>> ChannelsOfSession(const Function*, Row, Frame* frame
   co_return Datum(std::move(names));
 }
 
-// Each shard has its own log, so a node has no one position.
-Datum NoLogPosition() { return Datum(); }
-
-// Reads a position such as 16/B374D848.
-absl::StatusOr<Decimal> ReadLogPosition(const std::string& text) {
-  const size_t slash = text.find('/');
-  uint32_t high = 0;
-  uint32_t low = 0;
-  if (slash == text.npos || !absl::SimpleHexAtoi(text.substr(0, slash), &high) ||
-      !absl::SimpleHexAtoi(text.substr(slash + 1), &low)) {
-    return SqlError(sqlstate::kInvalidText,
-                    absl::StrCat("invalid input syntax for type pg_lsn: \"", text, "\""));
-  }
-  return Decimal::FromText(absl::StrCat(uint64_t{high} << 32 | low));
-}
-
-absl::StatusOr<std::string> CheckedLogPosition(const std::string& text) {
-  RETURN_IF_ERROR(ReadLogPosition(text).status());
-  return absl::AsciiStrToUpper(text);
-}
-
-absl::StatusOr<Decimal> BytesBetweenPositions(const std::string& end, const std::string& start) {
-  ASSIGN_OR_RETURN(const Decimal to, ReadLogPosition(end));
-  ASSIGN_OR_RETURN(const Decimal from, ReadLogPosition(start));
-  return Decimal::Add(to, from.Negated());
-}
-
 constexpr FunctionEntry kSessionFactFunctions[] = {
     {"txid_current() int8", NumberOfTransaction, kInTransaction},
     {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction},
@@ -116,9 +86,6 @@ constexpr FunctionEntry kSessionFactFunctions[] = {
     {"inet_client_port() int4", PortOfClient},
     {"pg_listening_channels() setof text", ChannelsOfSession},
     {"pg_postmaster_start_time() timestamptz", StartOfNode},
-    {"pg_current_wal_lsn() text", Wrap<NoLogPosition>, kStable},
-    {"pg_lsn(text) text", Wrap<CheckedLogPosition>},
-    {"pg_wal_lsn_diff(text, text) numeric", Wrap<BytesBetweenPositions>},
 };
 
 }  // namespace

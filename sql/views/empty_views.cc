@@ -81,18 +81,6 @@ constexpr SystemView kEmptyViews[] = {
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8",
      kAlwaysEmpty},
-    {12205, "pg_catalog", "pg_stat_replication",
-     "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
-     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin int8, "
-     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
-     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
-     "sync_state text, reply_time timestamptz",
-     kAlwaysEmpty, kSinceLevel2},
-    {12206, "pg_catalog", "pg_replication_slots",
-     "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
-     "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
-     "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
-     kAlwaysEmpty, kSinceLevel2},
     {12423, "pg_catalog", "pg_stat_subscription",
      "subid oid, subname name, pid int4, relid oid, received_lsn text, "
      "last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn text, "

@@ -68,7 +68,8 @@ absl::StatusOr<SessionOptions> OptionsOf(const Parameters& parameters) {
       options.settings.insert(options.settings.end(), more.begin(), more.end());
     } else if (name == "replication") {
       if (value == "false" || value == "off" || value == "no" || value == "0") continue;
-      return NotSupported("a replication connection");
+      if (value != "database") return NotSupported("physical replication");
+      options.replication = true;
     } else if (!absl::StartsWith(name, kProtocolOption)) {
       options.settings.emplace_back(name, value);
     }

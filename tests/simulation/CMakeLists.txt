@@ -47,7 +47,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-constraints sql-levels sql-load
         sql-history sql-jobs
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
-        sql-rights sql-loops sql-backup
+        sql-rights sql-loops sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)

@@ -1,0 +1,278 @@
+// sql-stream: a subscriber copies a table and follows its changes, under all tolerated faults and
+// under splits, merges and moves.
+//
+// Writers move money, swap unique values, change keys, write large rows, and truncate and rewrite
+// the table. The subscriber changes its node often, also within a transaction, and in some runs
+// stays away for longer than old versions are kept. stream_subscriber.h checks each message. In the
+// end the copy equals the table, and each acknowledged commit came at its own timestamp.
+#include <iterator>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "simulation/frame/drawn_options.h"
+#include "simulation/paxos/paxos_harms.h"
+#include "simulation/scenarios/scenario_list.h"
+#include "simulation/servers/stream_subscriber.h"
+#include "simulation/transactions/server_cluster.h"
+#include "sql/frame/settings/exact_time.h"
+#include "sql/session/session.h"
+#include "workload/sql_meddler.h"
+#include "workload/sql_trouble.h"
+
+namespace simulation {
+
+using runtime::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+// One connection of the subscriber. Its node and the scenario share it.
+struct StreamLine {
+  std::shared_ptr<StreamSubscriber> subscriber;
+  std::string command;
+  int64_t messages_left = 0;  // The connection breaks at 0.
+  std::optional<absl::Status> end = {};
+};
+
+class StreamSink final : public sql::ResultSink {
+ public:
+  explicit StreamSink(StreamLine* line) : line_(*line) {}
+
+  Task<absl::Status> PutCopyData(std::string data) override {
+    if (--line_.messages_left < 0) co_return absl::UnavailableError("the connection is broken");
+    CO_ASSIGN_OR_RETURN(const auto message, sql::changes::ReadServerMessage(data));
+    const absl::Status heard = line_.subscriber->Hear(message);
+    if (!heard.ok()) line_.end = heard;
+    co_return heard;
+  }
+  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(300ms));
+    co_return sql::changes::StatusUpdate(line_.subscriber->position());
+  }
+
+  Task<absl::Status> Columns(std::vector<sql::OutputColumn>) override { return Ignore(); }
+  Task<absl::Status> Rows(std::vector<sql::Row>) override { return Ignore(); }
+  Task<absl::Status> Complete(std::string) override { return Ignore(); }
+  Task<absl::Status> BeginCopyIn(CopyFormat) override { return Ignore(); }
+  Task<absl::Status> BeginCopyOut(CopyFormat) override { return Ignore(); }
+  Task<absl::Status> EndCopyOut() override { return Ignore(); }
+
+ private:
+  static Task<absl::Status> Ignore() { co_return absl::OkStatus(); }
+
+  StreamLine& line_;
+};
+
+Task<void> ServeStream(sql::Database* database, std::shared_ptr<StreamLine> line) {
+  sql::Session session(
+      database, {.user = "simulated", .settings = {{"work_mem", "64kB"}}, .replication = true});
+  StreamSink sink(line.get());
+  const absl::Status end = co_await session.Run(line->command, &sink);
+  if (!line->end) line->end = sql::SqlError(sql::ReportOf(end));
+}
+
+class StreamWorkload {
+ public:
+  static constexpr int kRows = 12;
+
+  StreamWorkload(simulated::Universe* universe, SessionConnector* connector)
+      : universe_(*universe), connector_(*connector), random_(universe->random().Fork()) {}
+
+  void Stop() { stopped_ = true; }
+  size_t transactions() const { return subscriber_ ? subscriber_->transactions() : 0; }
+
+  Task<absl::Status> Open() {
+    const std::string text = absl::StrCat(
+        "CREATE TABLE IF NOT EXISTS streamed (id int PRIMARY KEY, balance int, place int UNIQUE, "
+        "token int, note text) WITH (split_at = '(6)'); DROP PUBLICATION IF EXISTS p; "
+        "CREATE PUBLICATION p FOR TABLE streamed;",
+        Refill(0));
+    co_return (co_await client_.Run(text)).status();
+  }
+
+  Task<absl::Status> Write() {
+    workload::PatientClient client(&connector_, kPatience);
+    while (!stopped_) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(300ms)));
+      const int64_t token = ++tokens_;
+      const auto done = co_await client.RunOnce(DrawChange(token));
+      if (!done.ok() && !IsExpected(done.status())) co_return done.status();
+      if (!done.ok()) continue;
+      const auto shown = co_await client.RunOnce("SHOW isochron.commit_timestamp");
+      if (!shown.ok()) continue;
+      CO_ASSIGN_OR_RETURN(acknowledged_[token], sql::ParseExactTime(*shown->at(0).rows[0][0]));
+    }
+    co_return absl::OkStatus();
+  }
+
+  // Creates the slot, and copies the table at its position.
+  Task<absl::Status> Subscribe() {
+    const auto made =
+        co_await client_.Run("SELECT pg_create_logical_replication_slot('s', 'json')");
+    if (!sql::HasState(made.status(), sql::sqlstate::kDuplicateObject)) {
+      CO_RETURN_IF_ERROR(made.status());
+    }
+    CO_ASSIGN_OR_RETURN(start_, co_await AskLsn("SELECT restart_lsn FROM pg_replication_slots"));
+    CO_ASSIGN_OR_RETURN(StreamSubscriber::Accounts copy, co_await ReadTable(start_));
+    subscriber_ = std::make_shared<StreamSubscriber>(std::move(copy), start_);
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> Follow() {
+    while (!stopped_) CO_RETURN_IF_ERROR(co_await FollowAtOneNode());
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> Close() {
+    CO_ASSIGN_OR_RETURN(const Lsn end, co_await AskLsn("SELECT pg_current_wal_lsn()"));
+    while (subscriber_->position() < end) CO_RETURN_IF_ERROR(co_await FollowAtOneNode());
+    CO_ASSIGN_OR_RETURN(const auto table, co_await ReadTable(subscriber_->position()));
+    if (table != subscriber_->accounts()) {
+      co_return absl::DataLossError("CS-WINDOW: the subscriber's copy differs from the table");
+    }
+    for (const auto& [token, committed] : acknowledged_) {
+      const Lsn lsn = sql::changes::LsnAfter(committed);
+      if (lsn <= start_ || subscriber_->HasApplied(token, lsn)) continue;
+      co_return absl::DataLossError("CS-WINDOW: the stream lacks the commit at " +
+                                    sql::ExactText(committed));
+    }
+    co_return absl::OkStatus();
+  }
+
+ private:
+  using Lsn = sql::changes::Lsn;
+  static constexpr runtime::Duration kPatience = 150s;
+
+  static bool IsExpected(const absl::Status& error) {
+    return workload::IsPassing(error) || workload::IsBroken(error) ||
+           sql::HasState(error, sql::sqlstate::kObjectInUse);
+  }
+
+  static std::string Refill(int64_t token) {
+    return absl::Substitute(
+        "TRUNCATE streamed; INSERT INTO streamed SELECT n, 0, n, $0 FROM generate_series(1, $1) n",
+        token, kRows);
+  }
+
+  std::string DrawChange(int64_t token) {
+    const int64_t a = random_.Uniform(1, kRows);
+    const int64_t b = (a + random_.Uniform(0, kRows - 2)) % kRows + 1;
+    const auto update = [token](int64_t place, const std::string& set) {
+      return absl::Substitute("UPDATE streamed SET token = $0, $1 WHERE place = $2;", token, set,
+                              place);
+    };
+    if (random_.Chance(0.02)) return Refill(token);
+    if (random_.Chance(0.1)) return update(a, "id = -id");
+    if (random_.Chance(0.02)) return update(a, "note = repeat('x', 100000)");
+    if (random_.Chance(0.2)) {
+      return update(a, "place = 0") + update(b, absl::StrCat("place = ", a)) +
+             update(0, absl::StrCat("place = ", b));
+    }
+    const char* const between =
+        random_.Chance(0.04) ? "ALTER TABLE streamed ALTER balance TYPE int USING balance + 0;"
+                             : "";
+    return update(a, "balance = balance - 7, note = NULL") + between +
+           update(b, "balance = balance + 7");
+  }
+
+  Task<absl::StatusOr<Lsn>> AskLsn(std::string query) {
+    CO_ASSIGN_OR_RETURN(const auto results, co_await client_.Run(std::move(query)));
+    co_return sql::changes::ParseLsn(*results.at(0).rows.at(0)[0]);
+  }
+
+  Task<absl::StatusOr<StreamSubscriber::Accounts>> ReadTable(Lsn at) {
+    workload::PatientClient client(&connector_, kPatience);
+    const std::string text = absl::StrCat(
+        "SET isochron.read_timestamp = '", sql::ExactText(sql::changes::TimestampAt(at)),
+        "'; COMMIT; SELECT id, balance, place, token FROM streamed");
+    CO_ASSIGN_OR_RETURN(const auto results, co_await client.Run(text));
+    StreamSubscriber::Accounts accounts;
+    for (const auto& row : results.back().rows) {
+      accounts[std::stol(*row[0])] = {std::stol(*row[1]), std::stol(*row[2]), std::stol(*row[3])};
+    }
+    co_return accounts;
+  }
+
+  Task<absl::Status> FollowAtOneNode() {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(100ms)));
+    const auto& nodes = universe_.nodes();
+    ServerNode* const node = FindServerNode(
+        *std::next(nodes.begin(), random_.Uniform(0, std::ssize(nodes) - 1))->second);
+    if (node == nullptr || node->node() == nullptr) co_return absl::OkStatus();
+    // With 0, the stream starts at the position in the slot.
+    const Lsn from = random_.Chance(0.5) ? 0 : subscriber_->position();
+    const auto line =
+        std::make_shared<StreamLine>(subscriber_,
+                                     "START_REPLICATION SLOT s LOGICAL " +
+                                         sql::changes::LsnText(from) + " (publication_names 'p')",
+                                     OneOf<int64_t>(&random_, {10, 30, 100, 1000}));
+    subscriber_->Reconnect();
+    node->SpawnWhileOpen(ServeStream(&node->node()->front().database(), line));
+    for (int waits = 0; waits < 50 && !line->end; ++waits) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(100ms));
+    }
+    line->messages_left = 0;
+    if (!line->end || IsExpected(*line->end)) co_return absl::OkStatus();
+    if (!sql::HasState(*line->end, sql::sqlstate::kNotInPrerequisiteState)) co_return *line->end;
+    co_return absl::DataLossError(absl::StrCat("CS-SLOT: ", line->end->message()));
+  }
+
+  simulated::Universe& universe_;
+  SessionConnector& connector_;
+  runtime::Random random_;
+  workload::PatientClient client_{&connector_, kPatience};
+  std::shared_ptr<StreamSubscriber> subscriber_;
+  Lsn start_ = 0;
+  bool stopped_ = false;
+  int64_t tokens_ = 0;
+  std::map<int64_t, runtime::Timestamp> acknowledged_;
+};
+
+Task<absl::Status> SubscribeAndFollow(StreamWorkload* stream, runtime::Duration away) {
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1s));
+  CO_RETURN_IF_ERROR(co_await stream->Subscribe());
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(away));
+  co_return co_await stream->Follow();
+}
+
+}  // namespace
+
+void RunSqlStreamScenario(simulated::Universe* universe) {
+  ServerCluster cluster(universe);
+  cluster.node_options().shards.machine.version_retention = 15s;
+  SessionConnector connector(universe);
+  runtime::Random& random = universe->random();
+  StreamWorkload stream(universe, &connector);
+  workload::SqlMeddler meddler(
+      random.Fork(), &connector,
+      {.table = "streamed", .keys = StreamWorkload::kRows, .nodes = cluster.nodes()});
+  cluster.Open();
+  cluster.Begin(stream.Open());
+  cluster.DemandEnd("the publication cannot be made although nothing has happened");
+  cluster.Begin(stream.Write());
+  cluster.Begin(stream.Write());
+  cluster.Begin(meddler.Work());
+  cluster.Begin(SubscribeAndFollow(&stream, random.Chance(0.25) ? 40s : 0s));
+  universe->RunFor(6s);
+  cluster.Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
+                       DiskHarms(universe), LeadHarms(universe)}),
+                15s);
+  cluster.Settle();
+  universe->RunFor(3s);
+  stream.Stop();
+  meddler.Stop();
+  cluster.DemandEnd("a client waits for an answer long after all has healed");
+  if (!universe->violation().ok()) return;
+  cluster.Begin(stream.Close());
+  cluster.DemandEnd("the subscriber does not catch up");
+  universe->Note(stream.transactions());
+}
+
+}  // namespace simulation

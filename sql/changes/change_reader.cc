@@ -1,0 +1,168 @@
+#include "sql/changes/change_reader.h"
+
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/changes/rewrite_changes.h"
+
+namespace sql::changes {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+Task<absl::Status> ChangeReader::ReadWindow(Timestamp through) {
+  hold_ = frame_.session().database.gateway().BeginReadOnly(txn::ReadBound::At(end_));
+  while (through > end_) {
+    const absl::Status read = co_await TryWindow(through);
+    // A shorter window needs less memory and a smaller temporary file.
+    const bool too_large = HasState(read, sqlstate::kOutOfMemory) ||
+                           HasState(read, sqlstate::kDiskFull) ||
+                           HasState(read, sqlstate::kConfigurationLimitExceeded);
+    through = end_ + (through - end_) / 2;
+    if (!too_large || through == end_) co_return read;
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ChangeReader::TryWindow(Timestamp through) {
+  changes_.emplace(frame_.memory_limits(), &frame_);
+  truncated_.clear();
+  rewritten_.clear();
+  CO_ASSIGN_OR_RETURN(through, co_await ReadCatalogs(through));
+  CO_RETURN_IF_ERROR(co_await ReadRows(through));
+  CO_RETURN_IF_ERROR(changes_->Finish());
+  end_ = through;
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Timestamp>> ChangeReader::ReadCatalogs(Timestamp through) {
+  constexpr size_t kErasMax = 64;
+  LoopShared& database = frame_.session().database;
+  std::set<Timestamp> starts;
+  if (eras_.empty()) {
+    starts.insert(end_);
+  } else {
+    eras_ = {{end_, TablesAt(end_)}};
+  }
+  const auto reads = database.gateway().BeginReadOnly(txn::ReadBound::At(through));
+  std::optional<storage::VersionQuery> query = storage::VersionQuery{
+      .ranges = {txn::PointRange(SystemPrefix(SystemRows::kCatalogVersion))}, .after = end_};
+  while (query) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*query));
+    query = std::move(page.rest);
+    for (const storage::KeyVersion& version : page.versions) starts.insert(version.timestamp);
+    while (starts.size() > kErasMax) {
+      through = starts.extract(*starts.rbegin()).value() - runtime::Duration(1);
+    }
+  }
+  if (starts.empty()) co_return through;
+  CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
+  const ObjectId own = frame_.session().scope.database();
+  CO_RETURN_IF_ERROR(CheckPublicationsExist(Catalog(*newest.catalog, {.database = own})));
+  for (const Timestamp start : starts) {
+    CO_ASSIGN_OR_RETURN(const auto catalog, co_await database.catalogs().At(start));
+    CO_ASSIGN_OR_RETURN(TablesPtr tables,
+                        PublishedTables::Make(*catalog, own, publications_, &frame_));
+    eras_[start] = std::move(tables);
+    if (start > end_) CO_RETURN_IF_ERROR(co_await CompareCatalogs(start));
+  }
+  co_return through;
+}
+
+absl::Status ChangeReader::CheckPublicationsExist(const Catalog& catalog) const {
+  for (const std::string& name : publications_) {
+    if (FindPublication(catalog, name) != nullptr) continue;
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("publication \"", name, "\" does not exist"));
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::Status> ChangeReader::CompareCatalogs(Timestamp committed) {
+  const TablesPtr before = TablesAt(committed - runtime::Duration(1));
+  const TablesPtr after = TablesAt(committed);
+  for (const auto& [id, table] : after->all()) {
+    const PublishedTable* const old = before->all().contains(id) ? &before->all().at(id) : nullptr;
+    // A subscriber copies a table that joins a publication.
+    if (old == nullptr && before->catalog().Find(id) != nullptr) continue;
+    bool emptied = false;
+    if (old != nullptr &&
+        old->stored->replication.truncations != table.stored->replication.truncations) {
+      // As in PostgreSQL, TRUNCATE of a partition is not sent under the name of its ancestor.
+      emptied = table.shown == table.stored;
+    } else if (old == nullptr || old->stored->primary().id != table.stored->primary().id) {
+      rewritten_.emplace(committed, id);
+      CO_ASSIGN_OR_RETURN(
+          emptied, co_await AddChangesOfRewrite(&frame_.session().database.gateway(),
+                                                {committed, old, &table}, frame_.memory_limits(),
+                                                &*changes_));
+    }
+    if (emptied && table.Publishes(Publication::kTruncate)) {
+      truncated_[committed].insert(table.shown->id);
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
+  std::map<storage::Key, storage::Key> ranges;
+  for (const auto& [start, tables] : eras_) {
+    for (const auto& [id, table] : tables->all()) {
+      storage::KeyRange range = table.codec.All();
+      ranges.emplace(std::move(range.start), std::move(range.end));
+    }
+  }
+  std::optional<storage::VersionQuery> query =
+      storage::VersionQuery{.ranges = {}, .after = end_, .with_previous = true};
+  for (const auto& [start, end] : ranges) query->ranges.push_back({start, end});
+  const auto reads = frame_.session().database.gateway().BeginReadOnly(txn::ReadBound::At(through));
+  while (query) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*query));
+    query = std::move(page.rest);
+    const runtime::SelfContained decoding;
+    for (const storage::KeyVersion& version : page.versions) CO_RETURN_IF_ERROR(Add(version));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status ChangeReader::Add(const storage::KeyVersion& version) {
+  for (const PublishedTable* table : TablesAt(version.timestamp)->Holding(version.key)) {
+    if (rewritten_.contains({version.timestamp, table->stored->id})) continue;
+    RowChange change{table};
+    ASSIGN_OR_RETURN(change.before, table->Decode(version.key, version.previous));
+    ASSIGN_OR_RETURN(change.after, table->Decode(version.key, version.value));
+    RETURN_IF_ERROR(changes_->Add(version.timestamp, version.key, std::move(change)));
+  }
+  return runtime::CheckInterrupt();
+}
+
+const ChangeReader::TablesPtr& ChangeReader::TablesAt(Timestamp timestamp) const {
+  return std::prev(eras_.upper_bound(timestamp))->second;
+}
+
+absl::StatusOr<std::optional<CommittedTransaction>> ChangeReader::Next() {
+  if (!changes_ || (!changes_->next() && truncated_.empty())) {
+    changes_.reset();
+    return std::nullopt;
+  }
+  CommittedTransaction next{changes_->next().value_or(Timestamp::Max())};
+  if (!truncated_.empty() && truncated_.begin()->first <= next.timestamp) {
+    const auto first = truncated_.extract(truncated_.begin());
+    next.timestamp = first.key();
+    for (const TableId id : first.mapped()) {
+      next.truncated.push_back(&TablesAt(next.timestamp)->all().at(id));
+    }
+  }
+  ASSIGN_OR_RETURN(next.changes, changes_->Open(next.timestamp));
+  return next;
+}
+
+absl::StatusOr<RowChange> ChangeReader::Take(const CommittedTransaction& transaction,
+                                             size_t index) {
+  return changes_->Take(index, *TablesAt(transaction.timestamp));
+}
+
+}  // namespace sql::changes

@@ -1,0 +1,158 @@
+#include "sql/changes/slots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/changes/lsn.h"
+#include "sql/changes/output_plugin.h"
+#include "sql/changes/slot_keeper.h"
+#include "sql/frame/settings/exact_time.h"
+
+namespace sql::changes {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+absl::Status SlotError(const char* state, const std::string& name, const std::string& what) {
+  return SqlError(state, absl::StrCat("replication slot \"", name, "\" ", what));
+}
+
+SlotUser UserOf(const Frame& frame) {
+  const SessionRecord& record = frame.session().record;
+  return {frame.session().database.world().node().value(), record.process_id, record.connected,
+          record.user};
+}
+
+absl::Status CheckSlotName(const std::string& name) {
+  constexpr size_t kNameBytesMax = 63;
+  if (!name.empty() && name.size() <= kNameBytesMax &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) {
+    return absl::OkStatus();
+  }
+  return SlotError(sqlstate::kInvalidName, name,
+                   "needs a name of 1 to 63 lower case letters, numbers and underscores");
+}
+
+// Edits a slot that exists and that no other session uses.
+Task<absl::Status> EditFreeSlot(Frame* frame, std::string name, SlotEdit edit) {
+  LoopShared& database = frame->session().database;
+  const SlotUsers users = co_await SlotUsers::Find(&database);
+  co_return co_await EditSlot(&database.gateway(), name, [&](std::optional<Slot>* slot) {
+    users.ForgetIfGone(slot);
+    if (!*slot) return SlotError(sqlstate::kUndefinedObject, name, "does not exist");
+    const std::optional<SlotUser>& user = (*slot)->user;
+    if (!user || user == UserOf(*frame)) return edit(slot);
+    return SlotError(sqlstate::kObjectInUse, name,
+                     absl::StrCat("is active for PID ", user->process_id, " on node ", user->node));
+  });
+}
+
+Task<absl::Status> StoreOwnSlot(Frame* frame, Slot own) {
+  LoopShared& database = frame->session().database;
+  co_return co_await EditSlot(&database.gateway(), own.name, [&](std::optional<Slot>* slot) {
+    if (!*slot || (*slot)->user != UserOf(*frame)) {
+      return SlotError(sqlstate::kObjectInUse, own.name, "was taken over by another session");
+    }
+    own.confirmed = std::max(own.confirmed, (*slot)->confirmed);
+    own.lease_end = database.Now() + LeaseLengthOf(own);
+    *slot = own;
+    return absl::OkStatus();
+  });
+}
+
+}  // namespace
+
+Task<absl::Status> CheckMayReplicate(Frame* frame) {
+  LoopShared& database = frame->session().database;
+  CO_RETURN_IF_ERROR(
+      co_await database.world().level().Require(runtime::Level::k2, "logical replication"));
+  CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
+  if (Rights(*newest.catalog, frame->user()).Has(&Role::Attributes::replicates)) {
+    co_return absl::OkStatus();
+  }
+  co_return SqlError(sqlstate::kInsufficientPrivilege,
+                     "must be superuser or replication role to use replication slots");
+}
+
+absl::StatusOr<Timestamp> EndOfStream(const Frame& frame) {
+  const truetime::TrueTime& truetime = frame.session().database.catalogs().truetime();
+  const Timestamp latest = truetime.Now().latest;
+  RETURN_IF_ERROR(truetime.CheckSafe());
+  return latest;
+}
+
+Task<absl::StatusOr<Timestamp>> CreateSlot(Frame* frame, std::string name, std::string plugin,
+                                           bool temporary) {
+  CO_RETURN_IF_ERROR(CheckSlotName(name));
+  CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
+  LoopShared& database = frame->session().database;
+  const SlotUsers users = co_await SlotUsers::Find(&database);
+  Slot made{name, plugin, frame->session().scope.database(), temporary, {}};
+  if (temporary) made.user = UserOf(*frame);
+  const SlotEdit create = [&](std::optional<Slot>* slot) -> absl::Status {
+    users.ForgetIfGone(slot);
+    if (*slot) return SlotError(sqlstate::kDuplicateObject, name, "already exists");
+    ASSIGN_OR_RETURN(made.confirmed, EndOfStream(*frame));
+    made.lease_end = made.confirmed + LeaseLengthOf(made);
+    *slot = made;
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await EditSlot(&database.gateway(), name, create));
+  co_return made.confirmed;
+}
+
+Task<absl::Status> DropSlot(Frame* frame, std::string name) {
+  return EditFreeSlot(frame, std::move(name), [](std::optional<Slot>* slot) {
+    slot->reset();
+    return absl::OkStatus();
+  });
+}
+
+Task<absl::StatusOr<Slot>> AcquireSlot(Frame* frame, std::string name) {
+  Slot acquired;
+  const SlotEdit acquire = [&](std::optional<Slot>* slot) {
+    if ((*slot)->database != frame->session().scope.database()) {
+      return SlotError(sqlstate::kNotInPrerequisiteState, name, "was not created in this database");
+    }
+    (*slot)->user = UserOf(*frame);
+    (*slot)->lease_end = frame->session().database.Now() + LeaseLengthOf(**slot);
+    acquired = **slot;
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await EditFreeSlot(frame, name, acquire));
+  co_return acquired;
+}
+
+Task<absl::Status> RenewSlot(Frame* frame, Slot own) { return StoreOwnSlot(frame, std::move(own)); }
+
+Task<absl::Status> ReleaseSlot(Frame* frame, Slot own) {
+  constexpr runtime::Duration kWaitIfCancelled = std::chrono::seconds(2);
+  own.progress.reset();
+  if (!own.temporary) own.user.reset();
+  const runtime::CancelScope* const caller = co_await runtime::CurrentCancelScope();
+  const absl::Status stored = co_await StoreOwnSlot(frame, own);
+  if (stored.ok() || caller == nullptr || !caller->cancelled()) co_return stored;
+  co_return co_await runtime::Shielded(
+      runtime::WithTimeout(kWaitIfCancelled, StoreOwnSlot(frame, std::move(own))));
+}
+
+absl::Status ExplainLostHistory(absl::Status error, Timestamp position) {
+  if (error.ok() || ReportOf(error).sqlstate != sqlstate::kSnapshotTooOld) return error;
+  // Debezium recognizes the wording of the detail.
+  return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message = absl::StrCat("the changes after ", ExactText(position), " are no longer kept"),
+       .detail = absl::StrCat("The requested WAL segment ", LsnText(position),
+                              " has already been removed."),
+       .hint = "Copy the tables again, with a new slot. A slot keeps changes for at most "
+               "isochron.history_hold_limit."});
+}
+
+}  // namespace sql::changes

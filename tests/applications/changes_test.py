@@ -1,0 +1,269 @@
+"""Reads change streams with `isochron changes`, pg_recvlogical, psycopg2 and PostgreSQL."""
+
+import contextlib
+import json
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+import psycopg2
+import psycopg2.extras
+
+from databases import HAS_POSTGRESQL, POSTGRESQL, Database, isochron, postgresql
+from node_process import Node, start_cluster, until
+
+ISOCHRON = sys.argv.pop(1)
+
+
+def ask(database, text):
+    with database.cursor() as cursor:
+        cursor.execute(text)
+        return cursor.fetchall() if cursor.description else None
+
+
+def subscribe(target, sources, options=""):
+    hosts = ",".join("127.0.0.1" for _ in sources)
+    ports = ",".join(str(source.port) for source in sources)
+    target.psql(f"""
+        ALTER SYSTEM SET wal_retrieve_retry_interval = '100ms'; SELECT pg_reload_conf();
+        CREATE SUBSCRIPTION s CONNECTION 'host={hosts} port={ports} user=postgres dbname=postgres'
+        PUBLICATION p {options}""")
+    until("the first copy",
+          lambda: not ask(target, "SELECT 1 FROM pg_subscription_rel WHERE srsubstate <> 'r'"))
+
+
+def catch_up(source, target):
+    [(end,)] = ask(source, "SELECT pg_current_wal_lsn()")
+    until("the subscriber", lambda: ask(
+        target, f"SELECT 1 FROM pg_stat_subscription WHERE latest_end_lsn >= '{end}'"))
+
+
+class OneNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        [cls.server] = cls.enterClassContext(isochron(ISOCHRON, 1))
+
+    def setUp(self):
+        self.db = self.server.create(self._testMethodName)
+        ask(self.db, "CREATE TABLE t (id int PRIMARY KEY, v text);"
+                     "CREATE PUBLICATION p FOR TABLE t")
+
+    def changes(self, *flags):
+        lines = self.db.run(ISOCHRON, "changes", f"127.0.0.1:{self.db.port}", "-d", self.db.name,
+                            *flags)
+        return [json.loads(line) for line in lines.splitlines()]
+
+    def replication(self):
+        connection = psycopg2.connect(
+            host="127.0.0.1", port=self.db.port, user="postgres", dbname=self.db.name,
+            connection_factory=psycopg2.extras.LogicalReplicationConnection)
+        self.addCleanup(connection.close)
+        return connection.cursor()
+
+    def test_json_lines_resume_at_a_slot_or_a_time(self):
+        follow = ["--slot", "lines", "--publication", "p", "--until", "now"]
+        self.assertEqual(self.changes(*follow), [])
+        self.db.psql("INSERT INTO t VALUES (1, 'a'); UPDATE t SET v = E'b\\n'; DELETE FROM t")
+        lines = self.changes(*follow)
+        a, b = {"id": 1, "v": "a"}, {"id": 1, "v": "b\n"}
+        self.assertEqual([(x["action"], x.get("old"), x.get("new")) for x in lines[1::3]],
+                         [("insert", None, a), ("update", a, b), ("delete", b, None)])
+        self.assertEqual(self.changes(*follow), [])
+        self.assertEqual(
+            self.changes("--from", lines[0]["transaction"], "--until", lines[5]["lsn"]), lines[3:6])
+
+    def test_large_transaction_and_large_last_row(self):
+        [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+        self.changes("--until", "now")  # From here on, the shard remembers its written keys.
+        self.db.psql("INSERT INTO t SELECT n, repeat('x', 1000) FROM generate_series(1, 6000) n;"
+                     "INSERT INTO t VALUES (0, repeat('y', 9000000))")
+        lines = self.changes("--from", start, "--until", "now")
+        self.assertEqual([x["new"]["id"] for x in lines[1:-4]], list(range(1, 6001)))
+        self.assertEqual(len(lines[-2]["new"]["v"]), 9000000)
+
+    def test_pg_recvlogical(self):
+        command = [f"{POSTGRESQL}/pg_recvlogical", "-d", self.db.name, "-S", "received", "-n"]
+        self.db.run(*command, "--create-slot")
+        for key in (1, 2):
+            ask(self.db, f"INSERT INTO t VALUES ({key}, 'it''s')")
+            [(end,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+            self.assertEqual(
+                self.db.run(*command, "--start", "-f-", "-E", end, "-o", "include-xids=0"),
+                f"BEGIN\ntable public.t: INSERT: id[integer]:{key} v[text]:'it''s'\nCOMMIT\n")
+        self.db.run(*command, "--drop-slot")
+
+    def test_snapshot_and_positions_as_debezium_uses_them(self):
+        ask(self.db, "INSERT INTO t VALUES (1)")
+        first = self.replication()
+        first.execute('CREATE_REPLICATION_SLOT "dbz" LOGICAL pgoutput')
+        snapshot = first.fetchone()[2]
+        ask(self.db, "INSERT INTO t VALUES (2), (3)")
+        self.assertEqual(ask(self.db, "BEGIN ISOLATION LEVEL REPEATABLE READ; "
+                             f"SET TRANSACTION SNAPSHOT '{snapshot}'; SELECT id FROM t"), [(1,)])
+
+        def read(cursor, start):
+            options = {"proto_version": "1", "publication_names": "p", "messages": "true"}
+            cursor.start_replication("dbz", start_lsn=start, options=options)
+            messages = []
+
+            def take(message):
+                messages.append((message.data_start, message.payload))
+                if message.payload.startswith(b"C"):
+                    raise psycopg2.extras.StopReplication
+
+            with contextlib.suppress(psycopg2.extras.StopReplication):
+                cursor.consume_stream(take)
+            return messages
+
+        messages = read(first, 0)
+        self.assertEqual(bytes(payload[0] for _, payload in messages), b"BRIIC")
+        self.assertEqual(len({lsn for lsn, _ in messages}), 5)
+        with self.assertRaisesRegex(psycopg2.errors.ObjectInUse, 'slot "dbz" is active'):
+            read(self.replication(), 0)
+        until("a sender", lambda: ask(self.db, "SELECT state FROM pg_stat_replication"))
+        first.connection.close()
+        until("a free slot", lambda: not ask(self.db, "SELECT 1 FROM pg_stat_replication"))
+        self.assertEqual(read(self.replication(), messages[2][0]), messages)
+
+    def test_bad_commands_and_temporary_slots(self):
+        cursor = self.replication()
+        cursor.execute("CREATE_REPLICATION_SLOT brief TEMPORARY LOGICAL pgoutput")
+        for command, state in {
+            "CREATE_REPLICATION_SLOT brief LOGICAL json": "42710",
+            "CREATE_REPLICATION_SLOT x PHYSICAL": "0A000",
+            "CREATE_REPLICATION_SLOT x LOGICAL json (SNAPSHOT 'use')": "25001",
+            "CREATE_REPLICATION_SLOT \"x LOGICAL json": "42601",
+            "DROP_REPLICATION_SLOT": "42601",
+            "START_REPLICATION SLOT nosuch LOGICAL 0/0": "42704",
+            "START_REPLICATION SLOT brief LOGICAL 0/0 (proto_version '9')": "0A000",
+            "START_REPLICATION SLOT brief LOGICAL 0/0 (proto_version '1')": "22023",
+            "START_REPLICATION LOGICAL FFFFFFFF/0": "22023",
+        }.items():
+            with self.subTest(command), self.assertRaises(psycopg2.Error) as caught:
+                cursor.execute(command)
+            self.assertEqual(caught.exception.pgcode, state, command)
+        cursor.connection.close()
+        until("the end of the slot",
+              lambda: not ask(self.db, "SELECT 1 FROM pg_replication_slots WHERE temporary"))
+
+
+@unittest.skipUnless(HAS_POSTGRESQL, "PostgreSQL is not installed")
+class Subscription(unittest.TestCase):
+    SCHEMA = """
+        CREATE TYPE mood AS ENUM ('low', 'high');
+        CREATE TABLE typed (id int PRIMARY KEY, u int UNIQUE, m mood, n numeric(8, 2), a text[],
+                            j jsonb, at timestamptz, twice int GENERATED ALWAYS AS (2 * u) STORED);
+        CREATE TABLE keyless (id int, v text);
+        CREATE TABLE filtered (id int PRIMARY KEY, v int, secret text);
+        CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (10);
+        CREATE TABLE high PARTITION OF parted DEFAULT;"""
+    ROWS = """
+        INSERT INTO typed SELECT n, n, 'low', n / 3.0, '{{a,NULL}}', '[1]', now() FROM {0} n;
+        INSERT INTO keyless SELECT n / 2 FROM {0} n;
+        INSERT INTO filtered SELECT n, n, 'x' FROM {0} n;
+        INSERT INTO parted SELECT * FROM {0};"""
+
+    def test_copy_and_changes(self):
+        [source] = self.enterContext(isochron(ISOCHRON, 1))
+        target = self.enterContext(postgresql())
+
+        def compare():
+            catch_up(source, target)
+            for table in ("typed", "keyless", "parted"):
+                query = f"SELECT * FROM {table} x ORDER BY x::text"
+                self.assertEqual(target.psql(query), source.psql(query))
+            self.assertEqual(ask(target, "SELECT * FROM filtered ORDER BY 1"),
+                             ask(source, "SELECT id, v, NULL FROM filtered WHERE v > 2 ORDER BY 1"))
+
+        target.psql(self.SCHEMA)
+        source.psql(self.SCHEMA + self.ROWS.format("generate_series(1, 4)") + """
+            CREATE PUBLICATION p FOR TABLE typed, keyless, filtered (id, v) WHERE (v > 2), parted
+            WITH (publish_via_partition_root)""")
+        subscribe(target, [source], "WITH (binary)")
+        compare()
+        source.psql(self.ROWS.format("generate_series(5, 12)") + """
+            BEGIN; UPDATE typed SET u = -u; UPDATE typed SET u = 13 + u; COMMIT;
+            UPDATE typed SET id = -id, m = 'high' WHERE id > 9;
+            UPDATE keyless SET v = 'new' WHERE id = 1; DELETE FROM keyless WHERE id = 2;
+            UPDATE filtered SET v = 6 - v; UPDATE parted SET id = 20 WHERE id = 1;
+            ALTER TABLE typed ALTER n TYPE numeric(8, 2) USING n * 2""")
+        compare()
+        target.psql("ALTER TABLE keyless ADD k int")
+        source.psql("""ALTER TABLE keyless ADD k serial;
+                       BEGIN; TRUNCATE parted; INSERT INTO parted VALUES (3); COMMIT""")
+        compare()
+        target.psql("DROP SUBSCRIPTION s")
+        self.assertEqual(ask(source, "SELECT * FROM pg_replication_slots"), [])
+
+
+@unittest.skipUnless(HAS_POSTGRESQL, "PostgreSQL is not installed")
+class Faults(unittest.TestCase):
+    TABLE = "CREATE TABLE accounts (id int PRIMARY KEY, balance int)"
+    # It records the subscriber's total at the end of each transaction.
+    AUDIT = """;
+        CREATE TABLE totals (total bigint);
+        CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          INSERT INTO public.totals SELECT sum(balance) FROM public.accounts; RETURN NULL; END $$;
+        CREATE CONSTRAINT TRIGGER audit AFTER UPDATE ON accounts INITIALLY DEFERRED
+          FOR EACH ROW EXECUTE FUNCTION audit();
+        ALTER TABLE accounts ENABLE ALWAYS TRIGGER audit"""
+
+    def transfer(self, sources, stop):
+        draw = random.Random(1)
+        while not stop.wait(0.02):
+            a, b = draw.sample(range(100), 2)
+            with contextlib.suppress(psycopg2.OperationalError):
+                ask(draw.choice(sources),
+                    f"UPDATE accounts SET balance = balance + CASE id WHEN {a} THEN 5 ELSE -5 END "
+                    f"WHERE id IN ({a}, {b})")
+
+    def test_bank_through_kills_and_splits(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
+        for node in nodes:
+            self.addCleanup(node.end)
+        start_cluster(nodes)
+        sources = [Database(node.sql_port) for node in nodes]
+        target = self.enterContext(postgresql())
+        target.psql(self.TABLE + self.AUDIT)
+        sources[0].psql(self.TABLE + """ WITH (split_at = '(50)');
+            INSERT INTO accounts SELECT generate_series(0, 99), 100;
+            CREATE PUBLICATION p FOR ALL TABLES""")
+        [(start,)] = ask(sources[0], "SELECT pg_current_wal_lsn()")
+        command = [ISOCHRON, "changes", "-d", "postgres", "--from", start,
+                   *(node.sql_address for node in nodes)]
+        output = Path(folder, "lines")
+        with output.open("w") as lines:
+            printer = self.enterContext(subprocess.Popen(command, stdout=lines))
+        self.addCleanup(printer.kill)
+        stop = threading.Event()
+        bank = threading.Thread(target=self.transfer, args=(sources, stop))
+        bank.start()
+        self.addCleanup(stop.set)
+        subscribe(target, sources)
+        for node in nodes:
+            ask(sources[0], f"SELECT isochron.split_at('accounts', '{20 * node.number}')")
+            node.stop(signal.SIGKILL)
+            catch_up(sources[node.number % 3], target)
+            node.start()
+            catch_up(sources[node.number - 1], target)
+        stop.set()
+        bank.join()
+        catch_up(sources[0], target)
+        query = "SELECT * FROM accounts ORDER BY id"
+        self.assertEqual(ask(target, query), ask(sources[0], query))
+        self.assertEqual(ask(target, "SELECT DISTINCT total FROM totals"), [(10000,)])
+        undisturbed = sources[0].run(*command, "--until", "now")
+        until("each line once", lambda: output.read_text() == undisturbed)
+        printer.send_signal(signal.SIGINT)
+        self.assertEqual(printer.wait(10), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
