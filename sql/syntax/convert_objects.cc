@@ -16,7 +16,7 @@ template <typename Command>
 absl::StatusOr<Statement::Node> Tagged(std::string tag, absl::StatusOr<Command> command,
                                        bool refused_in_block = false) {
   RETURN_IF_ERROR(command.status());
-  if constexpr (requires { command->kind; }) {
+  if constexpr (requires { NameOf(command->kind); }) {
     absl::StrAppend(&tag, " ", absl::AsciiStrToUpper(NameOf(command->kind)));
   }
   return SchemaChange{std::move(tag),
