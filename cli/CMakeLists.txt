@@ -16,6 +16,7 @@ add_floor(
     commands/finalize_command.cc
     commands/generate_command.cc
     commands/import_command.cc
+    commands/paper_command.cc
     commands/recover_command.cc
     commands/repair_command.cc
     commands/shards_command.cc
@@ -25,6 +26,7 @@ add_floor(
     commands/start_command.cc
     commands/tpcc_command.cc
     commands/truetime_command.cc
+    shape_flags.cc
     command.cc
     parse.cc
     client/postgres_connection.cc
@@ -87,6 +89,15 @@ add_floor(
     application/simulate_application.cc
     terminal/result_json.cc
     terminal/workbook.cc
+    plot/plot.cc
+    paper/client_load.cc
+    paper/continent.cc
+    paper/epsilon.cc
+    paper/participants.cc
+    paper/replicas.cc
+    paper/report.cc
+    paper/testbed.cc
+    paper/zone_loss.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

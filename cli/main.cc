@@ -58,6 +58,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeBankCommand());
   commands.push_back(MakeTpccCommand());
+  commands.push_back(MakePaperCommand());
   commands.push_back(MakeCommitWaitCommand());
   commands.push_back(MakeTrueTimeCommand());
   commands.push_back(MakeSimCommand());

@@ -6,9 +6,10 @@ bool Directory::Merge(const NodeRecord& node) {
   if (removed_.contains(node.node)) return false;
   const auto [known, added] = nodes_.try_emplace(node.node, node);
   if (added) return true;
-  // Release 0.1.0 passes records on without their release, so the complete record wins a tie.
-  const bool completes =
-      node.started == known->second.started && node.release.newest > known->second.release.newest;
+  // Older nodes pass records on without release or region, so the complete record wins a tie.
+  const bool completes = node.started == known->second.started &&
+                         (node.release.newest > known->second.release.newest ||
+                          (known->second.region.empty() && !node.region.empty()));
   if (node.started <= known->second.started && !completes) return false;
   known->second = node;
   return true;

@@ -30,6 +30,7 @@ struct NodeRecord {
   // The node's last start time, by its own clock. The record with the later time wins a merge.
   runtime::Timestamp started = runtime::Timestamp::Min();
   runtime::Release release = {};
+  std::string region = {};
 
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
 };

@@ -24,6 +24,7 @@ void Encode(const NodeRecord& node, wire::Node* out) {
   out->set_sql_address(node.sql_address);
   out->set_http_address(node.http_address);
   out->set_zone(node.zone);
+  out->set_region(node.region);
   out->set_started(node.started.nanoseconds());
   Encode(node.release, out->mutable_release());
 }
@@ -35,7 +36,8 @@ NodeRecord Decode(const wire::Node& in) {
           .http_address = in.http_address(),
           .zone = in.zone(),
           .started = runtime::Timestamp(in.started()),
-          .release = Decode(in.release())};
+          .release = Decode(in.release()),
+          .region = in.region()};
 }
 
 void Encode(const ShardRecord& shard, wire::Shard* out) {

@@ -1,7 +1,7 @@
 add_floor(
   server
   SOURCES cluster_views.cc front.cc local_cluster.cc node.cc node_builtins.cc
-          node_sizes.cc node_views.cc real_node.cc
+          node_sizes.cc node_views.cc real_node.cc regions.cc crossings.cc
           row_counts.cc shard_views.cc transaction_rows.cc admission.cc certificate_watch.cc
           repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
@@ -10,7 +10,7 @@ add_floor(
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
           monitor/statement_views.cc
-  PROTOS experiments/faults.proto monitor/monitor.proto
+  PROTOS experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
          sql/backup

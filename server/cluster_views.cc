@@ -61,9 +61,14 @@ Task<absl::Status> FillFromCluster(sql::Frame* frame, sql::ViewRows* rows) {
 constexpr ClusterView kClusterViews[] = {
     {{15001, "isochron", "nodes",
       "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
-      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8",
-      FillFromCluster, sql::kForEveryRole},
+      "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8, "
+      "region text",
+      FillFromCluster, sql::kForEveryRole, {}, /*columns_since_level_2=*/1},
      &ShardViews::Nodes},
+    {{15093, "isochron", "round_trips",
+      "node int8, region text, to_region text, measured interval, added interval",
+      FillFromCluster, sql::kSinceLevel2 | sql::kForEveryRole},
+     &NodeViews::RoundTrips},
     {{15032, "isochron", "cluster_level",
       "level int8, release text, newest_level int8, nodes_behind int8[], advice text",
       FillFromCluster, sql::kSinceLevel2 | sql::kForEveryRole},

@@ -38,7 +38,11 @@ Front::Front(FrontBase base, FrontOptions options)
     : base_(std::move(base)),
       options_(std::move(options)),
       own_views_(base_.world, base_.truetime, base_.loops),
-      faults_(base_.network_switch, base_.truetime, base_.directory, options_.database.experiments),
+      regions_(base_.world, base_.directory,
+               options_.database.experiments ? base_.network_switch : nullptr,
+               options_.round_trips),
+      faults_(base_.network_switch, base_.truetime, base_.directory, &regions_,
+              options_.database.experiments),
       services_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_, &faults_),
       database_(base_.world, base_.truetime, base_.gateway, &services_,
                 RecordingIn(&own_views_, options_.database)),
@@ -55,12 +59,14 @@ Front::Front(FrontBase base, FrontOptions options)
       http_(options_.http) {
   own_views_.SetDatabase(&database_);
   services_.backups = &backups_;
+  own_views_.SetRegions(&regions_);
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();
                         }});
 }
 
 Task<void> Front::Open() {
+  regions_.Start();
   co_await loops_.Open();
   co_await backups_.Open(loops_.databases().back()->loop(), &loops_.databases().back()->core());
   clients_.UseSessionLoops(loops_.databases());
@@ -93,6 +99,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   co_await database_.Close();
   services_.views.Close();
   faults_.Close();
+  co_await regions_.Close();
 }
 
 Task<std::string> Front::StatusPage() {
@@ -105,6 +112,7 @@ Task<std::string> Front::StatusPage() {
       {"level", runtime::NumberOf(base_.world->level().get())},
       {"newest_level", runtime::NumberOf(self.release.newest)},
       {"zone", self.zone},
+      {"region", self.region},
       {"address", self.address},
       {"sql_address", self.sql_address},
       {"ready", base_.ready().ok()},
@@ -120,6 +128,7 @@ Task<std::string> Front::StatusPage() {
                      {"address", record.address},
                      {"sql_address", record.sql_address},
                      {"zone", record.zone},
+                     {"region", record.region},
                      {"version", record.address.empty() ? "" : record.release.number}});
   }
   nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();

@@ -18,6 +18,7 @@
 #include "server/http/http_server.h"
 #include "server/node_services.h"
 #include "server/node_views.h"
+#include "server/regions.h"
 #include "server/session_loops.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
@@ -32,6 +33,7 @@ struct FrontOptions {
   MonitorOptions monitor;
   sql::backup::BackupOptions backup;
   bool console = true;
+  runtime::RoundTrips round_trips;  // The delays that an experiment adds between regions.
 };
 
 // The lower parts of the node that Front uses.
@@ -72,6 +74,7 @@ class Front {
   const FrontBase base_;
   const FrontOptions options_;
   NodeViews own_views_;
+  Regions regions_;
   Faults faults_;
   NodeServices services_;
   sql::Database database_;

@@ -66,10 +66,16 @@ absl::StatusOr<int> Found(const LocalClusterOptions& options) {
     if (!identity) break;
     ++count;
   }
+  const int size = count > 0 ? count : options.nodes;
+  if (size < std::ssize(options.geography.regions())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(size, " nodes are too few for ", options.geography.regions().size(),
+                     " regions", count > 0 ? "; another --data starts a new cluster" : ""));
+  }
   if (count > 0) return count;
   runtime::Random random = nobody->RunUntilDone(NewRandom(nobody.get()));
   const cluster::Founding founding =
-      cluster::PlanFounding(&random, options.nodes, options.shards, /*replicas=*/3);
+      cluster::PlanFounding(&random, options.nodes, options.shards, options.replicas);
   // Node 1 is created last, because its identity file marks the founding as complete.
   for (int node = options.nodes; node >= 1; --node) {
     RETURN_IF_ERROR(WriteEdition(nobody.get(), DirectoryOf(options, node), kEdition));
@@ -99,10 +105,14 @@ absl::StatusOr<RealNodeOptions> PlanLocalNode(const LocalClusterOptions& options
   const int i = number - 1;
   RealNodeOptions node;
   node.data = DirectoryOf(options, number);
-  ASSIGN_OR_RETURN(node.listen, FreeAddress(kNodePort + i));
-  ASSIGN_OR_RETURN(node.sql_listen, FreeAddress(kSqlPort + i));
-  ASSIGN_OR_RETURN(node.http_listen, FreeAddress(kHttpPort + i));
-  node.zone = std::string(1, static_cast<char>('a' + i % options.zones));
+  ASSIGN_OR_RETURN(node.listen, FreeAddress(kNodePort + options.port_offset + i));
+  ASSIGN_OR_RETURN(node.sql_listen, FreeAddress(kSqlPort + options.port_offset + i));
+  ASSIGN_OR_RETURN(node.http_listen, FreeAddress(kHttpPort + options.port_offset + i));
+  node.region = options.geography.RegionOf(NodeId(static_cast<uint32_t>(number)));
+  node.zone = node.region.empty() ? std::string(1, static_cast<char>('a' + i % options.zones))
+                                  : node.region;
+  node.round_trips = options.geography.round_trips();
+  node.replicas = options.replicas;
   node.fixed_epsilon = options.epsilon;
   node.experiments = options.experiments;
   node.log_file = node.data + "/isochron.log";

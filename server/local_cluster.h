@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/geography.h"
 #include "runtime/time.h"
 #include "server/real_node.h"
 
@@ -25,7 +26,11 @@ struct LocalClusterOptions {
   // The size of a newly founded cluster.
   int nodes = 3;
   int shards = 6;
+  int replicas = 3;
   int zones = 3;
+  // With regions, each is one zone. Their delays need `experiments`.
+  runtime::Geography geography = {};
+  int port_offset = 0;  // Is added to the default ports.
   runtime::Duration epsilon = std::chrono::microseconds(100);
   // Allows SQL functions to change the clock uncertainty.
   bool experiments = false;

@@ -9,6 +9,7 @@
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "server/backup_builtins.h"
+#include "server/crossings.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "sql/frame/frame.h"
@@ -41,6 +42,18 @@ Task<absl::StatusOr<Datum>> InjectFault(const sql::Function*, sql::Row arguments
                                         sql::Frame* frame) {
   NodeServices& node = NodeServices::Of(*frame);
   return TextFromNode(&node, node.faults.Call(kKind, arguments[0].text(), arguments[1].text()));
+}
+
+Task<absl::StatusOr<Datum>> SetRoundTrip(const sql::Function*, sql::Row arguments,
+                                         sql::Frame* frame) {
+  NodeServices& node = NodeServices::Of(*frame);
+  return TextFromNode(&node, node.faults.SetRoundTrip(arguments[0].text(), arguments[1].text(),
+                                                      arguments[2].text()));
+}
+
+Task<std::vector<std::string>> CrossingsOnLoop(NodeServices* node,
+                                               std::vector<txn::TimelineStep> steps) {
+  co_return FindCrossings(node->directory.known(), node->world.node(), steps);
 }
 
 Task<absl::StatusOr<Datum>> CallShardFunction(ShardFunctions::Method method, bool returns_set,
@@ -83,12 +96,18 @@ constexpr sql::FunctionEntry kClusterFunctions[] = {
     {"set_epsilon(node any, interval any) text", InjectFault<Faults::Kind::kEpsilon>, kOnCluster},
     {"set_offset(node any, interval any) text", InjectFault<Faults::Kind::kOffset>, kOnCluster},
     {"cut_off(node any, interval any) text", InjectFault<Faults::Kind::kCut>, kOnCluster},
+    {"set_round_trip(region any, other any, interval any) text", SetRoundTrip,
+     kOnCluster | sql::kSinceLevel2},
 };
 
 }  // namespace
 
 NodeServices& NodeServices::Of(const sql::Frame& frame) {
   return *static_cast<NodeServices*>(frame.session().database.cluster());
+}
+
+Task<std::vector<std::string>> NodeServices::Crossings(std::vector<txn::TimelineStep> steps) {
+  return runtime::RunOn(home, CrossingsOnLoop(this, std::move(steps)));
 }
 
 const sql::Builtins& NodeBuiltins() {

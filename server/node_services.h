@@ -4,6 +4,9 @@
 #ifndef SERVER_NODE_SERVICES_H_
 #define SERVER_NODE_SERVICES_H_
 
+#include <string>
+#include <vector>
+
 #include "runtime/executor.h"
 #include "server/cluster_views.h"
 #include "server/experiments/faults.h"
@@ -33,6 +36,7 @@ struct NodeServices final : sql::ClusterServices {
   // `frame` runs on a node, as every caller of NodeBuiltins() does.
   static NodeServices& Of(const sql::Frame& frame);
   const sql::Builtins& builtins() const override { return NodeBuiltins(); }
+  runtime::Task<std::vector<std::string>> Crossings(std::vector<txn::TimelineStep> steps) override;
 
   runtime::Executor* const home = &runtime::Executor::Current();
   runtime::World& world;

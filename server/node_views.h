@@ -11,6 +11,7 @@
 
 #include "cluster/shard_loops.h"
 #include "runtime/world.h"
+#include "server/regions.h"
 #include "server/slow_statements.h"
 #include "sql/session/database.h"
 #include "sql/types/datum.h"
@@ -27,6 +28,7 @@ class NodeViews {
 
   // Sets the database whose sessions are listed.
   void SetDatabase(const sql::Database* database) { database_ = database; }
+  void SetRegions(const Regions* regions) { regions_ = regions; }
   SlowStatements& slow_statements() { return slow_statements_; }
 
   using Rows = std::vector<sql::Row>;
@@ -38,6 +40,7 @@ class NodeViews {
   runtime::Task<Rows> LockWaits() const { return OfAllLoops(&NodeViews::LockWaitsOf); }
   runtime::Task<Rows> Transactions() const { return OfAllLoops(&NodeViews::TransactionsOf); }
   runtime::Task<Rows> Loops() const { return OfAllLoops(&NodeViews::LoopRow); }
+  Rows RoundTrips() const { return regions_->Rows(); }
   Rows Slow() const { return slow_statements_.Rows(); }
   runtime::Task<Rows> Sessions() const;
 
@@ -57,6 +60,7 @@ class NodeViews {
   cluster::ShardLoops& loops_;
   SlowStatements slow_statements_;
   const sql::Database* database_ = nullptr;
+  const Regions* regions_ = nullptr;
 };
 
 }  // namespace server

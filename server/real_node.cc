@@ -311,8 +311,10 @@ absl::StatusOr<std::unique_ptr<RealNode>> RealNode::Create(RealNodeOptions optio
   }
   ASSIGN_OR_RETURN(std::unique_ptr<real::RealWorld> world,
                    real::RealWorld::Create(std::move(world_options)));
-  cluster::NodeRecord self{
-      .node = identity.node, .zone = options.zone, .started = world->clocks().Realtime()};
+  cluster::NodeRecord self{.node = identity.node,
+                           .zone = options.zone.empty() ? options.region : options.zone,
+                           .started = world->clocks().Realtime(),
+                           .region = options.region};
   ASSIGN_OR_RETURN(self.address, AddressToTell(options, world->port()));
   std::unique_ptr<RealNode> node(new RealNode(std::move(options), std::move(world), std::move(self),
                                               std::move(admission), budget, sizes));
@@ -468,6 +470,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.monitor = {std::bind_front(&ReadMachineUse, node->options_.data),
                            node->options_.data};
   options.front.database.samples_timelines = true;
+  options.front.round_trips = node->options_.round_trips;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
   options.front.database.enforce_rights = node->options_.enforce_rights;

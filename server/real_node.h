@@ -49,7 +49,10 @@ struct RealNodeOptions {
   std::string listen = "127.0.0.1:6433";
   // The address that peers connect to. Defaults to `listen`.
   std::string advertise;
-  std::string zone;
+  std::string region;
+  std::string zone;  // Defaults to `region`.
+  // The delays that `experiments` adds between regions.
+  runtime::RoundTrips round_trips;
   // The listen addresses for clients. Port 0 picks a free port; an empty address disables the
   // listener.
   std::string sql_listen = "127.0.0.1:5433";

@@ -120,7 +120,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes(const sql::Catalog*) {
                     ToTimestamptz(node.started),
                     node.address.empty() ? Datum() : Datum(node.release.number),
                     Datum(suspicions[node.node]), std::move(drained), Datum(replicas[node.node]),
-                    Datum(leads[node.node]), Datum(requests[node.node])});
+                    Datum(leads[node.node]), Datum(requests[node.node]), TextOrNull(node.region)});
   }
   co_return rows;
 }

@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/geography.h"
 #include "runtime/time.h"
 
 namespace simulated {
@@ -52,6 +53,7 @@ struct SeedResult {
 struct ClusterShape {
   std::optional<int> nodes = {};
   std::optional<runtime::Duration> delay = {};  // The mean delay of a message, one way.
+  runtime::Geography geography = {};
 };
 
 // Runs one seed. `without` names the protocol rules to switch off. `trace` may be null.

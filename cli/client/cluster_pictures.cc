@@ -50,8 +50,8 @@ absl::StatusOr<std::string> PictureOfShards(SqlClient* client) {
 absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width) {
   ASSIGN_OR_RETURN(const ResultTable steps,
                    AskEscaped(client,
-                              "SELECT step, began_ms, lasted_ms, detail, beside, shard "
-                              "FROM isochron.timeline WHERE lasted_ms >= 0.005"));
+                              "SELECT step, began_ms, lasted_ms, detail, beside, shard, t.* "
+                              "FROM isochron.timeline t WHERE lasted_ms >= 0.005"));
   if (steps.rows.empty()) {
     // Interactive sessions record timelines by default. A script has to enable them.
     ASSIGN_OR_RETURN(const ResultTable kept, client->Ask("SHOW isochron.keep_timeline"));
@@ -59,6 +59,7 @@ absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width) {
                ? "No transaction of this session has written anything yet.\n"
                : "No timeline is kept: SET isochron.keep_timeline = on, and commit.\n";
   }
+  constexpr size_t kCrossed = 12;  // The view of release 0.1.0 lacks this column.
   std::vector<TimelineBar> bars;
   bars.reserve(steps.rows.size());
   for (const auto& row : steps.rows) {
@@ -68,7 +69,8 @@ absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width) {
                     .detail = row[3].value_or(""),
                     .beside = row[4] == "t",
                     .client = row[0] == "session",
-                    .place = row[5] ? "shard " + *row[5] : "this node"});
+                    .place = row[5] ? "shard " + *row[5] : "this node",
+                    .crossed = row.size() > kCrossed ? row[kCrossed].value_or("") : ""});
   }
   ASSIGN_OR_RETURN(const ResultTable shards,
                    AskEscaped(client,

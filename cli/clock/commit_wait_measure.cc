@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/plot/samples.h"
 #include "cli/terminal/stopwatch.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
@@ -15,17 +16,28 @@ namespace {
 
 using runtime::Duration;
 
-using Samples = std::vector<double>;
+// The number of commits at one epsilon before the next has its turn.
+constexpr int kCommitsInTurn = 5;
 
-double Median(Samples samples) {
-  if (samples.empty()) return 0;
-  const auto middle = samples.begin() + static_cast<ptrdiff_t>(samples.size() / 2);
-  std::nth_element(samples.begin(), middle, samples.end());
-  return *middle;
-}
+// The latencies at one epsilon, in milliseconds.
+struct CommitSamples {
+  Samples total;
+  Samples two_shards;
+  Samples read;
+  std::map<std::string, Samples> steps;
+};
 
-double Milliseconds(Duration length) {
-  return std::chrono::duration<double, std::milli>(length).count();
+CommitWaitLine SumUpCommits(Duration epsilon, const CommitSamples& samples) {
+  const double exposed = MedianOf(samples.steps.at("commit wait"));
+  return {.epsilon = InMilliseconds(epsilon),
+          .total = MedianOf(samples.total),
+          .total_low = PercentileOf(samples.total, 25),
+          .total_high = PercentileOf(samples.total, 75),
+          .replication = MedianOf(samples.steps.at("replication")),
+          .overlapped = std::max(0.0, MedianOf(samples.steps.at("whole commit wait")) - exposed),
+          .exposed = exposed,
+          .two_shards = MedianOf(samples.two_shards),
+          .read = MedianOf(samples.read)};
 }
 
 double Number(const std::optional<std::string>& text) {
@@ -40,7 +52,7 @@ class Measuring {
   absl::Status Prepare();
   absl::Status SetEpsilon(Duration epsilon);
   absl::Status RestoreEpsilon();
-  absl::StatusOr<CommitWaitLine> Measure(Duration epsilon, int commits);
+  absl::Status Measure(Duration epsilon, int commits, CommitSamples* samples);
   absl::Status CleanUp() { return Run("DROP TABLE IF EXISTS commit_wait_1, commit_wait_2"); }
 
  private:
@@ -92,12 +104,13 @@ absl::Status Measuring::RestoreEpsilon() {
   return error;
 }
 
-absl::StatusOr<CommitWaitLine> Measuring::Measure(Duration epsilon, int commits) {
+absl::Status Measuring::Measure(Duration epsilon, int commits, CommitSamples* samples) {
   RETURN_IF_ERROR(SetEpsilon(epsilon));
-  Samples total;
-  Samples two_shards;
-  Samples read;
-  std::map<std::string, Samples> steps;
+  // The first commit may still wait for timestamps that were given out under the last epsilon.
+  RETURN_IF_ERROR(
+      Run("UPDATE commit_wait_1 SET n = 0 WHERE id = 100; UPDATE commit_wait_2 SET n = 0 WHERE id "
+          "= 100"));
+  auto& [total, two_shards, read, steps] = *samples;
   for (int i = 0; i < commits; ++i) {
     if (Interrupted()) return absl::CancelledError("the measurement was interrupted");
     const std::string row = absl::StrCat(" SET n = n + 1 WHERE id = ", i % 100 + 1);
@@ -116,44 +129,43 @@ absl::StatusOr<CommitWaitLine> Measuring::Measure(Duration epsilon, int commits)
     ASSIGN_OR_RETURN(read.emplace_back(),
                      Time(absl::StrCat("SELECT n FROM commit_wait_2 WHERE id = ", i % 100 + 1)));
   }
-  CommitWaitLine line{.epsilon = Milliseconds(epsilon),
-                      .total = Median(total),
-                      .replication = Median(steps["replication"]),
-                      .exposed = Median(steps["commit wait"]),
-                      .two_shards = Median(two_shards),
-                      .read = Median(read)};
-  line.overlapped = std::max(0.0, Median(steps["whole commit wait"]) - line.exposed);
-  return line;
+  return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<CommitWaitLine>> MeasureLines(
-    Measuring* measuring, const CommitWaitPlan& plan,
-    const std::function<void(const CommitWaitLine&)>& heard) {
+absl::StatusOr<std::vector<CommitWaitLine>> MeasureLines(Measuring* measuring,
+                                                         const CommitWaitPlan& plan) {
   RETURN_IF_ERROR(measuring->Prepare());
   // Below level 2 there is no schema lease for a second after CREATE TABLE, so commits are slower.
   constexpr double kWarmUpMilliseconds = 1500;
   for (const Stopwatch warming; warming.milliseconds() < kWarmUpMilliseconds;) {
-    RETURN_IF_ERROR(measuring->Measure(Duration(0), /*commits=*/10).status());
+    CommitSamples unused;
+    RETURN_IF_ERROR(measuring->Measure(Duration(0), kCommitsInTurn, &unused));
   }
-  ASSIGN_OR_RETURN(const CommitWaitLine base, measuring->Measure(Duration(0), plan.commits));
+  CommitSamples calibration;
+  std::vector<CommitSamples> samples(plan.epsilons.size());
+  for (int done = 0; done < plan.commits; done += kCommitsInTurn) {
+    const int commits = std::min(kCommitsInTurn, plan.commits - done);
+    RETURN_IF_ERROR(measuring->Measure(Duration(0), commits, &calibration));
+    for (size_t i = 0; i < samples.size(); ++i) {
+      RETURN_IF_ERROR(measuring->Measure(plan.epsilons[i], commits, &samples[i]));
+    }
+  }
+  const CommitWaitLine base = SumUpCommits(Duration(0), calibration);
   const double overhead = base.total - base.replication - base.exposed;
   std::vector<CommitWaitLine> lines;
-  for (const Duration epsilon : plan.epsilons) {
-    ASSIGN_OR_RETURN(CommitWaitLine line, measuring->Measure(epsilon, plan.commits));
+  for (size_t i = 0; i < samples.size(); ++i) {
+    CommitWaitLine& line = lines.emplace_back(SumUpCommits(plan.epsilons[i], samples[i]));
     line.model = std::max(2 * line.epsilon, base.replication) + overhead;
-    heard(line);
-    lines.push_back(line);
   }
   return lines;
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
-    SqlClient* client, const CommitWaitPlan& plan,
-    const std::function<void(const CommitWaitLine&)>& heard) {
+absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(SqlClient* client,
+                                                              const CommitWaitPlan& plan) {
   Measuring measuring(client);
-  absl::StatusOr<std::vector<CommitWaitLine>> lines = MeasureLines(&measuring, plan, heard);
+  absl::StatusOr<std::vector<CommitWaitLine>> lines = MeasureLines(&measuring, plan);
   absl::Status error = lines.status();
   error.Update(measuring.RestoreEpsilon());
   error.Update(measuring.CleanUp());

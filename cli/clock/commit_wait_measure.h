@@ -2,7 +2,6 @@
 #ifndef CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
 #define CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,11 +16,13 @@ struct CommitWaitLine {
   double epsilon = 0;
   // The client's latency for a single-row UPDATE, followed by its components.
   double total = 0;
+  double total_low = 0;  // The quartiles of `total`.
+  double total_high = 0;
   double replication = 0;
   double overlapped = 0;  // Commit wait that overlapped with replication.
   double exposed = 0;     // Commit wait that remained after replication.
   // The predicted latency: max(2 * epsilon, replication) plus a fixed overhead. The replication
-  // time and the overhead come from a separate run at epsilon 0, not from this line.
+  // time and the overhead come from separate commits at epsilon 0, not from this line.
   double model = 0;
   // The latencies of a two-shard write and of a read.
   double two_shards = 0;
@@ -33,14 +34,14 @@ struct CommitWaitPlan {
   int commits = 50;
 };
 
-// Sets each epsilon on all nodes and measures commits, then restores the original values. Calls
-// `heard` with each result. Returns the server's error if the cluster runs without --experiments.
-absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(
-    SqlClient* client, const CommitWaitPlan& plan,
-    const std::function<void(const CommitWaitLine&)>& heard);
+// Sets each epsilon on all nodes and measures commits, then restores the original values. The
+// epsilons and the model's calibration take turns, so a busy moment affects them alike. Returns the
+// server's error if the cluster runs without --experiments.
+absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(SqlClient* client,
+                                                              const CommitWaitPlan& plan);
 
 // Plots the results as SVG.
-std::string DrawCommitWait(const std::vector<CommitWaitLine>& lines);
+std::string DrawCommitWait(std::vector<CommitWaitLine> lines);
 
 }  // namespace cli
 

@@ -1,5 +1,6 @@
 // isochron commit-wait: measures commit latency on a running cluster as epsilon grows.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 #include <memory>
@@ -47,12 +48,19 @@ class CommitWaitCommand final : public Command {
   bool json_ = false;
 };
 
-void Print(const CommitWaitLine& line) {
-  std::printf("%s\n", absl::StrFormat("%8.1f ms %9.2f %12.2f %11.2f %9.2f %8.2f %12.2f %7.2f",
-                                      line.epsilon, line.total, line.replication, line.overlapped,
-                                      line.exposed, line.model, line.two_shards, line.read)
-                          .c_str());
-  std::fflush(stdout);
+void PrintCommitWait(const std::vector<CommitWaitLine>& lines) {
+  std::puts(
+      "    epsilon     total  replication  overlapped   exposed    model   two shards    read  "
+      "quartiles");
+  bool noisy = false;
+  for (const CommitWaitLine& line : lines) {
+    absl::PrintF("%8.1f ms %9.2f %12.2f %11.2f %9.2f %8.2f %12.2f %7.2f  %.2f-%.2f\n", line.epsilon,
+                 line.total, line.replication, line.overlapped, line.exposed, line.model,
+                 line.two_shards, line.read, line.total_low, line.total_high);
+    noisy = noisy || line.total_high - line.total_low > std::max(1.0, line.total / 2);
+  }
+  if (noisy)
+    std::puts("\nThe totals vary widely. The machine is probably busy, so trust them little.");
 }
 
 std::string ToJson(const std::vector<CommitWaitLine>& lines) {
@@ -60,6 +68,8 @@ std::string ToJson(const std::vector<CommitWaitLine>& lines) {
   for (const CommitWaitLine& line : lines) {
     all.push_back({{"epsilon_ms", line.epsilon},
                    {"total_ms", line.total},
+                   {"total_p25_ms", line.total_low},
+                   {"total_p75_ms", line.total_high},
                    {"replication_ms", line.replication},
                    {"commit_wait_overlapped_ms", line.overlapped},
                    {"commit_wait_exposed_ms", line.exposed},
@@ -86,17 +96,16 @@ int CommitWaitCommand::Run() {
   WatchForInterrupts();  // An interrupted measurement still restores the clocks.
   if (!json_) {
     std::printf(
-        "Medians of %d commits of one row, in milliseconds.\nThe model is max(2 epsilon, "
-        "replication) plus overhead, calibrated once at epsilon 0.\n\n"
-        "    epsilon     total  replication  overlapped   exposed    model   two shards    read\n",
+        "Medians of %d commits of one row, in milliseconds. The epsilons take turns.\n"
+        "The model is max(2 epsilon, replication) plus overhead, from extra turns at epsilon "
+        "0.\n\n",
         commits_);
+    std::fflush(stdout);
   }
   const absl::StatusOr<std::vector<CommitWaitLine>> lines =
-      MeasureCommitWait(client->get(), {.epsilons = *epsilons, .commits = commits_},
-                        [this](const CommitWaitLine& line) {
-                          if (!json_) Print(line);
-                        });
+      MeasureCommitWait(client->get(), {.epsilons = *epsilons, .commits = commits_});
   if (!lines.ok()) return Refuse(lines.status());
+  if (!json_) PrintCommitWait(*lines);
   if (json_) std::printf("%s\n", ToJson(*lines).c_str());
   if (svg.is_open()) svg << DrawCommitWait(*lines);
   return kExitOk;

@@ -1,5 +1,6 @@
 // isochron demo: a whole cluster on this machine, until Ctrl-C.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 #include "cli/command.h"
 #include "cli/demo/supervisor.h"
 #include "cli/parse.h"
+#include "cli/shape_flags.h"
 #include "cli/shell/run_shell.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
@@ -37,6 +39,8 @@ class DemoCommand final : public Command {
 
   server::LocalClusterOptions options_;
   std::string epsilon_ = "100us";
+  RegionFlags regions_;
+  const CLI::Option* nodes_ = nullptr;
   bool processes_ = false;
   bool shell_ = false;
   std::string script_;
@@ -45,11 +49,16 @@ class DemoCommand final : public Command {
 CLI::App* DemoCommand::Describe(CLI::App* app) {
   CLI::App* demo = app->add_subcommand("demo", "Run a whole cluster on this machine");
   demo->add_option("--data", options_.data, "Data directory")->capture_default_str();
-  demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
+  nodes_ =
+      demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
   demo->add_option("--shards", options_.shards, "Shards of a new cluster")->capture_default_str();
+  regions_.Describe(demo);
   demo->add_option("--zones", options_.zones, "Zones over which the nodes are spread")
+      ->excludes("--regions")
       ->capture_default_str();
   demo->add_option("--epsilon", epsilon_, "How far the clock may be off")->capture_default_str();
+  demo->add_option("--port-offset", options_.port_offset, "Add this number to all ports")
+      ->check(CLI::Range(0, 50000));
   demo->add_flag("--processes", processes_, "Run each node as a process, which can be killed");
   demo->add_flag("--experiments", options_.experiments,
                  "Let SQL, the shell and the console degrade clocks, cut off nodes, and kill them");
@@ -68,6 +77,8 @@ void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
   absl::PrintF(
       "\n  time     this machine's clock, declared right within %s: all nodes read the same one\n",
       runtime::FormatDuration(options_.epsilon));
+  if (const std::string trips = options_.geography.round_trips().ToString(); !trips.empty())
+    absl::PrintF("  distance round trips of %s\n", trips);
   absl::PrintF("  console  http://%s/\n", nodes.front().http_listen);
   absl::PrintF("  shell    isochron sql %s\n", sql);
   absl::PrintF("  psql     psql -h %s -p %s -U isochron\n", sql.substr(0, colon),
@@ -127,6 +138,13 @@ int DemoCommand::Run() {
   const absl::StatusOr<runtime::Duration> epsilon = ParseDuration(epsilon_);
   if (!epsilon.ok()) return Refuse(epsilon.status());
   options_.epsilon = *epsilon;
+  const absl::StatusOr<runtime::Geography> geography = regions_.Parse();
+  if (!geography.ok()) return Refuse(geography.status());
+  options_.geography = *geography;
+  // Delays are an experiment, and only a region of processes can be killed.
+  if (!geography->empty()) processes_ = options_.experiments = true;
+  if (nodes_->empty())
+    options_.nodes = std::max(options_.nodes, static_cast<int>(geography->regions().size()));
   real::SurviveBrokenStreams();
   WatchForInterrupts();
   const absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =

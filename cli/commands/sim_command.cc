@@ -19,6 +19,7 @@
 #include "cli/command.h"
 #include "cli/explore_flags.h"
 #include "cli/parse.h"
+#include "cli/shape_flags.h"
 #include "cli/story_flags.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
@@ -41,9 +42,8 @@ struct SimFlags {
   std::string seeds = "1-100";
   std::string without;
   std::string trace;
-  std::string delay;
-  int nodes = 0;
   StoryFlags story;
+  ShapeFlags shape;
   bool twice = false;
   bool verbose = false;
   bool probes = false;
@@ -70,19 +70,14 @@ class StreamTrace final : public simulated::TraceSink {
 };
 
 absl::StatusOr<simulation::ClusterShape> ShapeOf(const SimFlags& flags, const SimPlan& plan) {
-  simulation::ClusterShape shape;
-  if (flags.nodes != 0) shape.nodes = flags.nodes;
-  if (!flags.delay.empty()) {
-    ASSIGN_OR_RETURN(const runtime::Duration delay, ParseDuration(flags.delay));
-    if (delay <= runtime::Duration(0)) return absl::InvalidArgumentError("--delay must be above 0");
-    shape.delay = delay;
-  }
+  ASSIGN_OR_RETURN(simulation::ClusterShape shape, flags.shape.Parse());
   for (const simulation::Scenario* scenario : plan.scenarios) {
     const std::string name = scenario->name;
     if ((shape.nodes || shape.delay) && !name.starts_with("sql-")) {
-      return absl::InvalidArgumentError("--nodes and --delay are for the scenarios named sql-...");
+      return absl::InvalidArgumentError(
+          "--regions, --nodes and --delay are for the scenarios named sql-...");
     }
-    if (shape.nodes && name == "sql-recover") {
+    if (shape.nodes.value_or(3) != 3 && name == "sql-recover") {
       return absl::InvalidArgumentError(name + " always has three nodes");
     }
   }
@@ -137,9 +132,7 @@ std::string ReplayCommand(const simulation::Scenario& scenario, uint64_t seed,
   return absl::StrCat(
       "isochron sim --scenario ", scenario.name, " --seeds ", seed,
       plan.without.empty() ? "" : absl::StrCat(" --without ", absl::StrJoin(plan.without, ",")),
-      plan.shape.nodes ? absl::StrCat(" --nodes ", *plan.shape.nodes) : "",
-      plan.shape.delay ? absl::StrCat(" --delay ", plan.shape.delay->count(), "ns") : "",
-      " --trace trace.txt");
+      FlagsOf(plan.shape), " --trace trace.txt");
 }
 
 void PrintFailure(const simulation::Scenario& scenario, const SimPlan& plan,
@@ -183,10 +176,7 @@ class SimCommand final : public Command {
     seeds_ = sim->add_option("--seeds", flags_.seeds, "One seed or a range: 7 or 1-200")
                  ->capture_default_str();
     sim->add_option("--without", flags_.without, "Protocol rules to switch off, comma-separated");
-    sim->add_option("--nodes", flags_.nodes, "The number of nodes in a sql- scenario")
-        ->check(CLI::Range(3, 100));
-    sim->add_option("--delay", flags_.delay,
-                    "The mean delay of a message in a sql- scenario, such as 40ms");
+    flags_.shape.Describe(sim);
     sim->add_option("--trace", flags_.trace,
                     "Write every event of one seed to this file (- is standard output)");
     sim->add_flag("--twice", flags_.twice,

@@ -19,6 +19,7 @@
 #include "cli/command.h"
 #include "cli/config_file.h"
 #include "cli/parse.h"
+#include "cli/shape_flags.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/format.h"
 #include "runtime/real/process/output_queue.h"
@@ -89,6 +90,7 @@ class StartCommand final : public Command {
   const Kind kind_;
   CLI::App* start_ = nullptr;
   server::RealNodeOptions options_;
+  std::string round_trips_;
   std::string time_ = "chrony";
   std::vector<std::string> allow_ = AccessRules::Defaults();
   bool no_console_ = false;
@@ -118,6 +120,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--http", &options_.http_listen, "HOST:PORT for /metrics, /healthz, /readyz and /status");
   add("--zone", &options_.zone,
       "Failure domain of this node, such as a rack. Replicas are spread over zones");
+  add("--region", &options_.region, "Region of this node, such as eu. It is also the default zone");
+  add("--round-trips", &round_trips_, "With --experiments: delays to add, such as us:eu=80ms");
   add("--time", &time_,
       "Time source: chrony, chrony:ADDRESS, or fixed:EPSILON if all nodes share one machine");
   add("--shards", &options_.shards, "Number of shards that a new cluster starts with");
@@ -204,6 +208,8 @@ absl::Status StartCommand::CheckPaths() const {
 absl::Status StartCommand::CheckSettings() {
   RETURN_IF_ERROR(ReadTime());
   RETURN_IF_ERROR(CheckPaths());
+  if (!options_.region.empty()) RETURN_IF_ERROR(runtime::CheckRegionName(options_.region));
+  ASSIGN_OR_RETURN(options_.round_trips, ParseRoundTrips(round_trips_));
   ASSIGN_OR_RETURN(options_.access, AccessRules::Parse(allow_));
   return server::CheckOptions(options_);
 }
@@ -380,6 +386,8 @@ int StartCommand::Run() {
   if (const absl::Status flags = CheckSettings(); !flags.ok()) return Refuse(flags);
   if (const absl::Status read = ReadConfig(); !read.ok()) return Refuse(read);
   if (kind_ == Kind::kInit) return Init();
+  if (!round_trips_.empty() && (!options_.experiments || options_.region.empty()))
+    return Refuse(absl::InvalidArgumentError("--round-trips needs --region and --experiments"));
   EscapeZone();
   options_.console = !no_console_;
   const bool in_foreground = options_.log_file.empty() && UsesTerminal();

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "cli/parse.h"
+#include "runtime/geography.h"
 #include "runtime/status_macros.h"
 #include "server/experiments/supervisor.h"
 #include "server/real_node.h"
@@ -25,6 +26,9 @@ constexpr char kDemoUsage[] = R"(\demo ls                list the nodes and thei
 \demo heal NODE         reconnect it now
 \demo epsilon 50ms      set the clock uncertainty of all nodes
 \demo offset NODE 60ms  make a node's clock wrong; 0 corrects it
+\demo delay us eu 80ms  set the round trip between two regions
+\demo regions           list the round trips
+In a demo with --regions, NODE may be a whole region, such as eu.
 )";
 
 absl::StatusOr<std::string> Supervise(const SqlClient& client, const std::string& request) {
@@ -34,18 +38,52 @@ absl::StatusOr<std::string> Supervise(const SqlClient& client, const std::string
   return reply + "\n";
 }
 
+bool IsRegion(const std::string& word) { return runtime::CheckRegionName(word).ok(); }
+
+std::string NodeOrRegion(const std::string& word) {
+  return (IsRegion(word) ? "region " : "node ") + word;
+}
+
+absl::StatusOr<std::string> SetDelay(SqlClient* client, const std::string& a, const std::string& b,
+                                     const std::string& length) {
+  RETURN_IF_ERROR(runtime::CheckRegionName(a));
+  RETURN_IF_ERROR(runtime::CheckRegionName(b));
+  ASSIGN_OR_RETURN(const runtime::Duration duration, ParseDuration(length));
+  const std::string call = absl::StrFormat("SELECT isochron.set_round_trip('%s', '%s', '%d us')", a,
+                                           b, duration.count() / 1000);
+  RETURN_IF_ERROR(client->Ask(call).status());
+  return absl::StrCat("a round trip between ", a, " and ", b, " takes ", length, "\n");
+}
+
+absl::StatusOr<std::string> ListRoundTrips(SqlClient* client) {
+  ASSIGN_OR_RETURN(
+      const ResultTable pairs,
+      client->Ask("SELECT least(region, to_region) || ' - ' || greatest(region, to_region), "
+                  "round(1000 * extract(epoch FROM max(added)), 1), "
+                  "round(1000 * extract(epoch FROM min(measured)), 1) "
+                  "FROM isochron.round_trips GROUP BY 1 ORDER BY 1"));
+  std::string text;
+  for (const auto& row : pairs.rows) {
+    absl::StrAppendFormat(&text, "  %-18s set to %5s ms   %s\n", row[0].value_or(""),
+                          row[1].value_or(""),
+                          row[2] ? absl::StrFormat("measured %5s ms", *row[2]) : "no answer");
+  }
+  return text.empty() ? "All nodes are in one place. Try isochron demo --regions us,eu,asia.\n"
+                      : text;
+}
+
 // Calls a function of server/experiments/faults.h. An empty `node` means all nodes that answer.
 absl::Status InjectFault(SqlClient* client, const char* function, const std::string& node,
                          absl::string_view length) {
-  if (uint32_t number = 0; !node.empty() && !absl::SimpleAtoi(node, &number)) {
+  if (uint32_t number = 0; !node.empty() && !IsRegion(node) && !absl::SimpleAtoi(node, &number)) {
     return absl::InvalidArgumentError(absl::StrCat("a node is a number, not '", node, "'"));
   }
   const int sign = absl::ConsumePrefix(&length, "-") ? -1 : 1;
   ASSIGN_OR_RETURN(const runtime::Duration duration, ParseDuration(length));
   return client
-      ->Ask(absl::StrFormat("SELECT isochron.%s(%s, '%d us')%s", function,
-                            node.empty() ? "node" : node, sign * duration.count() / 1000,
-                            node.empty() ? " FROM isochron.truetime" : ""))
+      ->Ask(absl::StrFormat(
+          "SELECT isochron.%s(%s, '%d us')%s", function, node.empty() ? "node" : "'" + node + "'",
+          sign * duration.count() / 1000, node.empty() ? " FROM isochron.truetime" : ""))
       .status();
 }
 
@@ -61,14 +99,16 @@ absl::StatusOr<std::string> RunDemoCommand(SqlClient* client, const std::string&
   if (is("ls", 0) || is("add", 0) || is("kill", 1) || is("restart", 1)) {
     return Supervise(*client, absl::StrJoin(words, " "));
   }
+  if (is("regions", 0)) return ListRoundTrips(client);
+  if (is("delay", 3)) return SetDelay(client, words[1], words[2], words[3]);
   if (is("cut", 1)) words.emplace_back("20s");
   if (is("cut", 2)) {
     RETURN_IF_ERROR(InjectFault(client, "cut_off", words[1], words[2]));
-    return absl::StrCat("node ", words[1], " is cut off for ", words[2], "\n");
+    return absl::StrCat(NodeOrRegion(words[1]), " is cut off for ", words[2], "\n");
   }
   if (is("heal", 1)) {
     RETURN_IF_ERROR(InjectFault(client, "cut_off", words[1], "0"));
-    return absl::StrCat("node ", words[1], " is connected\n");
+    return absl::StrCat(NodeOrRegion(words[1]), " is connected\n");
   }
   if (is("epsilon", 1)) {
     RETURN_IF_ERROR(InjectFault(client, "set_epsilon", "", words[1]));
@@ -76,7 +116,7 @@ absl::StatusOr<std::string> RunDemoCommand(SqlClient* client, const std::string&
   }
   if (is("offset", 2)) {
     RETURN_IF_ERROR(InjectFault(client, "set_offset", words[1], words[2]));
-    return absl::StrCat("the clock of node ", words[1], " is off by ", words[2], "\n");
+    return absl::StrCat("the clock of ", NodeOrRegion(words[1]), " is off by ", words[2], "\n");
   }
   return absl::InvalidArgumentError(
       absl::StrCat("\\demo has no form '", arguments, "'; \\demo alone lists the forms"));

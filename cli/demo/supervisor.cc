@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "runtime/real/sockets/socket_address.h"
 #include "runtime/status_macros.h"
@@ -38,8 +39,10 @@ void Announce(const std::string& line) {
 }  // namespace
 
 std::string DescribeLocalNode(size_t index, const server::RealNodeOptions& node) {
-  return absl::StrFormat("  node %d   zone %s   SQL %s   http://%s/", index + 1, node.zone,
-                         node.sql_listen, node.http_listen);
+  return absl::StrFormat(
+      "  node %d   %s   SQL %s   http://%s/", index + 1,
+      node.region.empty() ? "zone " + node.zone : absl::StrFormat("region %-7s", node.region),
+      node.sql_listen, node.http_listen);
 }
 
 absl::StatusOr<std::unique_ptr<Supervisor>> Supervisor::Start(
@@ -65,11 +68,15 @@ std::vector<std::string> Supervisor::ArgumentsOf(const server::RealNodeOptions& 
       "--sql=" + node.sql_listen,
       "--http=" + node.http_listen,
       "--zone=" + node.zone,
+      absl::StrCat("--replicas=", node.replicas),
       "--log=" + node.log_file,
       absl::StrCat("--time=fixed:", options_.epsilon.count(), "ns"),
       "--join"};
   for (const server::RealNodeOptions& other : nodes_) arguments.push_back(other.listen);
   if (node.experiments) arguments.emplace_back("--experiments");
+  if (!node.region.empty()) arguments.push_back("--region=" + node.region);
+  if (!node.round_trips.pairs().empty())
+    arguments.push_back("--round-trips=" + node.round_trips.ToString());
   return arguments;
 }
 
@@ -129,14 +136,34 @@ absl::StatusOr<std::string> Supervisor::Obey(const std::string& request) {
   if (verb == "ls") return List();
   if (verb == "add") return Add();
   if (verb != "kill" && verb != "restart") return absl::InvalidArgumentError("unknown request");
-  size_t number = 0;
-  if (!absl::SimpleAtoi(node, &number) || number < 1 || number > nodes_.size()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("there is no node '", node, "': the nodes are 1 to ", nodes_.size()));
+  ASSIGN_OR_RETURN(const std::vector<size_t> indexes, Named(node));
+  std::vector<std::string> lines;
+  for (const size_t index : indexes) {
+    processes_->Kill(index);
+    crashed_.erase(index);
+    lines.push_back(absl::StrCat("node ", index + 1, " is dead"));
   }
-  processes_->Kill(number - 1);
-  crashed_.erase(number - 1);
-  return verb == "kill" ? absl::StrCat("node ", number, " is dead") : Restart(number - 1);
+  for (size_t i = 0; verb == "restart" && i < indexes.size(); ++i) {
+    ASSIGN_OR_RETURN(lines[i], Restart(indexes[i]));
+  }
+  return absl::StrJoin(lines, "\n");
+}
+
+absl::StatusOr<std::vector<size_t>> Supervisor::Named(const std::string& name) const {
+  size_t number = 0;
+  const bool is_number = absl::SimpleAtoi(name, &number);
+  std::vector<size_t> indexes;
+  for (size_t i = 0; i < nodes_.size() && !name.empty(); ++i) {
+    if (is_number ? number == i + 1 : name == nodes_[i].region) indexes.push_back(i);
+  }
+  if (!indexes.empty()) return indexes;
+  if (!is_number && !options_.geography.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("there is no region '", name, "': the regions are ",
+                     absl::StrJoin(options_.geography.regions(), ", ")));
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("there is no node '", name, "': the nodes are 1 to ", nodes_.size()));
 }
 
 absl::StatusOr<std::string> Supervisor::Restart(size_t index) {

@@ -31,6 +31,8 @@ class Supervisor {
   // Returns a line for each node, with its addresses and its process.
   std::string List() const;
   void Watch();
+  // For an owner that does not call Watch().
+  NodeProcesses& processes() { return *processes_; }
 
  private:
   Supervisor() = default;
@@ -40,6 +42,8 @@ class Supervisor {
   // Waits briefly for requests, and answers them.
   void Serve();
   absl::StatusOr<std::string> Obey(const std::string& request);
+  // Returns the indexes of the nodes that a number or a region names.
+  absl::StatusOr<std::vector<size_t>> Named(const std::string& name) const;
   absl::StatusOr<std::string> Restart(size_t index);
   absl::StatusOr<std::string> Add();
 

@@ -19,9 +19,13 @@ struct TimelineLane {
   std::vector<std::string> cells = {};
 };
 
+std::string PlaceOf(const TimelineBar& bar) {
+  return bar.crossed.empty() ? bar.place : absl::StrCat(bar.place, " [", bar.crossed, "]");
+}
+
 TimelineLane* LaneOf(const TimelineBar& bar, std::vector<TimelineLane>* lanes) {
   for (TimelineLane& lane : *lanes) {
-    if (lane.first->step == bar.step && lane.first->place == bar.place) return &lane;
+    if (lane.first->step == bar.step && PlaceOf(*lane.first) == PlaceOf(bar)) return &lane;
   }
   return &lanes->emplace_back(TimelineLane{.first = &bar});
 }
@@ -44,7 +48,7 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
     total = std::max(total, bar.began_ms + bar.lasted_ms);
     if (bar.client) client += bar.lasted_ms;
     name_width = std::max(name_width, static_cast<int>(bar.step.size()));
-    place_width = std::max(place_width, static_cast<int>(bar.place.size()));
+    place_width = std::max(place_width, static_cast<int>(PlaceOf(bar).size()));
   }
   const auto label = [&](const std::string& step, const std::string& place, double ms) {
     return absl::StrFormat("%-*s  %-*s %8.3f ms ", name_width, step, place_width, place, ms);
@@ -73,12 +77,14 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
   std::vector<std::string> lines;
   lines.reserve(lanes.size());
   for (const TimelineLane& lane : lanes) {
-    lines.push_back(label(lane.first->step, lane.first->place, lane.lasted_ms) +
+    lines.push_back(label(lane.first->step, PlaceOf(*lane.first), lane.lasted_ms) +
                     absl::StrJoin(lane.cells, ""));
   }
   lines.push_back(label("total", "", drawn_ms) + (leaves_out ? "(without the client's time)" : ""));
   lines.emplace_back();
   lines.emplace_back("█ adds to the total   ░ runs at the same time as other steps");
+  if (std::ranges::any_of(bars, [](const TimelineBar& bar) { return !bar.crossed.empty(); }))
+    lines.back() += "   [ ] crossed regions";
   for (const TimelineBar& bar : bars) {
     if (!bar.detail.empty()) lines.push_back(absl::StrCat(bar.step, ": ", bar.detail));
   }

@@ -16,7 +16,8 @@ struct TimelineBar {
   bool beside = false;
   // The transaction waited for its client.
   bool client = false;
-  std::string place = {};  // Where the step ran, such as "shard 2, node 1".
+  std::string place = {};    // Where the step ran, such as "shard 2, node 1".
+  std::string crossed = {};  // The regions between which it travelled, such as "us to eu".
 };
 
 // Draws the bars on a common scale, with a total and a legend, in about `width` characters. Bars of

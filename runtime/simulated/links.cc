@@ -12,6 +12,11 @@ Links::Link& Links::Find(NodeId from, NodeId to) {
   return found->second;
 }
 
+std::string Links::RegionOf(NodeId node) const {
+  const auto moved = regions_.find(node);
+  return moved == regions_.end() ? geography_.RegionOf(node) : moved->second;
+}
+
 void Links::Partition(const std::vector<std::vector<NodeId>>& groups) {
   group_of_.clear();
   for (size_t i = 0; i < groups.size(); ++i) {
@@ -44,7 +49,10 @@ bool Links::Reaches(NodeId from, NodeId to) {
 Duration Links::DrawDelay(NodeId from, NodeId to, MonotonicTime now) {
   const Link& link = Find(from, to);
   const Duration clogged = std::max(link.clogged_until - now, Duration::zero());
-  return clogged + link.faults.delay_min + random_.Exponential(link.faults.delay_mean);
+  const Duration distance =
+      geography_.empty() ? Duration::zero()
+                         : geography_.round_trips().Between(RegionOf(from), RegionOf(to)) / 2;
+  return clogged + distance + link.faults.delay_min + random_.Exponential(link.faults.delay_mean);
 }
 
 Duration Links::TransmissionTime(NodeId from, NodeId to, size_t bytes) {

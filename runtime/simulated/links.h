@@ -1,16 +1,19 @@
 // Links: the delay, loss and partition state of each ordered pair of simulated machines.
 //
 // The nemesis (the fault injector) may change a link at any time, which affects later traffic.
-// Links start with the settings of UniverseOptions::link.
+// Links start with the settings of UniverseOptions::link. The distance between regions comes on top,
+// and no fault changes it.
 #ifndef RUNTIME_SIMULATED_LINKS_H_
 #define RUNTIME_SIMULATED_LINKS_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "runtime/geography.h"
 #include "runtime/random.h"
 #include "runtime/simulated/recorder.h"
 
@@ -38,6 +41,12 @@ class Links {
   Links(LinkFaults standard, uint64_t seed) : standard_(standard), random_(seed) {}
 
   LinkFaults& link(NodeId from, NodeId to) { return Find(from, to).faults; }
+
+  // Call it before any traffic.
+  void SetGeography(runtime::Geography geography) { geography_ = std::move(geography); }
+  // Puts `node` into the region of `other`.
+  void PlaceBeside(NodeId node, NodeId other) { regions_[node] = RegionOf(other); }
+  std::string RegionOf(NodeId node) const;
 
   // Nodes of different groups do not reach each other. A node in no group reaches, and is reached
   // by, every other one. Replaces the partition before.
@@ -70,6 +79,8 @@ class Links {
 
   const LinkFaults standard_;
   runtime::Random random_;
+  runtime::Geography geography_;
+  std::map<NodeId, std::string> regions_;  // The nodes that PlaceBeside() has moved.
   std::map<std::pair<NodeId, NodeId>, Link> links_;
   std::map<NodeId, size_t> group_of_;
 };

@@ -38,6 +38,7 @@ Universe::Universe(uint64_t seed, UniverseOptions options)
       executor_(std::make_unique<SimulatedExecutor>(&scheduler_, NodeId(), 0,
                                                     StreamSeed(seed, UniverseStream::kExecutor),
                                                     Duration::zero())) {
+  wire_.links().SetGeography(options_.geography);
   tasks_.emplace(*executor_);
 }
 

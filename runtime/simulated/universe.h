@@ -27,6 +27,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/geography.h"
 #include "runtime/random.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/simulated/recorder.h"
@@ -51,6 +52,8 @@ struct UniverseOptions {
   // What the user asks of the scenario's cluster: its size, and the mean delay of a message.
   std::optional<int> nodes = {};
   std::optional<Duration> delay = {};
+  // A message between two regions takes half their round trip longer.
+  runtime::Geography geography = {};
   // A run fails as SIM-STUCK after this many events without time advancing.
   uint64_t events_at_one_moment_max = 10'000'000;
 };

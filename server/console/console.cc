@@ -348,7 +348,9 @@ Console::Reply Console::Experiment(Call call) {
   const std::string& name = call.fields["name"];
   const std::string& node = call.fields["node"];
   Task<absl::StatusOr<std::string>> experiment =
-      Faults::Named(name)
+      name == "set_round_trip"
+          ? base_.faults->SetRoundTrip(node, call.fields["other"], call.fields["value"])
+      : Faults::Named(name)
           ? base_.faults->Call(*Faults::Named(name), node, call.fields["value"])
           : AskSupervisor(base_.world, base_.directory->self().sql_address, name + " " + node);
   CO_ASSIGN_OR_RETURN(const std::string message, co_await std::move(experiment));

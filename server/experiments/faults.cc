@@ -47,6 +47,9 @@ constexpr FaultFunction kFaultFunctions[] = {
     {"set_offset", "an offset", -1s, 1s},
     {"cut_off", "the length of a cut", 0s, 600s},
 };
+constexpr FaultFunction kRoundTripFunction = {
+    "set_round_trip", "a round trip", 0s,
+    std::chrono::floor<std::chrono::microseconds>(runtime::RoundTrips::kMax)};
 
 absl::StatusOr<Duration> ParseArgument(const FaultFunction& function, const std::string& text) {
   ASSIGN_OR_RETURN(const sql::Datum datum, sql::FromText({.id = sql::TypeId::kInterval}, text, {}));
@@ -62,11 +65,22 @@ absl::StatusOr<Duration> ParseArgument(const FaultFunction& function, const std:
                    runtime::FormatDuration(function.max), ", not ", text));
 }
 
+absl::Status WithHintOfFlag(const absl::Status& status) {
+  if (!absl::IsPermissionDenied(status)) return status;
+  return sql::SqlError({.sqlstate = sql::sqlstate::kInsufficientPrivilege,
+                        .message = std::string(status.message()),
+                        .hint = "Start the cluster with --experiments."});
+}
+
 }  // namespace
 
 Faults::Faults(NetworkSwitch* network, truetime::TrueTime* truetime,
-               cluster::ShardDirectory* directory, bool allowed)
-    : network_(*network), truetime_(*truetime), directory_(*directory), allowed_(allowed) {
+               cluster::ShardDirectory* directory, Regions* regions, bool allowed)
+    : network_(*network),
+      truetime_(*truetime),
+      directory_(*directory),
+      regions_(*regions),
+      allowed_(allowed) {
   runtime::Executor* const loop = &runtime::Executor::Current();
   answering_.push_back(runtime::Serve<wire::SetEpsilonRequest, wire::SetEpsilonReply>(
       &network_.uncut(), cluster::kSetEpsilon, loop,
@@ -89,6 +103,10 @@ std::optional<Faults::Kind> Faults::Named(const std::string& function) {
 Task<absl::StatusOr<std::string>> Faults::Call(Kind kind, std::string node, std::string interval) {
   CO_ASSIGN_OR_RETURN(const Duration length,
                       ParseArgument(kFaultFunctions[static_cast<size_t>(kind)], interval));
+  if (runtime::CheckRegionName(node).ok() && !regions_.Members().empty()) {
+    CO_RETURN_IF_ERROR(co_await SendToRegion(kind, std::move(node), length));
+    co_return runtime::FormatDuration(length);
+  }
   uint32_t number = 0;
   if (!absl::SimpleAtoi(node, &number)) {
     co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
@@ -98,17 +116,50 @@ Task<absl::StatusOr<std::string>> Faults::Call(Kind kind, std::string node, std:
     co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
                             absl::StrCat("there is no node ", number));
   }
-  const absl::Status sent = co_await Send(kind, NodeId(number), length);
-  if (absl::IsPermissionDenied(sent)) {
-    co_return sql::SqlError({.sqlstate = sql::sqlstate::kInsufficientPrivilege,
-                             .message = std::string(sent.message()),
-                             .hint = "Start the cluster with --experiments."});
-  }
-  CO_RETURN_IF_ERROR(sent);
+  CO_RETURN_IF_ERROR(
+      WithHintOfFlag(co_await Send(kind, NodeId(number), length, /*with_region=*/false)));
   co_return runtime::FormatDuration(length);
 }
 
-Task<absl::Status> Faults::Send(Kind kind, NodeId node, Duration length) {
+Task<absl::StatusOr<std::string>> Faults::SetRoundTrip(std::string region, std::string other,
+                                                       std::string interval) {
+  CO_RETURN_IF_ERROR(WithHintOfFlag(CheckAllowed()));
+  CO_ASSIGN_OR_RETURN(const Duration length, ParseArgument(kRoundTripFunction, interval));
+  CO_RETURN_IF_ERROR(NodesOf(region).status());
+  CO_RETURN_IF_ERROR(NodesOf(other).status());
+  if (region == other) {
+    co_return sql::SqlError(sql::sqlstate::kInvalidParameter,
+                            "a round trip is between two different regions");
+  }
+  co_await regions_.SetRoundTrip(std::move(region), std::move(other), length);
+  co_return runtime::FormatDuration(length);
+}
+
+absl::StatusOr<std::vector<NodeId>> Faults::NodesOf(const std::string& region) const {
+  std::string known;
+  for (const auto& [name, nodes] : regions_.Members()) {
+    if (name == region) return nodes;
+    absl::StrAppend(&known, known.empty() ? "the regions are " : ", ", name);
+  }
+  return sql::SqlError(sql::sqlstate::kInvalidParameter,
+                       absl::StrCat("there is no region \"", region,
+                                    "\": ", known.empty() ? "no node has one" : known));
+}
+
+// Dead nodes are left out, unless the whole region is dead.
+Task<absl::Status> Faults::SendToRegion(Kind kind, std::string region, Duration length) {
+  CO_ASSIGN_OR_RETURN(const std::vector<NodeId> nodes, NodesOf(region));
+  std::vector<Task<absl::Status>> calls;
+  calls.reserve(nodes.size());
+  for (const NodeId node : nodes) calls.push_back(Send(kind, node, length, /*with_region=*/true));
+  const std::vector<absl::Status> sent = co_await runtime::WhenAll(std::move(calls));
+  for (const absl::Status& one : sent) {
+    if (absl::IsPermissionDenied(one)) co_return WithHintOfFlag(one);
+  }
+  co_return std::ranges::any_of(sent, &absl::Status::ok) ? absl::OkStatus() : sent.front();
+}
+
+Task<absl::Status> Faults::Send(Kind kind, NodeId node, Duration length, bool with_region) {
   runtime::Network* const network = &network_.uncut();
   if (kind == Kind::kEpsilon) {
     wire::SetEpsilonRequest request;
@@ -120,6 +171,7 @@ Task<absl::Status> Faults::Send(Kind kind, NodeId node, Duration length) {
   wire::NodeFaults faults;
   if (kind == Kind::kOffset) faults.set_offset(length.count());
   if (kind == Kind::kCut) faults.set_cut_for(length.count());
+  faults.set_cut_keeps_region(with_region);
   co_return (co_await runtime::Call(network, kInject, node, faults, kInjectTimeout)).status();
 }
 
@@ -174,7 +226,7 @@ Task<absl::StatusOr<wire::NodeFaults>> Faults::Inject(wire::NodeFaults faults) {
     truetime_.Inject(
         {.epsilon = truetime_.injection().epsilon, .offset = Duration(faults.offset())});
   }
-  if (faults.has_cut_for()) network_.CutFor(Duration(faults.cut_for()));
+  if (faults.has_cut_for()) network_.CutFor(Duration(faults.cut_for()), faults.cut_keeps_region());
   faults.set_offset(truetime_.injection().offset.count());
   faults.set_cut_for(network_.CutRemaining().count());
   co_return faults;

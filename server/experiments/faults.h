@@ -1,4 +1,5 @@
-// Faults: isochron.set_epsilon(), set_offset() and cut_off(), which degrade one node on purpose.
+// Faults: isochron.set_epsilon(), set_offset() and cut_off(), which degrade a node or a region on
+// purpose, and isochron.set_round_trip().
 //
 // Any node passes the request on, but only a node that runs with --experiments obeys it. Requests
 // bypass cuts and need no majority. Faults are not stored, so a restart removes them.
@@ -16,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "cluster/shard_directory.h"
 #include "server/experiments/network_switch.h"
+#include "server/regions.h"
 #include "truetime/truetime.h"
 
 namespace isochron::server {
@@ -28,7 +30,7 @@ namespace server {
 class Faults {
  public:
   Faults(NetworkSwitch* network, truetime::TrueTime* truetime, cluster::ShardDirectory* directory,
-         bool allowed);
+         Regions* regions, bool allowed);
   // Stops serving, and cancels requests in progress.
   void Close() { answering_.clear(); }
   bool allowed() const { return allowed_; }
@@ -36,9 +38,11 @@ class Faults {
   enum class Kind : uint8_t { kEpsilon, kOffset, kCut };
   // The console names a fault as SQL names its function.
   static std::optional<Kind> Named(const std::string& function);
-  // The arguments are a node's number and an SQL interval. Returns the interval.
+  // The arguments are a node's number or a region, and an SQL interval. Returns the interval.
   runtime::Task<absl::StatusOr<std::string>> Call(Kind kind, std::string node,
                                                   std::string interval);
+  runtime::Task<absl::StatusOr<std::string>> SetRoundTrip(std::string region, std::string other,
+                                                          std::string interval);
 
   struct Injected {
     runtime::NodeId node;
@@ -49,7 +53,10 @@ class Faults {
   runtime::Task<std::vector<Injected>> List();
 
  private:
-  runtime::Task<absl::Status> Send(Kind kind, runtime::NodeId node, runtime::Duration length);
+  absl::StatusOr<std::vector<runtime::NodeId>> NodesOf(const std::string& region) const;
+  runtime::Task<absl::Status> SendToRegion(Kind kind, std::string region, runtime::Duration length);
+  runtime::Task<absl::Status> Send(Kind kind, runtime::NodeId node, runtime::Duration length,
+                                   bool with_region);
   absl::Status CheckAllowed() const;
   runtime::Task<absl::StatusOr<isochron::server::SetEpsilonReply>> SetEpsilon(
       runtime::Duration epsilon);
@@ -59,6 +66,7 @@ class Faults {
   NetworkSwitch& network_;
   truetime::TrueTime& truetime_;
   cluster::ShardDirectory& directory_;
+  Regions& regions_;
   const bool allowed_;
   std::vector<runtime::Network::Registration> answering_;
 };

@@ -3,7 +3,7 @@
 //
 // The supervisor listens on the loopback UDP ports that have the numbers of the nodes' SQL ports. A
 // client therefore finds it from any SQL address, even while every node is dead. A request is one
-// datagram: "ls", "kill 2", "restart 2" or "add". The reply is '+' or '-' and a text for the user.
+// datagram: "ls", "kill 2", "restart eu" or "add". The reply is '+' or '-' and a text for the user.
 #ifndef SERVER_EXPERIMENTS_SUPERVISOR_H_
 #define SERVER_EXPERIMENTS_SUPERVISOR_H_
 

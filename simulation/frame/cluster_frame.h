@@ -33,6 +33,10 @@ class ClusterFrame {
   // The mean delay of a message between any two nodes.
   void SetDistance(runtime::Duration distance);
   runtime::Duration distance() const { return distance_; }
+  // The mean delay between the two nodes whose regions are farthest apart.
+  runtime::Duration longest_delay() const {
+    return distance_ + universe_.options().geography.round_trips().Longest() / 2;
+  }
 
   // Waits until every node is healthy for the first time. Returns false after a violation.
   bool Open();

@@ -170,6 +170,7 @@ SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::
   options.without = without;
   options.nodes = shape.nodes;
   options.delay = shape.delay;
+  options.geography = shape.geography;
   simulated::Universe universe(seed, std::move(options));
   universe.SetTrace(trace);
   scenario.run(&universe);

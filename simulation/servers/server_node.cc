@@ -113,7 +113,9 @@ Task<absl::Status> ServerNode::Open() {
   const runtime::NodeId machine = old == founding_.replaces.end() ? world_.node() : old->second;
   server::NodeOptions options = options_;
   options.self.address = absl::StrCat("node ", machine.value());
-  options.self.zone = absl::StrCat("zone ", machine.value() % 3);
+  options.self.region = universe_.options().geography.RegionOf(machine);
+  options.self.zone = options.self.region.empty() ? absl::StrCat("zone ", machine.value() % 3)
+                                                  : options.self.region;
   options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
                                          std::move(data), std::move(options));

@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "simulation/frame/drawn_options.h"
 #include "simulation/frame/pending_work.h"
+#include "simulation/frame/region_harms.h"
 #include "sql/types/error.h"
 #include "txn/gateway/lock_ledger.h"
 
@@ -76,7 +77,8 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
   // Any work makes this node busy, so that its leaders are spread and split.
   if (master != Master::kUsual) universe_.node(founding_.plan.nodes.front()).SetItemCost(5ms);
   const simulated::LinkFaults usual;
-  frame_.SetDistance(asked.delay.value_or(OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms})));
+  const auto drawn = OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms});
+  frame_.SetDistance(asked.delay.value_or(asked.geography.empty() ? drawn : usual.delay_mean));
 }
 
 void ServerCluster::AddNode(NodeId id) {
@@ -156,12 +158,12 @@ Task<void> ServerCluster::Judge(Task<absl::Status> work) {
 }
 
 void ServerCluster::DemandEnd(absl::string_view what) {
-  const Duration limit = kSqlClientsEnd + kServerMessagesInLine * frame_.distance();
+  const Duration limit = kSqlClientsEnd + kServerMessagesInLine * frame_.longest_delay();
   frame_.Demand([this] { return under_way_ == 0; }, limit, what);
 }
 
 void ServerCluster::Chaos(std::vector<Harm> harms, Duration length) {
-  frame_.Chaos(std::move(harms), length);
+  frame_.Chaos(WithRegionHarms(&universe_, std::move(harms)), length);
 }
 
 void ServerCluster::Settle() { frame_.Settle(); }
@@ -171,7 +173,7 @@ void ServerCluster::DemandRest() {
   // A lagging replica keeps its stale transactions until a snapshot arrives, so allow time for one.
   const Duration limit = shards.participant.silence_max + shards.participant.guard_length +
                          2 * node_options_.host.replica.lease + 5s +
-                         SnapshotMax(node_options_.host, frame_.distance());
+                         SnapshotMax(node_options_.host, frame_.longest_delay());
   frame_.Demand([this] { return HasOnlyStagedParts(PendingWork()); }, limit,
                 "locks, prepared transactions or outcomes stay when nothing goes on");
   // Each replica that leads in turn may keep the parts for the whole time.
@@ -188,6 +190,7 @@ void ServerCluster::ReplaceDisk(NodeId old) {
   FindServerNode(witness)->Spawn(ExpectNoAnswer(&universe_, &witness.network(), old));
   founding_.replaces[next] = old;
   universe_.wire().GiveAddress(old, next);
+  universe_.wire().links().PlaceBeside(next, old);
   AddNode(next);
   frame_.SetDistance(frame_.distance());
 }

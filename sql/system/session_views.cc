@@ -88,14 +88,20 @@ Task<absl::Status> FillTimeline(Frame* frame, ViewRows* rows) {
   const auto milliseconds = [](runtime::Duration length) {
     return Datum(std::chrono::duration<double, std::milli>(length).count());
   };
-  for (const txn::TimelineStep& step : frame->session().timeline) {
+  const std::vector<txn::TimelineStep> steps = frame->session().timeline;
+  std::vector<std::string> crossed(steps.size());
+  if (ClusterServices* const cluster = frame->session().database.cluster())
+    crossed = co_await cluster->Crossings(steps);
+  for (size_t i = 0; i < steps.size(); ++i) {
+    const txn::TimelineStep& step = steps[i];
     const auto shard = static_cast<int64_t>(step.group.value());
     rows->Add({{"step", Datum(txn::StepName(step.kind))},
                {"shard", shard == 0 ? Datum() : Datum(shard)},
                {"began_ms", milliseconds(step.begin)},
                {"lasted_ms", milliseconds(step.length)},
                {"beside", Datum(step.beside())},
-               {"detail", Datum(step.detail)}});
+               {"detail", Datum(step.detail)},
+               {"crossed", crossed[i].empty() ? Datum() : Datum(crossed[i])}});
   }
   co_return absl::OkStatus();
 }
@@ -119,8 +125,9 @@ constexpr SystemView kSessionViews[] = {
      "creation_time timestamptz",
      FillCursors},
     {15010, "isochron", "timeline",
-     "step text, shard int8, began_ms float8, lasted_ms float8, beside bool, detail text",
-     FillTimeline, kForEveryRole},
+     "step text, shard int8, began_ms float8, lasted_ms float8, beside bool, detail text, "
+     "crossed text",
+     FillTimeline, kForEveryRole, {}, /*columns_since_level_2=*/1},
 };
 // clang-format on
 

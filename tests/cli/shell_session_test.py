@@ -316,6 +316,14 @@ class Shell(unittest.TestCase):
         self.assertEqual(1, process.returncode)
         self.assertEqual([], self.node.sql("SELECT v FROM t"))
 
+    def test_commit_wait_shows_its_spread(self):
+        lines = json.loads(subprocess.check_output(
+            [ISOCHRON, "commit-wait", "--at", self.node.sql_address, "--epsilon", "5ms,0",
+             "--commits", "7", "--json"], timeout=LIMIT))
+        self.assertEqual([5, 0], [line["epsilon_ms"] for line in lines])
+        ordered = [10, *(lines[0][f"total{part}_ms"] for part in ("_p25", "", "_p75"))]
+        self.assertEqual(sorted(ordered), ordered)
+
     def test_commit_wait_restores_epsilon(self):
         self.run_command(ISOCHRON, "commit-wait", "--at", self.node.sql_address, "--epsilon", "3ms",
                          "--commits", "3")

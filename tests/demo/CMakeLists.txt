@@ -28,3 +28,13 @@ set_tests_properties(demo.console_faults demo.course demo.rules demo.monitoring_
 # A demo takes the default ports, and needs them back when it restarts a node.
 set_tests_properties(demo.console_page demo.console_faults demo.ten_minutes demo.course
                      PROPERTIES RUN_SERIAL TRUE)
+
+# The tests of one topic share their ports.
+foreach(topic paper regions)
+  add_node_test(demo.${topic} ${topic}_test.py QuickTest)
+  add_node_test(demo.${topic}_long ${topic}_test.py LongTest)
+  set_tests_properties(demo.${topic} demo.${topic}_long PROPERTIES RESOURCE_LOCK ${topic})
+endforeach()
+add_node_test(demo.console_regions browser_test.py RegionsTest)
+set_tests_properties(demo.paper_long demo.regions_long demo.console_regions
+                     PROPERTIES LABELS "demo;long")

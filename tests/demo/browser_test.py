@@ -34,9 +34,11 @@ MARKUP = "<img src=x>"
 
 
 class Browser(unittest.TestCase):
+    DEMO_FLAGS = ()
+
     @classmethod
     def setUpClass(cls):
-        cls.demo = Demo(ISOCHRON)
+        cls.demo = Demo(ISOCHRON, *cls.DEMO_FLAGS)
         cls.addClassCleanup(cls.demo.stop)
         options = webdriver.ChromeOptions()
         options.accept_insecure_certs = True  # One test makes its own certificate.
@@ -197,6 +199,30 @@ class PageTest(Browser):
         self.page.refresh()
         self.click("Log out")
         self.see("#login", "Log in")
+
+
+class RegionsTest(Browser):
+    DEMO_FLAGS = ("--regions", "us,eu,asia", "--port-offset", "13000")
+
+    def test_a_region_is_moved_cut_off_and_killed(self):
+        self.see('.delays [data-key="us eu"]', "70 ms")
+        self.find('.delays [data-key="us eu"] input').send_keys(webdriver.Keys.LEFT)
+        self.see('.delays [data-key="us eu"]', "60 ms")
+        asia = '.region[data-key="asia"]'
+        for fault, sign, cure in (("Cut off", "is cut", "Reconnect"), ("Kill", "down", "Restart")):
+            self.click(fault, asia)
+            self.see(asia, sign)
+            self.see(".world", "no answer")
+            self.click(cure, asia)
+            until("all round trips", lambda: self.text(".world").count(" ms") == 3, every=0.2)
+
+    def test_a_timeline_names_its_crossings(self):
+        self.click("SQL")
+        for example, tag in (("Create a table in two", "INSERT"), ("Transfer across", "COMMIT")):
+            self.click(example + " shards")
+            self.click("Run")
+            self.see("#outcome", tag)
+        self.see("#results", "Crossed from")
 
 
 class FaultsTest(Browser):

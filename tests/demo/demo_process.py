@@ -8,10 +8,10 @@ from node_process import LIMIT
 
 
 class Demo:
-    def __init__(self, isochron: str) -> None:
+    def __init__(self, isochron: str, *flags: str) -> None:
         self.folder = tempfile.TemporaryDirectory()
         self._process = subprocess.Popen(
-            [isochron, "demo", "--processes", "--experiments"],
+            [isochron, "demo", "--processes", "--experiments", *flags],
             cwd=self.folder.name,
             stdout=subprocess.PIPE,
             text=True,

@@ -81,6 +81,12 @@ EXEMPTIONS: List[Exemption] = [
         {"file"},
         "--svg FILE is drawn for a person, outside any World",
     ),
+    Exemption("cli/commands/paper_command.cc", {"file"}, "writes the page and its plots"),
+    Exemption(
+        "cli/paper/testbed.cc",
+        {"clock", "file", "thread"},
+        "signals the nodes' processes, reads their processor time and removes their data",
+    ),
     Exemption("cli/demo/supervisor.h", {"thread"}, "watches the demo's processes beside the shell"),
     Exemption(
         "cli/demo/supervisor.cc",

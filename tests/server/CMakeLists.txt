@@ -4,6 +4,7 @@ add_isochron_test(
     local_cluster_test.cc
     monitor_test.cc
     simulated_node.cc
+    network_switch_test.cc
     node_sizes_test.cc
     node_test.cc
     probation_test.cc

@@ -82,7 +82,7 @@ class ReadWrite final : public Transaction {
   ReadPoint TakeReadPoint() override { return writes_.TakeReadPoint(); }
   void ReadAt(const ReadPoint& point) override { writes_.ReadAt(point); }
   void CommitBy(runtime::Timestamp latest) override { commit_by_ = latest; }
-  void KeepTimeline() override { timeline_.emplace(GatewayCore::Now()); }
+  void KeepTimeline() override { timeline_.emplace(GatewayCore::Now(), &core_.caller()); }
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
   runtime::Task<bool> Reopen() override;

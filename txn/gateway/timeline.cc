@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "txn/calls/group_caller.h"
+
 namespace txn {
 
 using runtime::Duration;
@@ -51,15 +53,19 @@ void Timeline::Add(TimelineStep::Kind kind, Duration length, MonotonicTime now,
                     .begin = end_ - begin_,
                     .length = length,
                     .group = group,
-                    .detail = std::move(detail)});
+                    .detail = std::move(detail),
+                    .leader = caller_.LeaderOf(group).value_or(runtime::NodeId())});
   end_ = end_ + length;
 }
 
 void Timeline::AddBeside(TimelineStep::Kind kind, Duration before, Duration length,
                          storage::GroupId group) {
   if (length <= Duration(0)) return;
-  steps_.push_back(
-      {.kind = kind, .begin = end_ - begin_ - before, .length = length, .group = group});
+  steps_.push_back({.kind = kind,
+                    .begin = end_ - begin_ - before,
+                    .length = length,
+                    .group = group,
+                    .leader = caller_.LeaderOf(group).value_or(runtime::NodeId())});
 }
 
 }  // namespace txn

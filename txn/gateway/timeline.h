@@ -15,6 +15,8 @@
 
 namespace txn {
 
+class GroupCaller;
+
 struct TimelineStep {
   enum class Kind : uint8_t {
     kSession,      // The session's own work, between its calls.
@@ -37,6 +39,7 @@ struct TimelineStep {
   runtime::Duration length{};
   storage::GroupId group = {};  // 0 unless the step concerns exactly one group.
   std::string detail = {};      // For a lock wait, a description of the blocker.
+  runtime::NodeId leader = {};  // The node that led `group` at the time.
 
   bool beside() const { return kind >= Kind::kWholeCommitWait; }
 };
@@ -45,7 +48,9 @@ const char* StepName(TimelineStep::Kind kind);
 
 class Timeline {
  public:
-  explicit Timeline(runtime::MonotonicTime begin) : begin_(begin), end_(begin) {}
+  // `caller` knows the leaders, and outlives the timeline.
+  Timeline(runtime::MonotonicTime begin, const GroupCaller* caller)
+      : caller_(*caller), begin_(begin), end_(begin) {}
 
   // Appends a step from the end of the previous one until `now`, unless its length is zero.
   void Spend(TimelineStep::Kind kind, runtime::MonotonicTime now, storage::GroupId group = {});
@@ -66,6 +71,7 @@ class Timeline {
   runtime::Duration total() const { return end_ - begin_; }
 
  private:
+  const GroupCaller& caller_;
   const runtime::MonotonicTime begin_;
   runtime::MonotonicTime end_;  // The end of the last step.
   std::vector<TimelineStep> steps_;

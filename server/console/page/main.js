@@ -11,6 +11,7 @@ import {jobs} from './jobs.js';
 import {mainCharts, metrics} from './metrics.js';
 import {health, nodeCards} from './nodes.js';
 import {operations, shardList, shardMap} from './shards.js';
+import {regionMap} from './regions.js';
 import {openAndRun} from './sql.js';
 import {state, watch} from './state.js';
 import {statementPage, statements} from './statements.js';
@@ -19,7 +20,8 @@ import {tablePage, tables} from './tables.js';
 // The panels of each tab, by the id of their element.
 const TABS = new Map([
   ['#cluster', {
-    charts: mainCharts, nodes: nodeCards, shards: shardMap, clocks, master: operations,
+    charts: mainCharts, nodes: nodeCards, regions: regionMap, shards: shardMap, clocks,
+    master: operations,
   }],
   ['#activity', {waits: lockWaits, sessions, slow: slowStatements}],
   ['#sql', {}],

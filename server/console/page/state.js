@@ -56,7 +56,8 @@ export function watch(changed) {
   repeat(500, async () => {
     [state.self] = await Promise.all([call('node', {}, POLL_TIMEOUT_MS), readViews('truetime')]);
   });
-  repeat(1000, () => readViews('nodes', 'shards'));
+  repeat(1000, () => readViews('nodes', 'shards',
+    ...(rows('nodes').some((node) => node.region) ? ['round_trips'] : [])));
   repeat(1500, () => readViews('lock_waits', 'transactions',
     ...(/^#(activity|node|transaction)/.test(location.hash)
       ? ['sessions', 'slow_statements'] : ['operations'])));

@@ -24,8 +24,8 @@ function splitCommitWait(steps) {
 }
 
 function lane(shard, steps, total) {
-  const bars = steps.map(({name, begin, length, detail}) =>
-    h(`.step.${name === HIDDEN ? 'beside' : ''}`, {
+  const bars = steps.map(({name, begin, length, detail, crossed}) =>
+    h(`.step.${name === HIDDEN ? 'beside' : ''}.${crossed ? 'crossed' : ''}`, {
       title: `${name}: ${duration(length)}\n${detail ?? ''}`,
       style: `left: ${(100 * begin) / total}%; width: ${(100 * length) / total}%;` + colourOf(name),
     }));
@@ -33,11 +33,18 @@ function lane(shard, steps, total) {
     h('small', duration(lengthOf(steps.filter((step) => step.name !== HIDDEN)))));
 }
 
+function crossings(steps) {
+  const trips = Map.groupBy(steps.filter((step) => step.crossed),
+    ({name, shard, crossed}) => `${crossed}, for ${name} at shard ${shard}`);
+  return [...trips].map(([trip, same]) =>
+    h('p', h('small', `Crossed from ${trip}: `, h('b', duration(lengthOf(same))))));
+}
+
 export function timeline(rows, title = 'Where the transaction spent its time') {
   const steps = splitCommitWait(rows
     .filter(([name]) => name !== "leader's disk") // It is a part of replication.
-    .map(([name, shard, begin, length, , detail]) =>
-      ({name, shard, begin: +begin, length: +length, detail})));
+    .map(([name, shard, begin, length, , detail, crossed]) =>
+      ({name, shard, begin: +begin, length: +length, detail, crossed})));
   const total = steps.reduce((end, step) => Math.max(end, step.begin + step.length), 0);
   const lanes = [...Map.groupBy(steps, (step) => step.shard)].sort(([a], [b]) => a - b);
   const legend = [...Map.groupBy(steps, (step) => step.name)].map(([name, same]) => h('small',
@@ -48,5 +55,6 @@ export function timeline(rows, title = 'Where the transaction spent its time') {
     lanes.map(([shard, own]) => lane(shard, own, total)),
     h('.lane', h('span'), axis('0', duration(total / 2), duration(total))),
     h('.legend', legend),
+    crossings(steps),
     steps.filter((step) => step.detail).map((step) => h('p', h('small', step.detail))));
 }

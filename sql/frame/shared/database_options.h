@@ -6,9 +6,12 @@
 #include <cstddef>
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/history/history_options.h"
+#include "txn/gateway/timeline.h"
 
 namespace sql {
 
@@ -34,6 +37,10 @@ class ClusterServices {
   virtual ~ClusterServices() = default;
   // They extend SessionBuiltins().
   virtual const Builtins& builtins() const = 0;
+  // Names the regions that each step crossed, such as "us to eu", or has an empty text for it.
+  virtual runtime::Task<std::vector<std::string>> Crossings(std::vector<txn::TimelineStep> steps) {
+    co_return std::vector<std::string>(steps.size());
+  }
 };
 
 struct DatabaseOptions {

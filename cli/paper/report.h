@@ -1,0 +1,58 @@
+// PaperReport: the result of one of the paper's experiments, and the page that shows all of them.
+#ifndef CLI_PAPER_REPORT_H_
+#define CLI_PAPER_REPORT_H_
+
+#include <string>
+#include <vector>
+
+#include "cli/plot/plot.h"
+#include "cli/plot/samples.h"
+
+namespace cli {
+
+// A mean with its standard deviation, as the paper's tables give them.
+struct Estimate {
+  double mean = 0;
+  double deviation = 0;
+
+  static Estimate Of(const Samples& samples) { return {MeanOf(samples), DeviationOf(samples)}; }
+  Plot::Point At(size_t category) const;
+  // Returns "9.4 ± 0.6", or a dash for a mean of 0, which stands for no measurement.
+  std::string Text() const;
+};
+
+struct PaperReport {
+  // One property of the paper's result, and whether the measurement has it too.
+  struct Finding {
+    std::string paper;
+    std::string here;
+    bool same = false;
+    std::string why_not = {};  // Is shown only if the shape differs.
+  };
+  struct Table {
+    std::string caption;
+    std::vector<std::vector<std::string>> rows;  // The first is the heading.
+  };
+
+  std::string name = {};  // As --only takes it.
+  std::string title = {};
+  std::string failure = {};  // Why there is no result.
+  bool simulated = false;
+  std::string their_setup = {};
+  std::string our_setup = {};
+  std::vector<Plot> plots = {};
+  std::vector<Table> tables = {};
+  std::vector<Finding> findings = {};
+};
+
+// Returns bars without values: the paper's are the first series, and ours the second.
+Plot PaperAgainstOurs(std::string title, std::string x_label, std::string y_label,
+                      std::vector<std::string> categories);
+
+// Returns a page without scripts or references to other files. `conditions` describes the run.
+std::string PaperPage(const std::vector<PaperReport>& reports, const std::string& conditions);
+std::string PaperJson(const std::vector<PaperReport>& reports);
+
+}  // namespace cli
+
+#endif  // CLI_PAPER_REPORT_H_
