@@ -51,7 +51,7 @@ std::string TimelineAsJson(const std::vector<txn::TimelineStep>& steps) {
   return runtime::JsonText(all);
 }
 
-void EncodeKind(const sql::StatementTally& kind, bool details, wire::StatementFigures* out) {
+void EncodeKind(const sql::FingerprintCounts& kind, bool details, wire::StatementFigures* out) {
   out->set_query(kind.query);
   out->set_calls(kind.calls);
   out->set_errors(kind.errors);

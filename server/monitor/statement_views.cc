@@ -91,7 +91,7 @@ Datum QuantileOfCalls(const wire::StatementFigures& figures, double fraction) {
     if (static_cast<double>(below) >= fraction * static_cast<double>(figures.calls())) break;
     ++bucket;
   }
-  return Datum(std::min(sql::StatementTally::UpperBoundMs(bucket), figures.max_ms()));
+  return Datum(std::min(sql::FingerprintCounts::UpperBoundMs(bucket), figures.max_ms()));
 }
 
 Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {

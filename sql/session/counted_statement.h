@@ -52,7 +52,7 @@ class CountedStatement final : public ResultSink {
   ParsedStatementPtr parsed_;
   ResultSink& sink_;
   const runtime::MonotonicTime began_ = runtime::Now();
-  std::shared_ptr<StatementTally> kind_;  // Null if the session is not counted.
+  std::shared_ptr<FingerprintCounts> kind_;  // Null if the session is not counted.
   uint64_t rows_ = 0;
 };
 

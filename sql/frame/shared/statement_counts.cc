@@ -7,11 +7,11 @@
 
 namespace sql {
 
-double StatementTally::UpperBoundMs(size_t bucket) {
+double FingerprintCounts::UpperBoundMs(size_t bucket) {
   return std::exp2(static_cast<double>(bucket + 1) / 4) / 1000;
 }
 
-void StatementTally::AddCall(runtime::Duration time, uint64_t rows_of_call) {
+void FingerprintCounts::AddCall(runtime::Duration time, uint64_t rows_of_call) {
   const double ms = std::chrono::duration<double, std::milli>(time).count();
   min_ms = calls == 0 ? ms : std::min(min_ms, ms);
   max_ms = std::max(max_ms, ms);
@@ -33,13 +33,14 @@ StatementCounts::StatementCounts(runtime::Metrics* metrics)
   for (const char* sqlstate : {"40001", "40003", "53100", "53200", "57P03"}) ErrorsOf(sqlstate);
 }
 
-std::shared_ptr<StatementTally> StatementCounts::Use(const syntax::Fingerprint& fingerprint,
-                                                     TableId database, const std::string& user) {
+std::shared_ptr<FingerprintCounts> StatementCounts::Use(const syntax::Fingerprint& fingerprint,
+                                                        TableId database, const std::string& user) {
   auto found = kinds_.find(std::tie(fingerprint.id, database, user));
   if (found == kinds_.end()) {
     if (kinds_.size() == kKindsMax) Evict();
-    found = kinds_.emplace(Key(fingerprint.id, database, user), std::make_shared<StatementTally>())
-                .first;
+    found =
+        kinds_.emplace(Key(fingerprint.id, database, user), std::make_shared<FingerprintCounts>())
+            .first;
     found->second->query = fingerprint.text;
   }
   ++found->second->usage;

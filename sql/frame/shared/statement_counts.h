@@ -27,7 +27,7 @@
 namespace sql {
 
 // The figures of the statements that have one fingerprint, database and user.
-struct StatementTally {
+struct FingerprintCounts {
   // The bounds of the buckets start at a microsecond, and double after every four.
   static constexpr size_t kBuckets = 128;
   static double UpperBoundMs(size_t bucket);
@@ -59,13 +59,13 @@ class StatementCounts {
  public:
   static constexpr size_t kKindsMax = 2000;
   using Key = std::tuple<int64_t, TableId, std::string>;  // Fingerprint, database and user.
-  using Kinds = std::map<Key, std::shared_ptr<StatementTally>, std::less<>>;
+  using Kinds = std::map<Key, std::shared_ptr<FingerprintCounts>, std::less<>>;
 
   explicit StatementCounts(runtime::Metrics* metrics);
 
   // Adds the kind if it is new.
-  std::shared_ptr<StatementTally> Use(const syntax::Fingerprint& fingerprint, TableId database,
-                                      const std::string& user);
+  std::shared_ptr<FingerprintCounts> Use(const syntax::Fingerprint& fingerprint, TableId database,
+                                         const std::string& user);
   const Kinds& kinds() const { return kinds_; }
   void Reset(const std::function<bool(const Key&)>& matches);
   uint64_t evictions() const { return evictions_; }
@@ -97,7 +97,7 @@ struct StatementTally {
   uint64_t aborts = 0;
   bool wants_timeline = false;  // A transaction that begins now must record one.
   // The kinds that have run in the present transaction. They get its timeline.
-  std::vector<std::shared_ptr<StatementTally>> in_transaction = {};
+  std::vector<std::shared_ptr<FingerprintCounts>> in_transaction = {};
 };
 
 }  // namespace sql
