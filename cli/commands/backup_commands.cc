@@ -165,7 +165,8 @@ class BackupCommand final : public ArchiveCommand {
         ->needs("--every");
     AddText("keep", "INTERVAL", "Delete backups that only older times need (default: 7 days)")
         ->needs("--every");
-    backup->add_flag("--verify", "Check the newest backup in the place, and take none")
+    backup->add_flag("--verify")
+        ->description("Check the newest backup in the place, and take none")
         ->excludes("--incremental", "--hurry", "--every", "--database", "--table");
     return backup;
   }
@@ -185,7 +186,8 @@ class RestoreCommand final : public ArchiveCommand {
     AddText("before", "TRANSACTION", "Return to just before this transaction")->excludes("--as-of");
     AddText("into_database", "NAME", "Restore a database or tables into this database");
     AddText("into_schema", "NAME", "Restore tables into this schema");
-    restore->add_flag("--verify", "Check all files and checksums, and restore nothing")
+    restore->add_flag("--verify")
+        ->description("Check all files and checksums, and restore nothing")
         ->excludes("--database", "--table", "--before", "--into-database", "--into-schema");
     return restore;
   }
