@@ -37,7 +37,10 @@ class BreachTeller {
     TellFault();
     story_.sentences.push_back(DescribeBreach(breach_));
     story_.violated = true;
-    std::ranges::stable_sort(story_.events, {}, &StoryEvent::seconds);
+    std::multimap<double, StoryEvent> by_time;
+    for (StoryEvent& event : std::exchange(story_.events, {}))
+      by_time.emplace(event.seconds, event);
+    for (auto& [seconds, event] : by_time) story_.events.push_back(std::move(event));
     return std::move(story_);
   }
 

@@ -21,16 +21,16 @@ void AddIfLeader(const HostSight& node, txn::Shard* shard, Leaders* leaders) {
 
 }  // namespace
 
-NodeSight LookAtNode(const simulated::NodeWorld& node) {
+NodeHosts LookAtNode(const simulated::NodeWorld& node) {
   if (TransactionNode* const program = FindTransactionNode(node)) {
-    NodeSight sight{.gateways = {&program->gateway().core()}};
+    NodeHosts sight{.gateways = {&program->gateway().core()}};
     if (program->host() != nullptr) sight.hosts.push_back({program->host(), &program->shards()});
     return sight;
   }
   const ServerNode* const program = FindServerNode(node);
   server::Node* const server = program == nullptr ? nullptr : program->node();
   if (server == nullptr) return {};
-  NodeSight sight{.gateways = {&server->gateway().core()}};
+  NodeHosts sight{.gateways = {&server->gateway().core()}};
   for (cluster::ShardLoop* const loop : server->loops().all()) {
     sight.hosts.push_back({loop->host(), &loop->shards()});
   }
@@ -60,7 +60,7 @@ std::string LeaderSight::Name() const {
 std::vector<LeaderSight> AllLeaders(const simulated::Universe& universe) {
   std::vector<LeaderSight> leaders;
   for (const auto& [id, world] : universe.nodes()) {
-    const NodeSight node = LookAtNode(*world);
+    const NodeHosts node = LookAtNode(*world);
     for (const HostSight& host : node.hosts) {
       for (const auto& [group, shard] : host.shards->all())
         AddIfLeader(host, shard.get(), &leaders);
@@ -73,7 +73,7 @@ absl::InlinedVector<LeaderSight, 2> LeadersOf(const simulated::Universe& univers
                                               storage::GroupId group) {
   absl::InlinedVector<LeaderSight, 2> leaders;
   for (const auto& [id, world] : universe.nodes()) {
-    const NodeSight node = LookAtNode(*world);
+    const NodeHosts node = LookAtNode(*world);
     for (const HostSight& host : node.hosts)
       AddIfLeader(host, host.shards->FindShard(group), &leaders);
   }
@@ -83,7 +83,7 @@ absl::InlinedVector<LeaderSight, 2> LeadersOf(const simulated::Universe& univers
 const txn::ReadWrite* FindAtGateway(simulated::Universe* universe, const txn::TransactionId& id) {
   const simulated::NodeWorld* const world = universe->FindNode(id.gateway);
   if (world == nullptr) return nullptr;
-  const NodeSight node = LookAtNode(*world);
+  const NodeHosts node = LookAtNode(*world);
   for (const txn::GatewayCore* const gateway : node.gateways) {
     const auto found = gateway->transactions().find(id);
     if (found != gateway->transactions().end()) return found->second;

@@ -20,11 +20,11 @@ struct HostSight {
   paxos::Host* host;
   txn::ShardServer* shards;
 };
-struct NodeSight {
+struct NodeHosts {
   absl::InlinedVector<HostSight, 4> hosts = {};  // Empty unless the node is open.
   absl::InlinedVector<const txn::GatewayCore*, 4> gateways = {};
 };
-NodeSight LookAtNode(const simulated::NodeWorld& node);
+NodeHosts LookAtNode(const simulated::NodeWorld& node);
 
 // A replica that has a lock table.
 struct LeaderSight {

@@ -95,9 +95,9 @@ class LockWatcher::Core {
     std::vector<uint64_t> ledgers;  // A fingerprint for each transaction and group.
   };
 
-  void WatchLeaders(const NodeSight& sight, Node* node);
+  void WatchLeaders(const NodeHosts& sight, Node* node);
   void NoteEnd(const Leader& leader);
-  void WatchLedgers(const NodeSight& sight, Node* node);
+  void WatchLedgers(const NodeHosts& sight, Node* node);
   void Examine(Leader* leader);
   void ExamineHolder(const LeaderSight& leader, const TransactionId& id,
                      const txn::Participant::Open& open, bool reshaped, Holder* holder);
@@ -124,7 +124,7 @@ class LockWatcher::Core {
 void LockWatcher::Core::Watch() {
   const simulated::NodeWorld* const world = universe_.FindNode(universe_.scheduler().active_node());
   if (world == nullptr) return;
-  const NodeSight sight = LookAtNode(*world);
+  const NodeHosts sight = LookAtNode(*world);
   Node& node = nodes_[world->node()];
   const bool restarted =
       std::exchange(node.incarnation, world->incarnation()) != world->incarnation();
@@ -137,7 +137,7 @@ void LockWatcher::Core::Watch() {
   WatchLedgers(sight, &node);
 }
 
-void LockWatcher::Core::WatchLeaders(const NodeSight& sight, Node* node) {
+void LockWatcher::Core::WatchLeaders(const NodeHosts& sight, Node* node) {
   absl::InlinedVector<std::tuple<GroupId, txn::Shard*, paxos::Host*>, 16> leading;
   for (const auto& [host, shards] : sight.hosts) {
     for (const auto& [id, shard] : shards->all()) {
@@ -174,7 +174,7 @@ void LockWatcher::Core::NoteEnd(const Leader& leader) {
   for (const auto& [id, holder] : leader.holders) Excuse(id);
 }
 
-void LockWatcher::Core::WatchLedgers(const NodeSight& sight, Node* node) {
+void LockWatcher::Core::WatchLedgers(const NodeHosts& sight, Node* node) {
   ledgers_.clear();
   for (const txn::GatewayCore* const gateway : sight.gateways) {
     for (const auto& [id, transaction] : gateway->transactions()) {
@@ -261,7 +261,7 @@ void LockWatcher::Core::ExamineNewRange(const LeaderSight& leader) {
   }
   if (faults_ != Faults::kNone) return;
   for (const auto& [node, world] : universe_.nodes()) {
-    const NodeSight sight = LookAtNode(*world);
+    const NodeHosts sight = LookAtNode(*world);
     for (const txn::GatewayCore* const gateway : sight.gateways) {
       for (const auto& [id, transaction] : gateway->transactions())
         CheckNoneLost(leader, transaction);
