@@ -41,6 +41,7 @@ const std::string& BackupService::cluster() const { return base_->cluster; }
 Task<void> BackupService::Open(runtime::Executor* loop, LoopShared* shared) {
   (co_await runtime::RunOn(loop, SetWorker(shared))).IgnoreError();
   base_->worker = worker_.get();
+  base_->serving = worker_->Serve();
   const JobBase* const base = base_.get();
   JobRunner& runner = *primary_.job_runner();
   runner.Register("backup",
@@ -52,6 +53,7 @@ Task<void> BackupService::Open(runtime::Executor* loop, LoopShared* shared) {
 }
 
 Task<void> BackupService::Close() {
+  base_->serving = {};
   co_await primary_.job_runner()->Close();
   co_await scope_.Close();
   if (worker_ == nullptr) co_return;

@@ -32,6 +32,7 @@ struct JobBase {
   runtime::Gauge* last_backup;
   Surveyor survey;
   std::string cluster;
+  runtime::Network::Registration serving = {};  // The worker's.
 };
 
 // Returns `read` for each part of its span that lies in one shard.

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "runtime/blocking.h"
+#include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/backup/pieces.h"
@@ -126,12 +127,7 @@ Task<absl::Status> PutBehindFence(uint64_t job, const std::vector<StoredRow>* ro
 }  // namespace
 
 Worker::Worker(runtime::World* world, txn::Gateway* gateway, const BackupOptions* options)
-    : world_(*world),
-      gateway_(*gateway),
-      options_(*options),
-      serving_(runtime::Serve<pb::Step, pb::StepResult>(
-          &world->network(), kRunStep, loop_,
-          [this](runtime::NodeId, pb::Step step) { return Run(std::move(step)); })) {}
+    : world_(*world), gateway_(*gateway), options_(*options) {}
 
 Task<absl::StatusOr<pb::StepResult>> Worker::Run(pb::Step step) {
   CO_ASSIGN_OR_RETURN(const paxos::Permits::Permit permit, co_await permits_.Take());
@@ -140,8 +136,15 @@ Task<absl::StatusOr<pb::StepResult>> Worker::Run(pb::Step step) {
   co_return co_await LoadPiece(&step.load(), &archive, {&world_, &gateway_, options_.file_bytes});
 }
 
+runtime::Network::Registration Worker::Serve() {
+  return runtime::Serve<pb::Step, pb::StepResult>(
+      &world_.network(), kRunStep, &runtime::Executor::Current(),
+      [this](runtime::NodeId, pb::Step step) {
+        return runtime::RunOn(loop_, Run(std::move(step)));
+      });
+}
+
 Task<absl::Status> Worker::Close() {
-  serving_ = {};
   std::vector<paxos::Permits::Permit> all;
   while (all.size() < kStepsPerNode) {
     CO_ASSIGN_OR_RETURN(paxos::Permits::Permit permit, co_await permits_.Take());

@@ -29,7 +29,9 @@ class Worker {
 
   runtime::Executor* loop() const { return loop_; }
   runtime::Task<absl::StatusOr<pb::StepResult>> Run(pb::Step step);
-  // Ends the steps of other nodes, and waits until none runs.
+  // Takes steps from other nodes. Call it on loop 0, because session loops serve no calls.
+  runtime::Network::Registration Serve();
+  // Waits until no step runs.
   runtime::Task<absl::Status> Close();
 
  private:
@@ -42,7 +44,6 @@ class Worker {
   txn::Gateway& gateway_;
   const BackupOptions& options_;
   paxos::Permits permits_{kStepsPerNode};
-  runtime::Network::Registration serving_;
 };
 
 // Where LoadPiece() writes: in transactions of its own, unless `transaction` is set.
