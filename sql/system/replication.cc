@@ -63,6 +63,7 @@ absl::StatusOr<Timestamp> LimitOf(const Datum& position, const Frame& frame) {
 
 Task<absl::StatusOr<Datum>> CreateLogicalSlot(const Function* self, Row arguments, Frame* frame) {
   CO_RETURN_IF_ERROR(co_await CheckMayReplicate(frame));
+  arguments.resize(4, Datum(false));
   if (arguments[3].boolean()) co_return NotSupported("two_phase");
   CO_ASSIGN_OR_RETURN(
       const Timestamp start,
