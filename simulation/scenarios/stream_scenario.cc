@@ -22,6 +22,7 @@
 #include "simulation/servers/stream_subscriber.h"
 #include "simulation/transactions/server_cluster.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/history/snapshot_name.h"
 #include "sql/session/session.h"
 #include "workload/sql_meddler.h"
 #include "workload/sql_trouble.h"
@@ -190,8 +191,9 @@ class StreamWorkload {
   Task<absl::StatusOr<StreamSubscriber::Accounts>> ReadTable(Lsn at) {
     workload::PatientClient client(&connector_, kPatience);
     const std::string text = absl::StrCat(
-        "SET isochron.read_timestamp = '", sql::ExactText(sql::changes::TimestampAt(at)),
-        "'; COMMIT; SELECT id, balance, place, token FROM streamed");
+        "ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '",
+        sql::SnapshotName(sql::changes::TimestampAt(at)),
+        "'; SELECT id, balance, place, token FROM streamed");
     CO_ASSIGN_OR_RETURN(const auto results, co_await client.Run(text));
     StreamSubscriber::Accounts accounts;
     for (const auto& row : results.back().rows) {

@@ -3,12 +3,14 @@
 import contextlib
 import json
 import random
+import re
 import signal
 import subprocess
 import sys
 import tempfile
 import threading
 import unittest
+import urllib.request
 from pathlib import Path
 
 import psycopg2
@@ -200,6 +202,35 @@ class Subscription(unittest.TestCase):
         compare()
         target.psql("DROP SUBSCRIPTION s")
         self.assertEqual(ask(source, "SELECT * FROM pg_replication_slots"), [])
+
+
+class Lag(unittest.TestCase):
+    def test_a_slot_outlasts_the_retention_but_not_the_limit(self):
+        node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(node.end)
+        node.start("--keep-versions", "2s")
+        identities = ["DEFAULT", "FULL", "NOTHING", "USING INDEX t3_u_key"]
+        for i, identity in enumerate(identities):
+            node.sql(f"CREATE TABLE t{i} (id int PRIMARY KEY, u int NOT NULL UNIQUE); "
+                     f"ALTER TABLE t{i} REPLICA IDENTITY {identity}; INSERT INTO t{i} SELECT 1, 2")
+        node.sql("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
+        for i in range(len(identities)):
+            node.sql(f"DELETE FROM t{i}")
+
+        def lag():
+            with urllib.request.urlopen(f"http://127.0.0.1:{node.ports[2]}/metrics") as page:
+                return float(re.search(rb"\nisochron_stream_lag_seconds (.*)", page.read())[1])
+
+        until("a lag beyond the retention", lambda: lag() > 10, every=1)
+        peek = "SELECT split_part(data, ': ', 3) FROM pg_logical_slot_peek_changes('s', NULL, 0)"
+        key, unique = "id[integer]:1", "u[integer]:2"
+        self.assertEqual(node.sql(peek + " WHERE data LIKE 'table%'"),
+                         [key, f"{key} {unique}", f"{key} {unique}", unique])
+        node.sql("ALTER DATABASE isochron SET isochron.history_hold_limit = '2s'")
+        until("a lost slot",
+              lambda: node.sql("SELECT wal_status FROM pg_replication_slots") == ["lost"], every=1)
+        with self.assertRaisesRegex(RuntimeError, "no longer kept"):
+            node.sql(peek)
 
 
 @unittest.skipUnless(HAS_POSTGRESQL, "PostgreSQL is not installed")
