@@ -29,6 +29,7 @@ using runtime::Task;
 
 // The delay between attempts at a step that must not be given up.
 constexpr Duration kInsistPause = std::chrono::milliseconds(50);
+constexpr Duration kVacateMax = std::chrono::seconds(2);
 // The new host holds the entries after the snapshot in memory until it has applied them.
 constexpr size_t kMovedLogBytesMax = 256 << 20;
 
@@ -86,7 +87,10 @@ class ReplicaMove {
 };
 
 Task<absl::StatusOr<Slot>> ReplicaMove::Run() {
-  if (!to_.Reserve(id_)) co_return NotNow(id_, "its earlier rows are still being removed");
+  for (const MonotonicTime end = runtime::Now() + kVacateMax; !to_.Reserve(id_);) {
+    if (runtime::Now() > end) co_return NotNow(id_, "its earlier rows are still being removed");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kInsistPause));
+  }
   absl::Status done = co_await CopyRows();
   if (done.ok()) done = co_await RunOn(from_.loop(), Stop());
   (co_await RunOn(from_.loop(), ReadChunk("", /*done=*/true))).IgnoreError();
@@ -102,6 +106,10 @@ Task<absl::StatusOr<Slot>> ReplicaMove::Run() {
 // --- The rows ---
 
 Task<absl::StatusOr<wire::FetchSnapshotReply>> ReplicaMove::TakeSnapshot() {
+  // A snapshot is of the last checkpoint, which a new replica has yet to write.
+  if (const auto group = from_.FindGroup(id_); group == nullptr || group->checkpoint() == Slot()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(2 * from_.options().checkpoint_pause));
+  }
   CO_ASSIGN_OR_RETURN(const Permits::Permit no_merge, co_await from_.claims().Take());
   const std::shared_ptr<Group> group = from_.FindGroup(id_);
   if (group == nullptr) co_return NoSuchGroup(id_);
@@ -166,7 +174,7 @@ Task<absl::Status> ReplicaMove::HandOverLead(std::shared_ptr<Group> group) {
 // The new host replays the log after the snapshot. It must not repeat a split or a merge, because
 // the other group of either stays in the old store.
 absl::Status ReplicaMove::CheckContinuesSnapshot(const Group& group) const {
-  if (!group.installed() || group.truncated_before() > Next(copied_.slot)) {
+  if (group.truncated_before() > Next(copied_.slot)) {
     return NotNow(id_, "its log was truncated during the copy");
   }
   if (group.applied_state().range != copied_.range || from_.takeovers() != takeovers_ ||
@@ -181,9 +189,9 @@ Task<absl::Status> ReplicaMove::Stop() {
   if (group == nullptr) co_return NoSuchGroup(id_);
   CO_RETURN_IF_ERROR(co_await HandOverLead(group));
   CO_ASSIGN_OR_RETURN(const Permits::Permit no_merge, co_await from_.claims().Take());
+  if (!group->current()) co_return NotNow(id_, "it has lost its state during the copy");
   CO_RETURN_IF_ERROR(CheckContinuesSnapshot(*group));
-  if (!group->current()) co_return NotNow(id_, "its store was reopened");
-  if (group->ended() || !from_.Reserve(id_)) co_return NoSuchGroup(id_);
+  if (!from_.Reserve(id_)) co_return NoSuchGroup(id_);
   CO_ASSIGN_OR_RETURN(promises_, co_await from_.Suspend(group));
   applied_ = group->applied();
   old_log_ = {.group = id_,
