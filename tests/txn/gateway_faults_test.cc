@@ -454,6 +454,7 @@ struct Bank {
   int unknown = 0;
   int failed = 0;
   int checked = 0;
+  Duration rest_max{};  // The longest pause of a client between two transactions.
   std::string wrong;
 };
 
@@ -484,7 +485,8 @@ Task<void> TransferForEver(Gateway* gateway, runtime::World* world, Bank* bank) 
     if (absl::IsDataLoss(end.status()) || absl::IsInternal(end.status())) {
       bank->wrong = end.status().ToString();
     }
-    if (!(co_await runtime::SleepFor(world->random().Uniform(Duration(0), 40ms))).ok()) co_return;
+    const Duration rest = world->random().Uniform(Duration(0), bank->rest_max);
+    if (!(co_await runtime::SleepFor(rest)).ok()) co_return;
   }
 }
 
@@ -499,7 +501,7 @@ int64_t Sum(const std::vector<std::string>& balances) {
 
 // Repeatedly checks the total balance, with locking scans and snapshot scans.
 Task<void> CheckForEver(Gateway* gateway, runtime::World* world, Bank* bank) {
-  while ((co_await runtime::SleepFor(world->random().Uniform(1ms, 40ms))).ok()) {
+  while ((co_await runtime::SleepFor(world->random().Uniform(1ms, bank->rest_max))).ok()) {
     std::vector<std::string> balances;
     if (world->random().Chance(0.3)) {
       const std::unique_ptr<Transaction> transaction = gateway->Begin();
@@ -541,13 +543,14 @@ int total_unknown = 0;
 int total_checked = 0;
 
 // Runs transfers under crashes, partitions and lost messages, one fault at a time.
-std::string WalkBank(uint64_t seed) {
+std::string WalkBank(uint64_t seed, Duration rest_max) {
   TransactionClusterOptions options;
   options.gateway.call_max = 5s;
   options.gateway.keep_alive_every = 500ms;
   options.shards.participant.silence_max = 2s;
   TransactionCluster cluster(seed, options);
   Bank bank;
+  bank.rest_max = rest_max;
   const auto opened = cluster.Await(1, OpenAccounts(cluster.gateway(1)));
   if (!opened || !opened->ok()) return "the accounts were not opened";
   for (int node = 1; node <= 4; ++node) StartClients(cluster, node, &bank);
@@ -582,7 +585,7 @@ std::string WalkBank(uint64_t seed) {
   }
   const int before = bank.committed;
   cluster.RunFor(6s);
-  if (bank.committed < before + 200) {
+  if (bank.committed < before + 8s / rest_max) {
     return absl::StrCat("only ", bank.committed - before, " transfers once all was well");
   }
   total_committed += bank.committed;
@@ -592,8 +595,13 @@ std::string WalkBank(uint64_t seed) {
 }
 
 TEST(GatewayWalk, NoMoneyIsMadeOrLost) {
-  tests::WalkSeeds(tests::Trials(10), WalkBank);
+  tests::WalkSeeds(tests::Trials(10), [](uint64_t seed) { return WalkBank(seed, 40ms); });
   std::printf("%d transfers, %d unknown, %d sums\n", total_committed, total_unknown, total_checked);
+}
+
+// Shards fall idle between transactions. The labs use this walk, which is quick in any build.
+TEST(GatewayWalk, AQuietBankKeepsItsMoneyToo) {
+  tests::WalkSeeds(tests::Trials(10), [](uint64_t seed) { return WalkBank(seed, 1s); });
 }
 
 }  // namespace
