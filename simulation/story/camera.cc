@@ -85,7 +85,8 @@ void Camera::Departed(const Traffic& traffic) {
   Flight flight{traffic.kind, traffic.number, "", film_.events.size(), 0};
   std::vector<StoryEvent> events;
   if (traffic.kind == Traffic::Kind::kMessage) {
-    if (traffic.number != paxos::kPaxosMessages.value()) return;
+    // The higher bits name the host (paxos/routing.h).
+    if (static_cast<uint16_t>(traffic.number) != paxos::kPaxosMessages.value()) return;
     flight.bytes = std::string(traffic.bytes);
     events = CaptionPaxosBatch(traffic.bytes);
   } else if (traffic.kind == Traffic::Kind::kRequest) {
@@ -136,7 +137,8 @@ void Camera::Look() {
     LookAtNode(*node);
     const HostProgram* const program = FindHostProgram(*node);
     if (program == nullptr || program->host() == nullptr) continue;
-    for (const auto& group : program->host()->groups()) {
+    const ServerNode* const server = FindServerNode(*node);
+    for (const auto& group : server != nullptr ? server->groups() : program->host()->groups()) {
       const uint64_t shard = group->id().value();
       const auto known = replicas_.try_emplace({id, shard}, KnownReplica{id, shard}).first;
       LookAtReplica(*group, &known->second);

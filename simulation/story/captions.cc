@@ -366,7 +366,9 @@ std::vector<StoryEvent> CaptionPaxosBatch(absl::string_view bytes) {
 
 StoryEvent CaptionCall(const simulated::Traffic& traffic, absl::string_view method) {
   const bool asks = traffic.kind == simulated::Traffic::Kind::kRequest;
-  const absl::string_view name = method.substr(method.rfind('/') + 1);
+  absl::string_view name = method.substr(method.rfind('/') + 1);
+  // A suffix names the host (paxos/routing.h).
+  name = name.substr(0, std::ranges::find_if_not(name, absl::ascii_isalpha) - name.begin());
   if (asks && name == "Forward") {  // NET-RELAY.
     if (const auto envelope = runtime::Envelope::Decode(traffic.bytes); envelope.ok()) {
       simulated::Traffic inner = traffic;
