@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <ranges>
 #include <set>
-#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -24,6 +22,7 @@ namespace {
 
 // A smaller change of an interval is not recorded, in seconds.
 constexpr double kClockGrain = 50e-6;
+constexpr double kLastMoment = 0.005;  // In seconds.
 
 // Returns null unless the node has a clock with a reading.
 const truetime::TrueTime* RunningClockOf(const simulated::NodeWorld& node) {
@@ -35,14 +34,18 @@ const truetime::TrueTime* RunningClockOf(const simulated::NodeWorld& node) {
   return clock != nullptr && clock->state() != truetime::ClockState::kWaiting ? clock : nullptr;
 }
 
-// Marks the lost messages. One that repeats another since the last sentence becomes routine.
+// Marks the lost messages. A loss that repeats another since the last sentence becomes routine, and
+// so does a retransmission of Paxos that fares like the original.
 void MarkLosses(std::vector<StoryEvent>* events) {
-  std::set<std::tuple<std::string, std::string, std::string, uint64_t>> lost;
+  std::set<std::string> losses;
+  std::set<std::string> transmissions;
   for (StoryEvent& event : *events) {
-    if (event.kind == StoryEvent::Kind::kSentence) lost.clear();
+    if (event.kind == StoryEvent::Kind::kSentence) losses.clear();
     event.lost = event.travels() && !event.arrives;
-    if (!event.lost) continue;
-    event.routine |= !lost.emplace(event.from, event.to, event.label, event.shard).second;
+    const std::string way = StrCat(event.from, event.to, event.label, event.shard);
+    if (event.kind == StoryEvent::Kind::kPaxos)
+      event.routine |= !transmissions.insert(StrCat(way, event.detail, event.lost)).second;
+    if (event.lost && !event.routine) event.routine = !losses.insert(way).second;
   }
 }
 
@@ -68,6 +71,14 @@ void Camera::Add(StoryEvent event) {
 }
 
 Film Camera::Finish() && {
+  // A message that left in the film's last moment has no fate to show.
+  for (const auto& [link, flights] : flights_) {
+    for (const Flight& flight : flights) {
+      for (size_t i = flight.first; i < flight.end; ++i)
+        film_.events[i].routine |=
+            film_.events[i].seconds > film_.events.back().seconds - kLastMoment;
+    }
+  }
   // A node's decision is seen only after the event in which it has sent the messages about it.
   std::multimap<std::pair<double, bool>, StoryEvent> sorted;
   for (StoryEvent& event : std::exchange(film_.events, {})) {
@@ -141,6 +152,8 @@ void Camera::Look() {
     for (const auto& group : server != nullptr ? server->groups() : program->host()->groups()) {
       const uint64_t shard = group->id().value();
       const auto known = replicas_.try_emplace({id, shard}, KnownReplica{id, shard}).first;
+      // A replica leads because a slot is chosen, and proposes because it has won.
+      if (group->replica().leading_ballot()) LookAtLog(group->replica(), &known->second);
       LookAtReplica(*group, &known->second);
       LookAtLog(group->replica(), &known->second);
     }
@@ -224,7 +237,7 @@ void Camera::NoteRole(const ReplicaSight& sight, KnownReplica* known) {
                             rival.sight.lease_end);
     }
     Note(*known, StrCat("leads shard ", known->shard, " in ballot ", sight.promised), leases,
-         "Its log has every value that earlier leaders got chosen. From now on, a write needs only "
+         "Its no-op is chosen, and so is every slot before it. From now on, a write needs only "
          "phase 2: one round trip.");
   } else if (sight.role == "abdicating") {
     Note(*known, "begins to hand over", clock, "It waits until all its timestamps have passed.");

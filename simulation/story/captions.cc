@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -29,17 +29,20 @@ namespace {
 using absl::StrCat;
 
 constexpr int kItemsNamed = 3;       // The rest of a list is only counted.
-constexpr size_t kQuotedBytes = 60;  // Longer keys, values and reasons are cut.
+constexpr size_t kQuotedBytes = 60;  // Longer keys and values are cut.
+constexpr size_t kReasonBytes = 240;
 
-std::string Excerpt(absl::string_view bytes) {
-  return StrCat(absl::CHexEscape(bytes.substr(0, kQuotedBytes)),
-                bytes.size() > kQuotedBytes ? "..." : "");
+std::string Excerpt(absl::string_view bytes, size_t most = kQuotedBytes) {
+  std::string text(bytes.substr(0, most));
+  std::ranges::replace_if(text, [](unsigned char c) { return !absl::ascii_isprint(c); }, '?');
+  return StrCat(text, bytes.size() > most ? "..." : "");
 }
 
 template <typename Name>
 std::string FirstItems(size_t count, Name name) {
   std::vector<std::string> names;
   for (int i = 0; i < kItemsNamed && std::cmp_less(i, count); ++i) names.push_back(name(i));
+  names.erase(std::unique(names.begin(), names.end()), names.end());
   if (count > kItemsNamed) names.push_back(StrCat(count - kItemsNamed, " more"));
   return absl::StrJoin(names, ", ");
 }
@@ -50,8 +53,9 @@ std::string KeyCaption(absl::string_view key) {
   if (std::ranges::all_of(key, absl::ascii_isprint)) return Excerpt(key);
   if (key < sql::TableRange(sql::TableId(1)).start) return "a system row";
   const size_t prefix = sql::IndexPrefix(sql::TableId(1), sql::IndexId(1)).size();
-  const auto id = storage::KeyReader(key.substr(std::min(prefix, key.size()))).ReadInt64({});
-  return id.ok() && id->has_value() ? StrCat("row ", **id) : "rows";
+  if (key.size() <= prefix) return "the first row";
+  const auto id = storage::KeyReader(key.substr(prefix)).ReadInt64({});
+  return id.ok() && id->has_value() ? StrCat("row ", **id) : "a row";
 }
 
 struct CommandCaption {
@@ -218,6 +222,8 @@ const char* MeaningOfCall(absl::string_view name) {
        {"Recall", "A node asks another to stop using its block of a sequence."},
        {"Change", "The shard master gives an order to a shard's leader."},
        {"Level", "A finalize asks a member for its promise."},
+       {"Run", "A backup or a restore gives a node one step of its work."},
+       {"MoveToLoop", "A node is asked to move a replica to another of its loops."},
        {"Ask", "A client reads or writes a register."}},
       name);
 }
@@ -249,13 +255,20 @@ std::string FieldsCaption(const google::protobuf::Message& message);
 std::string PartCaption(const google::protobuf::Message& part) {
   namespace proto = ::isochron::txn;
   if (const auto* lock = dynamic_cast<const proto::Lock*>(&part)) {
-    return StrCat(KeyCaption(lock->range().start()), " (",
+    const proto::KeyRange& range = lock->range();
+    // The lock of a SQL row may also cover the keys that begin with the row's.
+    std::string next = range.start();
+    if (!next.empty()) ++next.back();
+    const bool point = range.end() == storage::KeyAfter(range.start()) ||
+                       (range.end() == next && KeyCaption(next).starts_with("row "));
+    return StrCat(point ? "" : "from ", KeyCaption(range.start()), " (",
                   absl::AsciiStrToLower(proto::LockMode_Name(lock->mode())), ")");
   }
   if (const auto* scan = dynamic_cast<const proto::Scan*>(&part))
     return KeyCaption(scan->range().start());
   if (const auto* write = dynamic_cast<const proto::Write*>(&part)) return KeyCaption(write->key());
-  if (const auto* no = dynamic_cast<const proto::Refusal*>(&part)) return Excerpt(no->why());
+  if (const auto* no = dynamic_cast<const proto::Refusal*>(&part))
+    return Excerpt(no->why(), kReasonBytes);
   if (const auto* ballot = dynamic_cast<const proto::Ballot*>(&part))
     return StrCat(ballot->round(), ".", ballot->replica());
   const auto* const outcome = dynamic_cast<const proto::Outcome*>(&part);
@@ -378,7 +391,8 @@ StoryEvent CaptionCall(const simulated::Traffic& traffic, absl::string_view meth
       return event;
     }
   }
-  const char* const meaning = MeaningOfCall(name);
+  const char* const meaning =
+      absl::StrContains(method, "Member/Probe") ? nullptr : MeaningOfCall(name);
   StoryEvent event;
   event.label = std::string(name);
   event.routine = meaning == nullptr;

@@ -85,7 +85,7 @@ void PlayLyingClock(Universe* universe) {
   stage.Say("The clock of node 1 jumps ahead by 200 ms, and still claims to be precise.");
   stage.ShowFault(1, "its clock jumps by 200 ms");
   stage.ShiftClock(1, 200ms);
-  universe->RunFor(3s);
+  universe->RunFor(8s);
   for (const uint32_t node : {1, 2, 3}) {
     stage.ShowArrow(LaneOf(NodeId(node)), "Alice",
                     stage.ClockOf(node).TimeSafe() ? "a timestamp" : "no timestamp");

@@ -16,7 +16,7 @@ constexpr int kLanePixels = 96;
 constexpr int kRowPixels = 20;
 constexpr int kFirstLanePixels = 140;
 constexpr int kSlotPixels = 180;
-constexpr int kLetterPixels = 7;
+constexpr int kLetterPixels = 8;
 
 constexpr char kStoryStyle[] = R"(<style>
 text, circle { fill: currentColor }

@@ -23,7 +23,7 @@ const isReply = event => /ed$|^Promise|^Refuse|: /.test(event.label);
 function placeOf(reel, lane) {
   const count = reel.nodes.length;
   if (!nodeOf(lane)) {
-    return [50 + 540 * reel.clients.indexOf(lane) / Math.max(1, reel.clients.length - 1), 34];
+    return [36 + 568 * reel.clients.indexOf(lane) / Math.max(1, reel.clients.length - 1), -24];
   }
   if (count === 1) return [320, 220];
   const angle = 2 * Math.PI * (reel.nodes.indexOf(nodeOf(lane)) - 0.5) / count;
@@ -37,7 +37,10 @@ function drawNode(reel, state, node, acts) {
   const down = condition === 'down';
   const earliest = state.time + (state.clocks.get(node)?.earliest ?? 0);
   const vote = replica ? Math.max(0, replica.voteEnd - earliest) / reel.lease : 0;
-  const role = ROLES[replica?.role] ?? replica?.role ?? '';
+  const latest = state.time + (state.clocks.get(node)?.latest ?? 0);
+  const lapsed = replica?.role === 'leading' && replica.leaseEnd <= latest;
+  const role = lapsed ? 'no lease' : ROLES[replica?.role] ?? replica?.role ?? '';
+  const tally = down ? undefined : reel.tallyOf(state, node);
   const side = y < 200 ? -1 : 1;
   return `<g ${colour(node)} transform="translate(${x} ${y})" data-node="${node}">
     ${acts ? `<circle r="${NODE_RADIUS + 16}" class="glow"/>` : ''}
@@ -48,6 +51,7 @@ function drawNode(reel, state, node, acts) {
     <circle r="${NODE_RADIUS + 6}" class="ring ${down ? 'dim' : ''}" ${colour(replica?.votesFor)}
       pathLength="1" stroke-dasharray="${vote} 1" transform="rotate(-90)"/>
     ${replica ? text(0, side * 64, `promised ${replica.promised}`, 'strong halo') : ''}
+    ${tally ? text(0, side * 82, tally, 'strong halo') : ''}
     ${down || condition === 'up' ? '' : text(0, replica ? 30 : side * 64, condition, 'bad halo')}
   </g>`;
 }
@@ -65,7 +69,8 @@ function drawMessage(reel, event, fraction, { current, named }) {
   const [dx, dy] = [0, 1].map(axis => (to[axis] - from[axis]) / length);
   const at = way => [from[0] + dx * way - dy * 13, from[1] + dy * way + dx * 13];
   const margin = Math.min(length / 2, NODE_RADIUS + 34 + 30 * Math.abs(dx));
-  const [x, y] = at(margin + (length - 2 * margin) * fraction);
+  const [x, y] = at(travels(event) ? margin + (length - 2 * margin) * fraction
+    : nodeOf(event.from) ? length - 62 : 56);
   const paint = colour(nodeOf(event.from));
   if (!named) return `<circle cx="${x}" cy="${y}" r="4" class="dot dim" ${paint}/>`;
   const ballot = event.kind === 'paxos' && /^ballot ([\d.]+)/.exec(event.detail)?.[1];
@@ -93,8 +98,8 @@ export function drawCluster(reel, state, position) {
     state.time < reel.endOf(event));
   const own = step.events
     .filter(event => event.from !== event.to && state.time <= reel.endOf(event));
-  const fractionOf = event => !travels(event) ? 0.25 + 0.5 * Boolean(nodeOf(event.from))
-    : (state.time - event.time) / (reel.endOf(event) - event.time) / (event.lost ? 2 : 1);
+  const fractionOf = event =>
+    (state.time - event.time) / (reel.endOf(event) - event.time) / (event.lost ? 2 : 1);
   const actor = nodeOf(step.phase === 'arrived' ? step.event.to : step.event.from);
   const linksOf = a => each(reel.nodes.filter(b => b > a), b => drawLink(reel, state, a, b));
   return each(reel.nodes, linksOf) +
@@ -102,8 +107,8 @@ export function drawCluster(reel, state, position) {
     each(reel.nodes, node => drawNode(reel, state, node, node === actor)) +
     each([...flying, ...own], event => drawMessage(reel, event, fractionOf(event),
       { current: own.includes(event), named: named.has(event) })) +
-    (state.replicas.size ? text(12, 424, 'ring: the rest of a lease vote', 'left muted') : '') +
-    (reel.shards.length > 1 ? text(560, 424, `roles in shard ${state.shard}`, 'muted') : '');
+    (state.replicas.size ? text(12, 436, 'ring: the rest of a lease vote', 'left muted') : '') +
+    (reel.shards.length > 1 ? text(560, 436, `roles in shard ${state.shard}`, 'muted') : '');
 }
 
 // --- The logs and the clocks ---
@@ -180,7 +185,8 @@ export function drawDiagram(reel, position, width) {
     if (to[0] < 0 || from[0] > width) return '';
     const mark = event.lost || event.kind === 'fault' ? cross(to)
       : `<circle cx="${to[0]}" cy="${to[1]}" r="3.5" class="dot"/>`;
-    const label = travels(event) && !isReply(event) && event === reel.steps[index].event;
+    const label = travels(event) && !isReply(event) && event === reel.steps[index].event &&
+      reel.steps[index - 1].phase !== 'sent';
     return `<g data-step="${index}" ${colour(nodeOf(event.from))}
       class="${index > position ? 'dim' : ''} ${now.events.includes(event) ? 'current' : ''}">
       <title>${escaped(`${event.label} ${event.detail}`)}</title>${mark}

@@ -2,6 +2,10 @@
 import { drawClocks, drawCluster, drawDiagram, drawLogs, escaped } from './pictures.js';
 import { Reel, seconds } from './reel.js';
 
+const PRIMER = 'Each step is one message or one decision. A ballot is one attempt to lead. ' +
+  'A replica lends its lease vote to one candidate at a time, for a few seconds. ' +
+  'A value is chosen, for ever, when a majority has accepted it.';
+
 const element = id => document.getElementById(id);
 const stories = JSON.parse(element('stories').textContent);
 const stillness = matchMedia('(prefers-reduced-motion: reduce)');
@@ -30,7 +34,8 @@ function wordsOf(step) {
       return [`${label} from ${from} does not reach ${to}`, 'The sender cannot know that.'];
     case 'sentence':
       return step === reel.steps[0]
-        ? ['Press Step, or the right arrow key', 'Each step is one message or one decision.']
+        ? ['Press Step, or the right arrow key',
+          reel.story.violated && reel.story.rule ? `This run lacks ${reel.story.rule}` : PRIMER]
         : ['', label];
     case 'verdict':
       return [reel.story.violated ? 'A guarantee is broken' : 'The end',

@@ -102,6 +102,26 @@ export class Reel {
     };
   }
 
+  // Returns the answers that a candidate or a leader has so far, its own included, as dots.
+  tallyOf({ time, shard, replicas, entries }, node) {
+    const replica = replicas.get(node);
+    const open = replica?.leaseEnd > 0 &&
+      entries.find(entry => entry.node === node && (!entry.chosen || entry.time === time));
+    const wins = this.story.events.some(event => event.time === time && event.shard === shard &&
+      nodeOf(event.from) === node && event.label.startsWith('wins'));
+    const prepares = replica?.role === 'preparing' || wins;
+    if (!prepares && !open) return undefined;
+    const answers = this.story.events.filter(event => {
+      const here = event.arrives <= time && event.shard === shard && nodeOf(event.to) === node;
+      if (!here || !event.detail.startsWith(`ballot ${replica.promised};`)) return false;
+      if (prepares) return event.label === 'Promise';
+      const [, first, last = first] = /slot (\d+)(?: to (\d+))?/.exec(event.detail) ?? [];
+      return event.label === 'Accepted' && first <= open.slot && open.slot <= last;
+    });
+    const dots = '●'.repeat(1 + distinct(answers.map(event => event.from)).length);
+    return `${prepares ? 'promises' : `slot ${open.slot}`} ${dots.padEnd(replicas.size, '○')}`;
+  }
+
   // Returns sentences about what a message changed when it arrived.
   effectsOf({ event, time, shard }) {
     const node = nodeOf(event.to);
