@@ -189,8 +189,9 @@ class ChangesCommand final : public Command {
     for (int tries = 0; !status.ok() && MayPass(status) && tries < kTriesMax;) {
       if (SqlClient::interrupted()) break;
       if (tries == 0) {
+        const bool lost = sql::HasState(status, "08006");
         absl::FPrintF(stderr, "isochron: %s; trying again\n",
-                      Printable(std::string(status.message())));
+                      Printable(lost ? "the connection was lost" : std::string(status.message())));
       }
       poll(nullptr, 0, kPauseMilliseconds);
       const size_t heard = printer_->messages();

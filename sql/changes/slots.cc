@@ -145,14 +145,14 @@ Task<absl::Status> ReleaseSlot(Frame* frame, Slot own) {
 
 absl::Status ExplainLostHistory(absl::Status error, Timestamp position) {
   if (error.ok() || ReportOf(error).sqlstate != sqlstate::kSnapshotTooOld) return error;
-  // Debezium recognizes the wording of the detail.
-  return SqlError(
-      {.sqlstate = sqlstate::kNotInPrerequisiteState,
-       .message = absl::StrCat("the changes after ", ExactText(position), " are no longer kept"),
-       .detail = absl::StrCat("The requested WAL segment ", LsnText(position),
-                              " has already been removed."),
-       .hint = "Copy the tables again, with a new slot. A slot keeps changes for at most "
-               "isochron.history_hold_limit."});
+  // Debezium recognizes the start of the message.
+  return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                   .message = absl::StrCat("requested WAL segment ", LsnText(position),
+                                           " has already been removed: the changes after ",
+                                           ExactText(position), " are no longer kept"),
+                   .hint =
+                       "Copy the tables again, with a new slot. A slot keeps changes for at most "
+                       "isochron.history_hold_limit."});
 }
 
 }  // namespace sql::changes

@@ -35,6 +35,9 @@ def subscribe(target, sources, options=""):
         ALTER SYSTEM SET wal_retrieve_retry_interval = '100ms'; SELECT pg_reload_conf();
         CREATE SUBSCRIPTION s CONNECTION 'host={hosts} port={ports} user=postgres dbname=postgres'
         PUBLICATION p {options}""")
+
+
+def await_copy(target):
     until("the first copy",
           lambda: not ask(target, "SELECT 1 FROM pg_subscription_rel WHERE srsubstate <> 'r'"))
 
@@ -188,6 +191,7 @@ class Subscription(unittest.TestCase):
             CREATE PUBLICATION p FOR TABLE typed, keyless, filtered (id, v) WHERE (v > 2), parted
             WITH (publish_via_partition_root)""")
         subscribe(target, [source], "WITH (binary)")
+        await_copy(target)
         compare()
         source.psql(self.ROWS.format("generate_series(5, 12)") + """
             BEGIN; UPDATE typed SET u = -u; UPDATE typed SET u = 13 + u; COMMIT;
@@ -208,7 +212,7 @@ class Lag(unittest.TestCase):
     def test_a_slot_outlasts_the_retention_but_not_the_limit(self):
         node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
         self.addCleanup(node.end)
-        node.start("--keep-versions", "2s")
+        node.start("--keep-versions", "2")
         identities = ["DEFAULT", "FULL", "NOTHING", "USING INDEX t3_u_key"]
         for i, identity in enumerate(identities):
             node.sql(f"CREATE TABLE t{i} (id int PRIMARY KEY, u int NOT NULL UNIQUE); "
@@ -236,14 +240,17 @@ class Lag(unittest.TestCase):
 @unittest.skipUnless(HAS_POSTGRESQL, "PostgreSQL is not installed")
 class Faults(unittest.TestCase):
     TABLE = "CREATE TABLE accounts (id int PRIMARY KEY, balance int)"
-    # It records the subscriber's total at the end of each transaction.
+    # It records the subscriber's total at the end of each transaction, and slows the first copy.
     AUDIT = """;
         CREATE TABLE totals (total bigint);
         CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
           INSERT INTO public.totals SELECT sum(balance) FROM public.accounts; RETURN NULL; END $$;
         CREATE CONSTRAINT TRIGGER audit AFTER UPDATE ON accounts INITIALLY DEFERRED
           FOR EACH ROW EXECUTE FUNCTION audit();
-        ALTER TABLE accounts ENABLE ALWAYS TRIGGER audit"""
+        CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          PERFORM pg_sleep(0.02); RETURN NEW; END $$;
+        CREATE TRIGGER slow BEFORE INSERT ON accounts FOR EACH ROW EXECUTE FUNCTION slow();
+        ALTER TABLE accounts ENABLE ALWAYS TRIGGER audit, ENABLE ALWAYS TRIGGER slow"""
 
     def transfer(self, sources, stop):
         draw = random.Random(1)
@@ -278,6 +285,11 @@ class Faults(unittest.TestCase):
         bank.start()
         self.addCleanup(stop.set)
         subscribe(target, sources)
+        until("a copy", lambda: ask(
+            target, "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
+        nodes[0].stop(signal.SIGKILL)
+        await_copy(target)
+        nodes[0].start()
         for node in nodes:
             ask(sources[0], f"SELECT isochron.split_at('accounts', '{20 * node.number}')")
             node.stop(signal.SIGKILL)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "storage/store/key_order.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace txn {
@@ -61,6 +62,29 @@ TEST(VersionScans, ReturnEachVersionOfTheWindowOnce) {
       ASSERT_EQ(read->value(), expected) << "step " << step << ", node " << node;
     }
   }
+}
+
+Task<absl::Status> WriteManyKeys(Transaction* transaction) {
+  for (int i = 0; i < 5000; ++i) CO_RETURN_IF_ERROR(transaction->Put("a" + std::to_string(i), ""));
+  co_return absl::OkStatus();
+}
+
+TEST(VersionScans, OfAPollingReaderVisitOnlyTheWrittenKeys) {
+  TransactionCluster cluster(1);
+  Gateway* const gateway = cluster.gateway(1);
+  Timestamp after = cluster.Await(1, gateway->Run(&WriteManyKeys))->value();
+  std::vector<uint64_t> comparisons;
+  for (int poll = 0; poll < 5; ++poll) {
+    const storage::KeyVersion version{"a7", {}, "new"};
+    const Timestamp through =
+        cluster.Await(1, gateway->Run(std::bind_front(&WriteVersion, version)))->value();
+    const uint64_t before = storage::KeyComparisons();
+    EXPECT_EQ(cluster.Await(1, ReadVersionPages(gateway, after, through))->value().size(), 1U);
+    comparisons.push_back(storage::KeyComparisons() - before);
+    after = through;
+  }
+  EXPECT_GT(comparisons.front(), 5000U);
+  EXPECT_LT(comparisons.back(), 500U);
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
     }
   }
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
-  if (common && has_unknown) common = PlainTypeOf(*common);
+  if (common && has_unknown && !IsVector(*common)) common = PlainTypeOf(*common);
   ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation(expressions));
   return WithCollation(common.value_or(kTextType), collation);
 }
