@@ -105,12 +105,13 @@ class Manual(Case):
 
 class Objects(Case):
     def dump(self, database):
-        # Lines are sorted, because the order of objects depends on their OIDs.
+        # The order of objects depends on their OIDs. A restored sequence
+        # skips the values that nodes had reserved.
         lines = self.call("pg_dump", database).splitlines()
-        return sorted(line for line in lines if "restrict" not in line)
+        return [line for line in lines if not re.search("restrict|setval", line)]
 
     def check(self, database, dump):
-        self.assertEqual(dump, self.dump(database))
+        self.assertCountEqual(dump, self.dump(database))
         answers = {
             "TABLE summary": "glad|b@x|orders_pkey",
             "SELECT n, later FROM lines WHERE tags @> '{5}'": "7|sad",
@@ -245,6 +246,25 @@ class Bucket(Case):
 
 
 class Large(Case):
+    def test_an_increment_without_history_becomes_a_full_backup(self):
+        self.new_cluster(1, "--keep-versions", "1")
+        self.sql("CREATE TABLE t AS SELECT 0 AS n")
+        self.backup()
+        then = self.commit("UPDATE t SET n = 1")
+
+        def collected():
+            self.sql("UPDATE t SET n = 2")
+            try:
+                self.node.sql(f"BEGIN; SET LOCAL isochron.read_timestamp = '{then}'; TABLE t")
+            except RuntimeError as error:
+                return "no longer kept" in str(error)
+            return False
+
+        until("the end of history", collected, every=2)
+        self.assertIn("it is a full one", self.backup("--incremental"))
+        self.restore("--table", "t", "--into-schema", "old")
+        self.assertEqual("2", self.sql("TABLE old.t"))
+
     def test_jobs_outlive_their_nodes(self):
         self.new_cluster(3)
         self.sql("CREATE TABLE t (id int PRIMARY KEY, v text)",

@@ -44,6 +44,7 @@ INSERT INTO pointers VALUES ('lines', 'words', 'ada', '{mood,pair[]}');
 INSERT INTO moods VALUES ('sad'), ('glad');
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
 CREATE MATERIALIZED VIEW kept AS SELECT id, m FROM orders;
+CREATE PUBLICATION news FOR TABLE orders WHERE (id > 1);
 COMMENT ON COLUMN orders.m IS 'how it went';
 GRANT SELECT, UPDATE (name) ON orders TO ada;
 ALTER DEFAULT PRIVILEGES FOR ROLE ada IN SCHEMA app GRANT SELECT ON TABLES TO PUBLIC;
