@@ -95,7 +95,7 @@ Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
       kept.insert(id);
       // Large objects do not belong to tables.
       if (!backup->scope().tables().empty() && catalog.FindDatabase(id) != nullptr) continue;
-      if (const auto span = SpanOf(catalog, *catalog.Find(id))) result.spans.insert(*span);
+      result.spans.merge(SpansOf(catalog, *catalog.Find(id)));
     }
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
   }

@@ -137,7 +137,12 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   std::map<ObjectId, std::vector<const Object*>> spans;
   for (const uint64_t id : state_.loaded()) {
     const Object* const object = backup_->Find(ObjectId(id));
-    spans[*SpanOf(*backup_, *object)].push_back(object);
+    for (const ObjectId span : SpansOf(*backup_, *object)) spans[span].push_back(object);
+    // The index entries of an interleaved table lead to keys with the ids of its ancestors.
+    for (const Table* table = object->As<Table>(); table != nullptr && table->interleave_in;) {
+      table = backup_->FindTable(*table->interleave_in);
+      spans[object->id].push_back(table);
+    }
   }
   std::vector<pb::Load> pieces;
   for (const auto& [span, objects] : spans) {
@@ -166,9 +171,9 @@ Task<absl::Status> RestoreJob::Prepare() {
   for (const auto& [id, object] : plan.created()) {
     const bool only_a_frame =
         object->kind == Object::Kind::kDatabase && !request_.scope().tables().empty();
-    if (only_a_frame || !SpanOf(*backup_, *object)) continue;
+    if (only_a_frame || SpansOf(*backup_, *object).empty()) continue;
     state_.add_loaded(id.value());
-    if (SpanOf(restored, *changes.at(ids.Map(id))) == ids.Map(id))
+    if (SpansOf(restored, *changes.at(ids.Map(id))).contains(ids.Map(id)))
       state_.add_new_spans(ids.Map(id).value());
   }
   CO_RETURN_IF_ERROR(co_await FoundShards(&changes, base_.schema));

@@ -44,13 +44,13 @@ std::string DescribeScope(const pb::Scope& scope) {
                       scope.database());
 }
 
-std::optional<ObjectId> SpanOf(const Catalog& catalog, const Object& object) {
-  if (object.kind == Object::Kind::kDatabase) return object.id;  // It has the large objects.
+std::set<ObjectId> SpansOf(const Catalog& catalog, const Object& object) {
+  if (object.kind == Object::Kind::kDatabase) return {object.id};  // It has the large objects.
   const Table* table = object.As<Table>();
-  if (table != nullptr && table->sequence) return table->sequence->home.value_or(table->id);
+  if (table != nullptr && table->sequence) return {table->sequence->home.value_or(table->id)};
   while (table != nullptr && table->interleave_in) table = catalog.FindTable(*table->interleave_in);
-  if (table == nullptr || table->kind != Object::Kind::kStored) return std::nullopt;
-  return table->id;
+  if (table == nullptr || table->kind != Object::Kind::kStored) return {};
+  return {object.id, table->id};
 }
 
 absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope) {

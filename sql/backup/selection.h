@@ -2,7 +2,6 @@
 #ifndef SQL_BACKUP_SELECTION_H_
 #define SQL_BACKUP_SELECTION_H_
 
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,9 +15,9 @@ namespace sql::backup {
 // Returns "cluster", "database shop" or "tables a, b of database shop".
 std::string DescribeScope(const pb::Scope& scope);
 
-// Returns the span with the object's keys: the id with which they start. Returns nullopt if it has
-// no keys.
-std::optional<ObjectId> SpanOf(const Catalog& catalog, const Object& object);
+// Returns the spans with the object's keys. An interleaved table has its indexes in its own span,
+// and its rows in that of its root.
+std::set<ObjectId> SpansOf(const Catalog& catalog, const Object& object);
 
 // Fails if the catalog lacks the scope's database or one of its tables.
 absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope);

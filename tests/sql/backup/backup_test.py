@@ -113,6 +113,7 @@ class Objects(Case):
     def check(self, database, dump):
         self.assertCountEqual(dump, self.dump(database))
         answers = {
+            "SELECT part, nextval('parts_part_seq') > 1 FROM parts WHERE name = 'bolt'": "1|t",
             "TABLE summary": "glad|b@x|orders_pkey",
             "SELECT n, later FROM lines WHERE tags @> '{5}'": "7|sad",
             "SELECT id FROM orders WHERE to_tsvector('words', name) @@ 'b'": "2",
@@ -251,16 +252,9 @@ class Large(Case):
         self.sql("CREATE TABLE t AS SELECT 0 AS n")
         self.backup()
         then = self.commit("UPDATE t SET n = 1")
-
-        def collected():
-            self.sql("UPDATE t SET n = 2")
-            try:
-                self.node.sql(f"BEGIN; SET LOCAL isochron.read_timestamp = '{then}'; TABLE t")
-            except RuntimeError as error:
-                return "no longer kept" in str(error)
-            return False
-
-        until("the end of history", collected, every=2)
+        passed = f"SELECT kept_from > '{then}' FROM isochron.history"
+        until("the end of history", lambda: self.sql(passed) == "t", every=0.5)
+        self.sql("SELECT pg_sleep(7)", "UPDATE t SET n = 2", "SELECT pg_sleep(3)")
         self.assertIn("it is a full one", self.backup("--incremental"))
         self.restore("--table", "t", "--into-schema", "old")
         self.assertEqual("2", self.sql("TABLE old.t"))

@@ -19,6 +19,8 @@ CREATE TABLE orders (
 ) WITH (split_at = '(2)');
 CREATE TABLE lines (id int REFERENCES orders, n positive, tags int[], PRIMARY KEY (id, n))
   WITH (interleave_in = 'orders');
+CREATE TABLE parts (id int, n positive, part serial, name text UNIQUE, PRIMARY KEY (id, n, part))
+  WITH (interleave_in = 'lines');
 CREATE INDEX ON orders USING gin (tags);
 CREATE INDEX ON lines USING gin (tags);
 CREATE INDEX ON orders USING gin (to_tsvector('words', name));
@@ -41,6 +43,7 @@ INSERT INTO orders (name, p, ms, mail, tags)
 INSERT INTO lines VALUES (2, 7, '{5}');
 INSERT INTO app.notes (about) VALUES (1);
 INSERT INTO pointers VALUES ('lines', 'words', 'ada', '{mood,pair[]}');
+INSERT INTO parts (id, n, name) VALUES (2, 7, 'bolt');
 INSERT INTO moods VALUES ('sad'), ('glad');
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
 CREATE MATERIALIZED VIEW kept AS SELECT id, m FROM orders;
