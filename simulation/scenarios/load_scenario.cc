@@ -39,6 +39,7 @@ class TableLoader {
     SessionConnector first_node(&universe_);
     first_node.BeSteady();
     CO_ASSIGN_OR_RETURN(const auto connection, co_await first_node.Connect());
+    CO_RETURN_IF_ERROR((co_await connection->Run("SET isochron.online_build_rows = 1")).status());
     for (int round = 0; !stopped_; ++round) {
       table_ = absl::StrCat("t", round);
       const absl::Status status = co_await LoadAndBuild(connection.get());
