@@ -11,7 +11,8 @@ set(ISOCHRON_FLOORS
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
     sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
     sql/system sql/session sql/wire
-    sql/backup cluster shardmaster server/http server workload/checker workload simulation/explorer
+    sql/backup sql/flashback
+    cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
@@ -19,7 +20,7 @@ set(ISOCHRON_FLOORS
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
-      sql/history sql/jobs
+      sql/history sql/jobs sql/flashback
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
       workload cli)
 endif()

@@ -12,6 +12,7 @@
 #include "server/crossings.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
+#include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
 #include "sql/system/session_builtins.h"
 #include "sql/views/catalog_builtins.h"
@@ -111,10 +112,12 @@ Task<std::vector<std::string>> NodeServices::Crossings(std::vector<txn::Timeline
 }
 
 const sql::Builtins& NodeBuiltins() {
-  static const auto* const builtins = new sql::Builtins(
-      sql::ExtendBuiltins(WithMonitoring(sql::SessionBuiltins()),
-                          {{"Schema isochron", kClusterFunctions, "isochron"}, BackupFunctions()},
-                          ClusterViews::Records()));
+  static const auto* const builtins =
+      new sql::Builtins(sql::ExtendBuiltins(WithMonitoring(sql::SessionBuiltins()),
+                                            {{"Schema isochron", kClusterFunctions, "isochron"},
+                                             BackupFunctions(),
+                                             sql::FlashbackFunctions()},
+                                            ClusterViews::Records()));
   return *builtins;
 }
 

@@ -219,6 +219,13 @@ absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std
   return listener;
 }
 
+// Whether the disk has too little room left to keep old versions for readers.
+bool DiskIsLow(const std::string& data) {
+  constexpr uint64_t kEnoughBytes = 5'000'000'000;
+  const std::optional<real::DiskSpace> disk = real::ReadDiskSpace(data);
+  return disk && disk->free_bytes < std::min(disk->total_bytes / 20, kEnoughBytes);
+}
+
 }  // namespace
 
 absl::Status CheckOptions(const RealNodeOptions& options) {
@@ -461,6 +468,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.host.store = StoreOptionsFor(node->sizes_);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
+  options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };

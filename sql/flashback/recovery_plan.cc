@@ -1,0 +1,237 @@
+#include "sql/flashback/recovery_plan.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/backup/selection.h"
+#include "sql/catalog/oids.h"
+#include "sql/define/dependencies.h"
+#include "sql/types/error.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::flashback {
+namespace {
+
+absl::Status NotInPlace(const Table& table, const std::string& why) {
+  return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message = absl::StrCat("cannot recover \"", table.name, "\" in place, because ", why),
+       .hint = "Pass into_schema to get a copy of the table as it was."});
+}
+
+// Whether the key's columns in the referenced table still are a unique key of the same types.
+bool CanStillReference(const ForeignKey& key, const Table& old, const Table* present) {
+  const auto unchanged = [&](ColumnId id) {
+    const std::optional<size_t> position = present->FindColumn(id);
+    return position && backup::ReadsAlike(old.columns[*old.FindColumn(id)].type,
+                                          present->columns[*position].type);
+  };
+  return present != nullptr && std::ranges::all_of(key.referenced_columns, unchanged) &&
+         present->FindUniqueKey(key.referenced_columns) != nullptr;
+}
+
+}  // namespace
+
+absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
+  for (const Role* const role : now_.roles()) kept_.Add(role->id, role->id);
+  for (const Table* const root : named) {
+    for (const Table* const table : then_.TreeOf(*root)) tables_.insert(table->id);
+  }
+  for (const TableId id : tables_) {
+    const Table& old = *then_.FindTable(id);
+    const Table* const present = into_schema_.empty() ? now_.FindTable(id) : nullptr;
+    RETURN_IF_ERROR(present != nullptr ? Keep(old, *present) : Create(old));
+    for (const Column& column : old.columns) {
+      const Table* const sequence = then_.FindOwnedSequence(id, column.id);
+      if (sequence == nullptr) continue;
+      sequences_.insert(sequence->id);
+      if (present == nullptr) RETURN_IF_ERROR(Need(sequence->id));
+    }
+  }
+  if (!into_schema_.empty()) return absl::OkStatus();
+  for (const TableId id : tables_) NoteLostDependents(*then_.FindTable(id));
+  return absl::OkStatus();
+}
+
+// --- Dropped objects ---
+
+absl::Status RecoveryPlan::Create(const Object& old) {
+  if (created_.contains(old.id)) return absl::OkStatus();
+  const std::shared_ptr<Object> object = CopyObject(old);
+  created_[old.id] = object;
+  const auto names_dropped_role = [this](const Grant& grant) {
+    const auto dropped = [this](ObjectId role) {
+      return then_.Find(role) != nullptr && now_.Find(role) == nullptr;
+    };
+    return dropped(grant.grantee) || dropped(grant.grantor);
+  };
+  for (auto& [part, acl] : object->acls) std::erase_if(acl, names_dropped_role);
+  if (Table* const table = object->As<Table>()) {
+    CutTies(table);
+    if (table->sequence) sequences_.insert(old.id);
+  }
+  const Object* const schema = then_.FindSchema(old.schema);
+  if (!into_schema_.empty()) {
+    if (schema != nullptr) object->schema = into_schema_;
+  } else if (const Object* const renamed = schema != nullptr ? now_.Find(schema->id) : nullptr) {
+    object->schema = renamed->name;
+  } else if (schema != nullptr && !now_.HasSchema(old.schema)) {
+    RETURN_IF_ERROR(Create(*schema));
+  }
+  RETURN_IF_ERROR(CheckNamesAreFree(*object));
+  named_ = named_.With({{old.id, object}});
+  for (const ObjectId id : DependenciesOf(then_, *object)) RETURN_IF_ERROR(Need(id));
+  return absl::OkStatus();
+}
+
+absl::Status RecoveryPlan::Need(ObjectId id) {
+  using Kind = Object::Kind;
+  const Object* const old = then_.Find(id);
+  if (old == nullptr || tables_.contains(id) || old->kind == Kind::kRole ||
+      old->kind == Kind::kSchema ||
+      (old->kind == Kind::kExtension && now_.FindExtension(old->name) != nullptr)) {
+    return absl::OkStatus();
+  }
+  const Table* const table = old->As<Table>();
+  const bool is_copied = !into_schema_.empty() && old->kind == Kind::kSequence &&
+                         tables_.contains(table->sequence->owner_table.value_or(TableId()));
+  if (now_.Find(id) == nullptr || is_copied) {
+    if (old->kind != Kind::kStored) return Create(*old);
+    return SqlError(sqlstate::kUndefinedTable,
+                    absl::StrCat("the dropped table \"", old->name, "\" must be recovered too"));
+  }
+  if (!old->is_type()) return absl::OkStatus();
+  const Type& present = now_.FindTable(id)->type;
+  kept_.UseExisting(present);
+  if (backup::ReadsAlike(table->type, present)) return absl::OkStatus();
+  return SqlError(sqlstate::kNotInPrerequisiteState,
+                  absl::StrCat("type \"", old->name, "\" has changed since that time"));
+}
+
+void RecoveryPlan::CutTies(Table* table) {
+  std::set<ObjectId> reachable = tables_;
+  std::set<ObjectId> lost;
+  for (const ForeignKey& key : table->foreign_keys) {
+    const TableId id = key.referenced_table;
+    const Table* const present = into_schema_.empty() ? now_.FindTable(id) : nullptr;
+    if (present == nullptr) continue;
+    (CanStillReference(key, *then_.FindTable(id), present) ? reachable : lost).insert(id);
+  }
+  for (const ObjectId id : lost) reachable.erase(id);
+  if (table->partition && !tables_.contains(table->partition->parent)) {
+    reachable.erase(table->partition->parent);
+    omissions_.push_back(
+        absl::StrCat("\"", table->name, "\" is not attached to its partitioned table"));
+  }
+  if (table->interleave_in && !tables_.contains(*table->interleave_in) && !into_schema_.empty())
+    table->interleave_in.reset();
+  for (const std::string& key : backup::CutTies(reachable, table)) {
+    omissions_.push_back(absl::StrCat("foreign key \"", key, "\" is not recovered"));
+  }
+}
+
+absl::Status RecoveryPlan::CheckNamesAreFree(const Object& object) const {
+  for (ObjectName name : NamesOf(object)) {
+    std::vector<NameSpace> spaces = {name.space};
+    if (name.space <= NameSpace::kType)
+      spaces = {NameSpace::kRelation, NameSpace::kIndex, NameSpace::kType};
+    for (const NameSpace space : spaces) {
+      name.space = space;
+      if (now_.objects().Find(name) == nullptr && named_.Find(name) == nullptr) continue;
+      return SqlError(
+          {.sqlstate =
+               object.is_relation() ? sqlstate::kDuplicateTable : sqlstate::kDuplicateObject,
+           .message = absl::StrCat("\"", std::string(name.name), "\" already exists in schema \"",
+                                   object.schema, "\""),
+           .hint = "Rename it, or pass an empty schema as into_schema."});
+    }
+  }
+  return absl::OkStatus();
+}
+
+void RecoveryPlan::NoteLostDependents(const Table& old) {
+  const Table* const present = now_.FindTable(old.id);
+  for (const Index& index : old.indexes) {
+    if (present == nullptr || present->FindIndex(index.name) != nullptr ||
+        present->FindIndex(index.id) != nullptr)
+      continue;
+    omissions_.push_back(absl::StrCat("index \"", index.name, "\" is not recovered"));
+  }
+  if (present != nullptr) return;
+  for (const Object* const user : then_.objects().Listed(ObjectSet::List::UsersOf(old.id))) {
+    if (created_.contains(user->id)) continue;
+    omissions_.push_back(absl::StrCat("\"", user->name, "\" depended on \"", old.name,
+                                      "\", and that part of the schema is not recovered"));
+  }
+}
+
+// --- Tables that still exist ---
+
+absl::Status RecoveryPlan::Keep(const Table& old, const Table& present) {
+  if (!std::ranges::equal(then_.PartitionsOf(old), now_.PartitionsOf(present), {}, &Table::id,
+                          &Table::id)) {
+    return NotInPlace(old, "its partitions have changed");
+  }
+  if (old.view) return NotInPlace(old, "it is a materialized view");
+  const auto table = std::make_shared<Table>(present);
+  for (const Column& column : old.columns) {
+    if (const std::optional<size_t> position = present.FindColumn(column.id)) {
+      if (backup::ReadsAlike(column.type, present.columns[*position].type)) continue;
+      return NotInPlace(old, absl::StrCat("the type of column \"", column.name, "\" has changed"));
+    }
+    if (column.hidden) continue;
+    RETURN_IF_ERROR(RegainColumn(column, table.get()));
+    altered_[old.id] = table;
+  }
+  return absl::OkStatus();
+}
+
+// A row that was not written since the drop still holds its value under the column's id.
+absl::Status RecoveryPlan::RegainColumn(const Column& column, Table* table) const {
+  const auto stores_row_type = [table](const Table* user) {
+    return std::ranges::any_of(
+        user->columns, [table](const Column& each) { return UsesType(each.type, OidOf(*table)); });
+  };
+  Table alone;
+  alone.columns = {column};
+  const auto has_changed = [&](ObjectId id) {
+    const Object* const used = now_.Find(id);
+    return id != table->id && (used == nullptr || used->revision != then_.Find(id)->revision);
+  };
+  if (table->FindColumn(column.name) || table->partitioning || table->partition ||
+      column.identity != Column::Identity::kNone ||
+      std::ranges::any_of(alone.UsedObjects(), has_changed) ||
+      std::ranges::any_of(now_.objects().Listed<Table>(ObjectSet::List::UsersOf(table->id)),
+                          stores_row_type)) {
+    return NotInPlace(*table,
+                      absl::StrCat("the dropped column \"", column.name, "\" no longer fits it"));
+  }
+  const auto place = std::ranges::lower_bound(table->columns, column.id, {}, &Column::id);
+  const auto position = static_cast<size_t>(place - table->columns.begin());
+  table->columns.insert(place, column);
+  for (Index& index : table->indexes) {
+    for (IndexColumn& key : index.columns) key.column += key.column >= position ? 1 : 0;
+    for (size_t& included : index.include) included += included >= position ? 1 : 0;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<CatalogChanges> RecoveryPlan::Changes(const backup::Renumbering& ids) const {
+  CatalogChanges changes = altered_;
+  for (const auto& [id, old] : created_) {
+    const std::shared_ptr<Object> object = CopyObject(*old);
+    ids.Apply(object.get());
+    changes[object->id] = object;
+  }
+  const std::shared_ptr<const Catalog> draft = now_.With(Catalog::kFirstDraft, changes);
+  for (const auto& [id, old] : created_) {
+    const std::shared_ptr<Object> object = CopyObject(*changes[ids.Map(id)]);
+    RETURN_IF_ERROR(ids.ApplyToTrees(then_, *draft, object.get()));
+    changes[object->id] = object;
+  }
+  return changes;
+}
+
+}  // namespace sql::flashback

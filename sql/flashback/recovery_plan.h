@@ -1,0 +1,67 @@
+// RecoveryPlan: the definitions with which tables of an old catalog come back.
+//
+// A table that still exists keeps its id and its present definition, and regains dropped columns.
+// A dropped table is created anew, together with the dropped objects that it needs. Ids are never
+// used twice, so these get new ones.
+//
+// Nothing here waits. The two catalogs outlive the plan.
+#ifndef SQL_FLASHBACK_RECOVERY_PLAN_H_
+#define SQL_FLASHBACK_RECOVERY_PLAN_H_
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/backup/renumbering.h"
+#include "sql/catalog/catalog.h"
+
+namespace sql::flashback {
+
+class RecoveryPlan {
+ public:
+  // With `into_schema`, all tables are created there as copies without foreign keys to others.
+  RecoveryPlan(const Catalog* then, const Catalog* now, std::string into_schema)
+      : then_(*then), now_(*now), into_schema_(std::move(into_schema)) {}
+
+  // `named` are stored tables of the old catalog.
+  absl::Status Make(const std::vector<const Table*>& named);
+
+  // The tables with their partitions, and their sequences, by their old ids.
+  const std::set<TableId>& tables() const { return tables_; }
+  const std::set<TableId>& sequences() const { return sequences_; }
+  const CatalogChanges& created() const { return created_; }
+  // Maps the existing objects that the created ones use.
+  const backup::Renumbering& kept() const { return kept_; }
+  // Sentences about what does not come back.
+  const std::vector<std::string>& omissions() const { return omissions_; }
+
+  // `ids` extends kept() by the created objects.
+  absl::StatusOr<CatalogChanges> Changes(const backup::Renumbering& ids) const;
+
+ private:
+  absl::Status Create(const Object& old);
+  absl::Status Need(ObjectId id);
+  absl::Status CheckNamesAreFree(const Object& object) const;
+  void CutTies(Table* table);
+  absl::Status Keep(const Table& old, const Table& present);
+  absl::Status RegainColumn(const Column& column, Table* table) const;
+  void NoteLostDependents(const Table& old);
+
+  const Catalog& then_;
+  const Catalog& now_;
+  const std::string into_schema_;
+  std::set<TableId> tables_;
+  std::set<TableId> sequences_;
+  CatalogChanges created_;
+  ObjectSet named_;  // Those of `created_` whose names are checked.
+  CatalogChanges altered_;
+  backup::Renumbering kept_;
+  std::vector<std::string> omissions_;
+};
+
+}  // namespace sql::flashback
+
+#endif  // SQL_FLASHBACK_RECOVERY_PLAN_H_

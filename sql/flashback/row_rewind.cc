@@ -1,0 +1,153 @@
+#include "sql/flashback/row_rewind.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/types/type_definition.h"
+
+namespace sql::flashback {
+
+using runtime::Task;
+
+namespace {
+
+using ScannedRows = std::vector<txn::ScannedRow>;
+
+// Reads the next page of `rest`, and keeps the rows that belong to the codec's table.
+Task<absl::StatusOr<ScannedRows>> NextRows(RowAccess* from, const IndexCodec* codec,
+                                           std::optional<txn::KeyRange>* rest, RowLock lock) {
+  const txn::ScanQuery query{.range = **rest};
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await from->Scan(query, lock));
+  *rest = std::move(page.rest);
+  ScannedRows rows;
+  for (txn::ScannedRow& row : page.rows) {
+    CO_ASSIGN_OR_RETURN(const std::optional<Row> own, codec->Decode(row.key, row.value, {}));
+    if (own) rows.push_back(std::move(row));
+  }
+  co_return rows;
+}
+
+// Removes the rows that `other` has too.
+Task<absl::Status> KeepDifferent(RowAccess* other, ScannedRows* rows) {
+  if (rows->empty()) co_return absl::OkStatus();
+  std::vector<txn::Key> keys;
+  for (const txn::ScannedRow& row : *rows) keys.push_back(row.key);
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await other->Get(std::move(keys), RowLock::kShared));
+  size_t next = 0;
+  for (txn::ScannedRow& row : std::exchange(*rows, {})) {
+    if (values[next++] != row.value) rows->push_back(std::move(row));
+  }
+  co_return absl::OkStatus();
+}
+
+// Locks the table, and deletes the rows that `past` lacks. If that is null, no row stays.
+Task<absl::Status> DeleteNewerRows(const Table* table, RowJobContext context, RowAccess* past,
+                                   RowAccess* present) {
+  RowWork work{.table = table->id};
+  for (const Index& index : table->indexes) work.fill.push_back(index.id);
+  context.source.reset();
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job, MakeTableJob(work, context));
+  const IndexCodec codec(*context.after, *table, table->primary());
+  for (std::optional rest = codec.All(); rest;) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows,
+                        co_await NextRows(present, &codec, &rest, RowLock::kExclusive));
+    if (past != nullptr) CO_RETURN_IF_ERROR(co_await KeepDifferent(past, &rows));
+    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> keys,
+                        co_await job->Retract(present, std::move(rows)));
+    for (txn::Key& key : keys) CO_RETURN_IF_ERROR(present->Delete(std::move(key)));
+  }
+  co_return absl::OkStatus();
+}
+
+// A domain may have gained constraints since the rows were written.
+void AddDomainChecks(const Catalog& catalog, const Column& column, RowWork* work) {
+  if (column.hidden) return;
+  for (const Type* type = &column.type; IsDomain(*type); type = &type->definition->base) {
+    const Table* const domain = catalog.FindTable(TableId(type->definition->oid));
+    if (domain == nullptr) continue;
+    if (domain->columns.front().not_null) work->not_null.push_back(column.id);
+    for (const Check& check : domain->checks) {
+      if (!check.validated) continue;
+      const ErrorReport violation{
+          .sqlstate = sqlstate::kCheckViolation,
+          .message = absl::StrCat("value for domain ", domain->name,
+                                  " violates check constraint \"", check.name, "\"")};
+      work->conditions.push_back({column.id, check.condition, violation});
+    }
+  }
+}
+
+RowWork CheckedRewrite(const Catalog& catalog, const Table& table) {
+  RowWork work{.table = table.id, .rewrite = true};
+  for (const Column& column : table.columns) {
+    if (column.not_null) work.not_null.push_back(column.id);
+    AddDomainChecks(catalog, column, &work);
+  }
+  for (const Check& check : table.checks) {
+    if (check.validated) work.checks.push_back(check.name);
+  }
+  if (table.partition) work.bound = RowWork::Bound::kAttached;
+  return work;
+}
+
+Task<absl::Status> CheckForeignKey(const Table* table, const ForeignKey* key,
+                                   const RowJobContext* context, RowAccess* present) {
+  const std::unique_ptr<RowJob> job = MakeForeignKeyJob(table, key, /*detached=*/"", *context);
+  const IndexCodec codec(*context->after, *table, table->primary());
+  for (std::optional rest = codec.All(); rest;) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows,
+                        co_await NextRows(present, &codec, &rest, RowLock::kShared));
+    CO_RETURN_IF_ERROR((co_await job->Add(present, std::move(rows))).status());
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::StatusOr<int64_t>> RewindRows(TableId table, RowJobContext context, RowAccess* past,
+                                         RowAccess* present) {
+  const Table& old = *context.before->FindTable(*context.source);
+  const Table& target = *context.after->FindTable(table);
+  const bool same_keys = old.id == table && old.primary().id == target.primary().id;
+  // All deletions come first, because a unique value may have moved from one row to another.
+  CO_RETURN_IF_ERROR(
+      co_await DeleteNewerRows(&target, context, same_keys ? past : nullptr, present));
+
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job,
+                      MakeTableJob(CheckedRewrite(*context.after, target), context));
+  const IndexCodec codec(*context.before, old, old.primary());
+  int64_t count = 0;
+  for (std::optional rest = codec.All(); rest;) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows, co_await NextRows(past, &codec, &rest, RowLock::kShared));
+    count += std::ssize(rows);
+    if (same_keys) CO_RETURN_IF_ERROR(co_await KeepDifferent(present, &rows));
+    CO_ASSIGN_OR_RETURN(const RowJob::Entries entries, co_await job->Add(past, std::move(rows)));
+    CO_RETURN_IF_ERROR(co_await job->Store(present, &entries));
+  }
+  co_return count;
+}
+
+Task<absl::Status> CheckForeignKeys(std::set<TableId> tables, RowJobContext context,
+                                    RowAccess* present) {
+  const Catalog& catalog = *context.after;
+  const auto is_recovered = [&tables](const Table* table) { return tables.contains(table->id); };
+  for (const Table* const table : catalog.database_objects()) {
+    for (const ForeignKey& key : table->foreign_keys) {
+      if (table->partitioning || !key.validated) continue;
+      if (is_recovered(table) ||
+          std::ranges::any_of(catalog.TreeOf(*catalog.FindTable(key.referenced_table)),
+                              is_recovered)) {
+        CO_RETURN_IF_ERROR(co_await CheckForeignKey(table, &key, &context, present));
+      }
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql::flashback
