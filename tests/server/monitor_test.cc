@@ -15,7 +15,8 @@ namespace {
 
 int PlaceOfFigure(std::string_view name) {
   const auto has_name = [name](const Figure& figure) { return figure.name == name; };
-  return static_cast<int>(std::ranges::find_if(Figures(), has_name) - Figures().begin());
+  const absl::Span<const Figure> figures = Figures();
+  return static_cast<int>(std::ranges::find_if(figures, has_name) - figures.begin());
 }
 
 TEST(Figures, DescribeOnlyTheTimeBetweenTwoReadings) {
