@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 
 namespace sql {
@@ -137,6 +138,7 @@ std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const 
   for (const Object* object : catalog.database_objects()) add_all(*object);
   for (const Object* extension : catalog.extensions()) add_all(*extension);
   for (const Object* collation : catalog.collations()) add_all(*collation);
+  for (const Object* publication : PublicationsOf(catalog)) add_all(*publication);
   for (const Object* routine : catalog.routines()) add_all(*routine);
   for (const Object* schema : catalog.schemas()) add_all(*schema);
   for (const Object* database : catalog.databases()) add_all(*database);

@@ -54,8 +54,9 @@ TEST(VersionScans, ReturnEachVersionOfTheWindowOnce) {
     const auto first = written.begin() + random.Uniform(0, last - written.begin());
     KeyVersions expected(first + 1, last + 1);
     std::erase_if(expected, [](const auto& version) { return version.key == "b"; });
-    std::ranges::reverse(expected);
-    std::ranges::stable_sort(expected, {}, &storage::KeyVersion::key);
+    std::ranges::sort(expected, {}, [](const storage::KeyVersion& version) {
+      return std::pair(version.key, -version.timestamp.nanoseconds());
+    });
     for (const int node : {1, 4}) {  // Node 4 has no replica.
       const auto read = cluster.Await(
           node, ReadVersionPages(cluster.gateway(node), first->timestamp, last->timestamp));
