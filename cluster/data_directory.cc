@@ -2,7 +2,6 @@
 
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/text_format.h>
-#include <leveldb/env.h>
 
 #include <algorithm>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
+#include "storage/file_names.h"
 
 namespace cluster {
 namespace {
@@ -208,10 +208,7 @@ std::string FolderOfLoop(const std::string& data, int loop) {
 }
 
 absl::StatusOr<std::vector<int>> ListLoops(leveldb::Env* files, const std::string& data) {
-  std::vector<std::string> names;
-  if (const leveldb::Status listed = files->GetChildren(data, &names); !listed.ok()) {
-    return absl::UnavailableError(listed.ToString());
-  }
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, storage::ListNames(files, data));
   std::vector<int> loops = {0};
   for (int loop = 1; loop < runtime::kHostsMax; ++loop) {
     if (std::ranges::count(names, FolderOfLoop("", loop).substr(1)) > 0) loops.push_back(loop);

@@ -25,7 +25,8 @@ add_floor(
          
           scenarios/transaction_scenarios.cc scenarios/truetime_liar_scenario.cc
           scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc scenarios/backup_scenario.cc
-          servers/schema_leftovers.cc servers/server_node.cc servers/loop_shuffler.cc servers/session_connection.cc
+          servers/schema_leftovers.cc servers/server_node.cc
+          servers/loop_shuffler.cc servers/session_connection.cc
           steered/aimed_harms.cc steered/lease_watcher.cc steered/schema_moments.cc
           steered/server_moments.cc steered/transaction_moments.cc
           story/camera.cc story/captions.cc story/clock_plays.cc story/group_stage.cc

@@ -8,6 +8,14 @@
 
 namespace storage {
 
+absl::StatusOr<std::vector<std::string>> ListNames(leveldb::Env* files,
+                                                   const std::string& directory) {
+  std::vector<std::string> names;
+  const leveldb::Status listed = files->GetChildren(directory, &names);
+  if (!listed.ok()) return absl::UnavailableError(listed.ToString());
+  return names;
+}
+
 absl::Status MoveDurably(leveldb::Env* files, const std::string& from, const std::string& to,
                          const std::string& name) {
   const std::string path = absl::StrCat(from, "/", name);

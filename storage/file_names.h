@@ -1,12 +1,14 @@
-// Moves and removes files durably. A file that is not there counts as done.
+// Lists files, and moves and removes them durably. A file that is not there counts as done.
 //
-// Both block on the disk, and fail with UNAVAILABLE.
+// All block on the disk, and fail with UNAVAILABLE.
 #ifndef STORAGE_FILE_NAMES_H_
 #define STORAGE_FILE_NAMES_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 namespace leveldb {
 class Env;
@@ -14,6 +16,8 @@ class Env;
 
 namespace storage {
 
+absl::StatusOr<std::vector<std::string>> ListNames(leveldb::Env* files,
+                                                   const std::string& directory);
 // Moves the file or folder `name` from one directory to another on the same file system.
 absl::Status MoveDurably(leveldb::Env* files, const std::string& from, const std::string& to,
                          const std::string& name);

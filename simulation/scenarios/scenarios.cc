@@ -92,7 +92,7 @@ std::vector<Scenario> SqlScenarios() {
       {"sql-loops",
        "the same while replicas move between the shard loops of their nodes",
        RunSqlLoopsScenario,
-       {"cluster.replica_changed_loop"}},
+       {"cluster.replica_changed_loop", "paxos.move_cut_by_crash"}},
       {"sql-replace", "a node loses its disk and rejoins at its address: the cluster heals",
        RunSqlReplaceScenario},
       {"sql-recover", "two of three nodes are lost: recovery keeps every transfer whole",

@@ -138,8 +138,7 @@ runtime::Task<absl::Status> SplitAndMerge(Random random, SessionConnector* conne
   co_return absl::OkStatus();
 }
 
-void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with,
-             std::vector<Aim> aims = {}) {
+void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
   SessionConnector connector(universe);
   checker::HistoryRecorder history = TimedRecorder(universe);
   Random& random = universe->random();
@@ -163,8 +162,16 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with,
   }
   cluster->Begin(bank.Work(3600s));
   std::optional<Steering> steering;
-  if (!aims.empty()) steering.emplace(universe, std::move(aims));
-  Live(universe, cluster, &bank, [&meddler, &steering] {
+  bool stopped = false;
+  if (cluster->node_options().shard_loops > 1) {
+    const Aim between_logs{.probes = {"paxos.wait.in_two_logs"},
+                           .harms = Only({"crash"}, ProcessHarms(universe)),
+                           .every = 8s};
+    steering.emplace(universe, std::vector{between_logs});
+    cluster->Begin(SplitAndMerge(random.Fork(), &connector, &stopped));
+  }
+  Live(universe, cluster, &bank, [&meddler, &steering, &stopped] {
+    stopped = true;
     if (steering) steering->Stop();
     if (meddler) meddler->Stop();
   });
@@ -191,10 +198,7 @@ void RunSqlLoopsScenario(Universe* universe) {
   ServerCluster cluster(universe, ServerCluster::Master::kRestless, ServerCluster::Copies::kDrawn,
                         loops);
   LoopShuffler shuffler(universe, loops, kChaos + kCalm);
-  RunBank(universe, &cluster, /*meddled_with=*/true,
-          {{.probes = {"paxos.wait.in_two_logs"},
-            .harms = Only({"crash"}, ProcessHarms(universe)),
-            .every = 8s}});
+  RunBank(universe, &cluster, /*meddled_with=*/universe->random().Chance(0.5));
 }
 
 void RunSqlReplaceScenario(Universe* universe) {
