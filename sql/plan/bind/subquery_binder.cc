@@ -230,8 +230,8 @@ class WhereBinder {
     return absl::OkStatus();
   }
 
-  // Moves each EXISTS that reads this query's row, but not the row of `inner`, out of that subquery.
-  // It would keep `inner` from becoming a join.
+  // Moves each EXISTS that reads this query's row, but not the row of `inner`, out of that
+  // subquery. It would keep `inner` from becoming a join.
   void LiftExists(RelationPtr* inner, bool negated) {
     auto* const join = logical::As<logical::Join>(*inner);
     if (join == nullptr || found_.reach == Found::Reach::kSometimes ||
