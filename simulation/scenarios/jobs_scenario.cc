@@ -1,6 +1,6 @@
 // sql-jobs: a job commits numbered steps, while an operator pauses and resumes it. Its node freezes
-// for longer than its lease, and other faults follow. No step commits twice (JOB-FENCE), and the job
-// succeeds in the end.
+// for longer than its lease, and other faults follow. No step commits twice (JOB-FENCE), and the
+// job succeeds in the end.
 #include <functional>
 #include <optional>
 #include <set>

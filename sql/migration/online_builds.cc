@@ -155,9 +155,9 @@ Task<absl::Status> OnlineBuilds::Finish() {
 }
 
 Task<absl::Status> OnlineBuilds::Complete() {
+  for (const auto& job : jobs_) CO_RETURN_IF_ERROR(co_await job.second->Proceed());
   std::set<TableId> open_logs;
   for (const auto& [number, build] : unfinished_) {
-    if (jobs_.contains(number)) CO_RETURN_IF_ERROR(co_await jobs_.at(number)->Proceed());
     std::ranges::set_difference(build.roots(), locked_logs_,
                                 std::inserter(open_logs, open_logs.end()));
   }

@@ -150,7 +150,8 @@ class Slow(ThreeNodes):
         reader = self.session(self.nodes[1])
         self.assertEqual("0", reader("BEGIN READ ONLY; TABLE t"))
         write = "UPDATE t SET v = v + 1;"
-        self.await_rows(write + "SELECT kind FROM isochron.history_holds WHERE age > '8s'", "snapshot")
+        old_holds = "SELECT kind FROM isochron.history_holds WHERE age > '8s'"
+        self.await_rows(write + old_holds, "snapshot")
         self.assertEqual("0", reader("TABLE t"))
         self.sql("ALTER DATABASE isochron SET isochron.history_hold_limit = '2s'")
         until("refusal", lambda: self.sql(write) or "history_hold_limit" in reader("TABLE t"), 0.5)

@@ -34,11 +34,11 @@ HistoryRules ClusterHistoryRules(runtime::Duration default_retention, const Cata
   runtime::Duration retention = txn::HistoryBound::kRetentionMin;
   std::optional<runtime::Duration> limit;
   for (const DatabaseDefinition* const database : catalog.databases()) {
-    const auto read = [&](std::string_view name) {
+    const auto length_of = [&](std::string_view name) {
       return ParseDuration(FindHistorySetting(catalog, database->id, name).value_or(""));
     };
-    retention = std::max(retention, read(kHistoryRetention).value_or(default_retention));
-    if (const auto own = read(kHistoryHoldLimit); own && (!limit || own < limit)) limit = own;
+    retention = std::max(retention, length_of(kHistoryRetention).value_or(default_retention));
+    if (const auto own = length_of(kHistoryHoldLimit); own && (!limit || own < limit)) limit = own;
   }
   if (!limit) limit = ParseDuration(SettingDefinitions()[*FindSetting(kHistoryHoldLimit)].initial);
   return {.retention = retention, .hold_limit = *limit};

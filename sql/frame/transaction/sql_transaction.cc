@@ -12,7 +12,8 @@
 #include "sql/coordination/held_locks.h"
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/shared/statement_counts.h"
-#include "sql/frame/transaction/timeout_scope.h"
+#include "sql/frame/transaction/lock_timeout.h"
+#include "sql/frame/transaction/outdated_snapshot.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
 #include "sql/rows/key_names.h"
@@ -25,46 +26,6 @@ namespace sql {
 
 using runtime::Task;
 using runtime::Timestamp;
-
-namespace {
-
-// Runs a task that may wait for locks. `waited` is SqlTransactionOptions::lock_waited.
-template <typename Result>
-Task<Result> WithLockTimeout(std::optional<runtime::Duration> timeout, runtime::Duration* waited,
-                             Task<Result> task) {
-  if (timeout && waited != nullptr) *timeout -= std::min(*timeout, *waited);
-  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
-                     {.after = timeout,
-                      .sqlstate = sqlstate::kLockNotAvailable,
-                      .message = "canceling statement due to lock timeout"});
-  const runtime::MonotonicTime began = runtime::Now();
-  Result result = co_await runtime::Under(&scope, std::move(task));
-  if (result.ok()) co_return result;
-  if (scope.cancelled()) co_return scope.reason();
-  if (waited != nullptr) *waited += runtime::Now() - began;
-  co_return result;
-}
-
-// Returns 40001 without the code ABORTED, because another attempt with the same snapshot would fail
-// in the same way.
-absl::Status SnapshotOutdated(absl::string_view reason, std::string detail = {}) {
-  const absl::Status error =
-      SqlError({.sqlstate = sqlstate::kSerializationFailure,
-                .message = absl::StrCat("could not serialize access due to concurrent ", reason),
-                .detail = std::move(detail)});
-  absl::Status final = absl::FailedPreconditionError(error.message());
-  error.ForEachPayload(
-      [&](absl::string_view type, const absl::Cord& payload) { final.SetPayload(type, payload); });
-  return final;
-}
-
-absl::Status DefinitionOutdated(const Table& table) {
-  return SnapshotOutdated("schema change",
-                          absl::StrCat("Another transaction has altered or dropped \"", table.name,
-                                       "\" since this one took its snapshot."));
-}
-
-}  // namespace
 
 absl::Status ReadOnlyViolation(absl::string_view command) {
   return SqlError(sqlstate::kReadOnlyTransaction,
