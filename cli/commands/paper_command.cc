@@ -63,7 +63,7 @@ class PaperCommand final : public Command {
   int Run() override {
     if (const absl::Status writable = CheckPage(); !writable.ok()) return Refuse(writable);
     real::SurviveBrokenStreams();
-    WatchForInterrupts();  // An interrupted experiment still stops its nodes and removes their data.
+    WatchForInterrupts();  // An interrupted experiment still cleans up.
     const std::string conditions = Conditions();
     Say(conditions + "\n");
     const Stopwatch watch;

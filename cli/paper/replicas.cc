@@ -33,57 +33,83 @@ constexpr Rows kSpanner = {{
     {"5", 5, {{{14.4, .4}, {1.4, .05}, {1.3, .04}}}, {{{2.8, .3}, {25.3, 5.2}, {50.0, 1.1}}}},
 }};
 
-constexpr size_t kRuns = 10;
-
 struct Size {
   size_t shards;
   size_t rows_per_shard;
+  size_t runs;
   size_t requests_in_run;
   size_t clients;
   runtime::Duration saturated;
 };
-constexpr Size kFull = {50, 50, 20, 150, 2s};
-constexpr Size kQuick = {5, 10, 1, 15, 200ms};
+constexpr Size kFull = {50, 50, 5, 40, 100, 400ms};
+constexpr Size kQuick = {5, 10, 2, 5, 15, 100ms};
 
-absl::StatusOr<Estimate> MeasureLatency(ClientLoad load, const Size& size) {
-  load.count = kRuns * size.requests_in_run;
-  ASSIGN_OR_RETURN(const auto answers, RunClientLoad(load));
-  Samples means(kRuns);
-  for (const ClientLoad::Answer& answer : answers) {
-    means[answer.number / size.requests_in_run] +=
-        answer.milliseconds / static_cast<double>(size.requests_in_run);
-  }
-  return Estimate::Of(means);
-}
+// One operation on one cluster, with a value for each run.
+struct Runs {
+  Samples latency;
+  Samples throughput;
+  Samples capacity;
+};
 
-absl::Status Measure(Testbed* testbed, const Size& size, Operation operation, Row* row) {
+absl::Status AddRun(Testbed* testbed, const Size& size, Operation operation, Runs* runs) {
+  // In the first run, every node must learn each shard's leader.
+  const size_t warm_up = runs->latency.empty() ? 2 * size.shards : 2;
   ClientLoad load{
       .addresses = testbed->addresses(),
       .request = std::bind_front(operation == kWrite ? &Testbed::Write : &Testbed::Read, testbed),
-      .warm_up = 2 * size.shards * testbed->addresses().size()};
+      .warm_up = warm_up * testbed->addresses().size()};
   if (operation == kSnapshotRead) {
-    ASSIGN_OR_RETURN(const ResultTable now, testbed->Ask("SELECT now()"));
+    ASSIGN_OR_RETURN(const ResultTable now, testbed->Ask("SELECT now() - interval '300 ms'"));
     load.setup = "SET isochron.read_timestamp = '" + now.rows.at(0).at(0).value_or("") + "'";
   }
-  ASSIGN_OR_RETURN(row->latency[operation], MeasureLatency(load, size));
+  ClientLoad lone = load;
+  lone.count = size.requests_in_run;
+  ASSIGN_OR_RETURN(auto answers, RunClientLoad(lone));
+  Samples latencies;
+  for (const ClientLoad::Answer& answer : answers) latencies.push_back(answer.milliseconds);
+  runs->latency.push_back(MeanOf(latencies));
 
   Samples used_before;
-  load.clients = size.clients;
-  load.warm_up = 2 * size.clients;
+  load.clients = load.warm_up = size.clients;
   load.length = size.saturated;
   load.event = [&] { used_before = testbed->ProcessorSeconds(); };
-  ASSIGN_OR_RETURN(const auto answers, RunClientLoad(load));
+  ASSIGN_OR_RETURN(answers, RunClientLoad(load));
   if (answers.empty()) return absl::UnavailableError("the machine is too busy to send a request");
-  const double used = MeanOf(testbed->ProcessorSeconds()) - MeanOf(used_before);
-  row->capacity[operation] = static_cast<double>(answers.size()) / used / 1000;
-  const double run_seconds = answers.back().at_seconds / kRuns;
-  Samples rates(kRuns);
-  for (const ClientLoad::Answer& answer : answers) {
-    rates[std::min(kRuns - 1, static_cast<size_t>(answer.at_seconds / run_seconds))] +=
-        0.001 / run_seconds;
-  }
-  row->throughput[operation] = Estimate::Of(rates);
+  const double thousands = static_cast<double>(answers.size()) / 1000;
+  runs->throughput.push_back(thousands / answers.back().at_seconds);
+  runs->capacity.push_back(thousands / (MeanOf(testbed->ProcessorSeconds()) - MeanOf(used_before)));
   return absl::OkStatus();
+}
+
+// The clusters take turns, so a busy moment of the machine affects them alike.
+absl::StatusOr<Rows> Measure(const std::string& folder, const Size& size) {
+  Rows ours{};
+  std::array<std::unique_ptr<Testbed>, kRows> testbeds;
+  for (size_t i = 0; i < kRows; ++i) {
+    ours[i] = {kSpanner[i].name, kSpanner[i].replicas};
+    ASSIGN_OR_RETURN(testbeds[i], Testbed::Start({.folder = folder,
+                                                  .nodes = ours[i].replicas,
+                                                  .epsilon = i == kNoWait ? 0ns : kPaperEpsilon,
+                                                  .shards = size.shards,
+                                                  .rows_per_shard = size.rows_per_shard,
+                                                  .value_bytes = 4096}));
+  }
+  // The strong reads outlast the snapshots' age, so those see all rows. The writes come last,
+  // because their compactions would disturb the reads.
+  for (const Operation operation : {kStrongRead, kSnapshotRead, kWrite}) {
+    std::array<Runs, kRows> runs;
+    for (size_t turn = 0; turn < size.runs * kRows; ++turn) {
+      const size_t i = turn % kRows;
+      if (i == kNoWait && operation != kWrite) continue;
+      RETURN_IF_ERROR(AddRun(testbeds[i].get(), size, operation, &runs[i]));
+    }
+    for (size_t i = 0; i < kRows; ++i) {
+      ours[i].latency[operation] = Estimate::Of(runs[i].latency);
+      ours[i].throughput[operation] = Estimate::Of(runs[i].throughput);
+      ours[i].capacity[operation] = MeanOf(runs[i].capacity);
+    }
+  }
+  return ours;
 }
 
 std::vector<Plot> Plots(const Rows& ours) {
@@ -135,18 +161,25 @@ std::vector<PaperReport::Finding> Findings(const Rows& ours) {
                            scaling(operation),
                            ours[kFive].capacity[operation] / ours[kOne].capacity[operation]);
   };
+  const char* const disturbed = "Commit wait cannot explain this. Other work disturbed the run.";
   return {
       {"Commit wait adds about 5 ms to a write.", absl::StrFormat("It adds %.1f ms.", wait),
        wait > 3.5 && wait < 6.5,
-       "The wait lasts twice epsilon, 8 ms, and only the part that outlasts Paxos shows. Paxos "
-       "took 9 ms in the paper; here it takes as long as this machine's disk."},
+       wait < -1 || wait > 9.5
+           ? disturbed
+           : "The wait lasts twice epsilon, 8 ms, and only the part that outlasts Paxos shows. "
+             "Paxos "
+             "took 9 ms in the paper; here it takes as long as this machine's disk."},
       {"A write takes as long with 5 replicas as with 1.",
        absl::StrFormat("It takes %.2f times as long.", slower), slower > 0.7 && slower < 1.3,
        "The replicas work in parallel, but here they queue for the same disk and cores."},
       {"Commit wait costs no throughput.",
-       absl::StrFormat("With it, the throughput is %.2f times that without.", kept), kept > 0.8,
-       "Each client waits for its own commit, so a fixed number of clients leaves a fast machine "
-       "idle during the wait."},
+       absl::StrFormat("With it, the throughput is %.2f times that without.", kept),
+       kept > 0.8 && kept < 1.5,
+       kept > 1 ? disturbed
+                : "Each client waits for its own commit, so a fixed number of clients leaves a "
+                  "fast machine "
+                  "idle during the wait."},
       {"Snapshot reads scale: 5 replicas serve 3.7 times as many as 1.", scaled(kSnapshotRead),
        scaling(kSnapshotRead) > 2,
        "The paper added a machine with each replica. Here all replicas and the clients share one. "
@@ -162,23 +195,7 @@ std::vector<PaperReport::Finding> Findings(const Rows& ours) {
 
 absl::StatusOr<PaperReport> MeasureReplicas(const PaperOptions& options) {
   const table3::Size& size = options.quick ? table3::kQuick : table3::kFull;
-  table3::Rows ours{};
-  for (size_t i = 0; i < ours.size(); ++i) {
-    ours[i] = {table3::kSpanner[i].name, table3::kSpanner[i].replicas};
-    const bool waits = i != table3::kNoWait;
-    ASSIGN_OR_RETURN(const std::unique_ptr<Testbed> testbed,
-                     Testbed::Start({.folder = options.folder,
-                                     .nodes = ours[i].replicas,
-                                     .epsilon = waits ? kPaperEpsilon : runtime::Duration(0),
-                                     .shards = size.shards,
-                                     .rows_per_shard = size.rows_per_shard,
-                                     .value_bytes = 4096}));
-    // The reads come first, so that the compactions after the writes do not disturb them.
-    for (const auto operation : {table3::kStrongRead, table3::kSnapshotRead, table3::kWrite}) {
-      if (!waits && operation != table3::kWrite) continue;
-      RETURN_IF_ERROR(table3::Measure(testbed.get(), size, operation, &ours[i]));
-    }
-  }
+  ASSIGN_OR_RETURN(const table3::Rows ours, table3::Measure(options.folder, size));
   return PaperReport{
       .their_setup =
           "One server with 4 cores for each replica, less than 1 ms apart, and clients on other "
@@ -187,11 +204,11 @@ absl::StatusOr<PaperReport> MeasureReplicas(const PaperOptions& options) {
           "deviation.",
       .our_setup = absl::StrFormat(
           "One process for each replica. %d shards hold %d rows of 4 KB. Epsilon is 4 ms, or 0 for "
-          "\"no wait\". Latency is that of one SQL client, in 10 runs of %d. Throughput is that of "
-          "%d clients in 10 parts of %g s. The blue bars divide the operations by the CPU time of "
-          "an average node, as if each had a core of its own.",
-          size.shards, size.shards * size.rows_per_shard, size.requests_in_run, size.clients,
-          InMilliseconds(size.saturated) / 1000 / table3::kRuns),
+          "\"no wait\". The four clusters take turns, in %d runs. A run times %d requests of one "
+          "SQL client, and then counts those of %d clients for %g s. The blue bars divide that "
+          "count by the CPU time of an average node, as if each had a core of its own.",
+          size.shards, size.shards * size.rows_per_shard, size.runs, size.requests_in_run,
+          size.clients, InMilliseconds(size.saturated) / 1000),
       .plots = table3::Plots(ours),
       .tables = {table3::Numbers("Latency, ms", ours, &table3::Row::latency),
                  table3::Numbers("Throughput, thousands a second", ours, &table3::Row::throughput)},

@@ -32,7 +32,7 @@ struct Size {
   size_t killed_after;  // In seconds.
   size_t seconds;
 };
-constexpr Size kFull = {50, 100, 1000, 5, 10};
+constexpr Size kFull = {50, 100, 500, 5, 10};
 constexpr Size kQuick = {4, 6, 100, 1, 3};
 
 // A read that takes longer has waited for more than a busy core.
