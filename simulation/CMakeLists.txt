@@ -4,7 +4,7 @@ add_floor(
   simulation
   SOURCES rules.cc
           application/application_run.cc application/episode.cc application/invariants.cc
-          application/script_client.cc application/user_session.cc
+          application/breach_film.cc application/script_client.cc application/user_session.cc
           frame/region_harms.cc
           frame/cluster_frame.cc frame/drawn_options.cc frame/group_truth.cc frame/harms.cc
           frame/host_node.cc frame/nemesis.cc frame/pending_work.cc frame/register_command.cc

@@ -55,7 +55,9 @@ class SqlFileCutter {
  public:
   absl::StatusOr<std::vector<UserStatement>> Cut(const std::string& path,
                                                  const Variables* variables) {
-    ASSIGN_OR_RETURN(const std::unique_ptr<TextFile> file, TextFile::Open(path, ""));
+    const absl::StatusOr<std::unique_ptr<TextFile>> opened = TextFile::Open(path, "");
+    if (!opened.ok()) return ErrorAt(path, opened.status().message());
+    const TextFile* const file = opened->get();
     if (!file->doubt().empty()) absl::FPrintF(stderr, "%s: %s\n", path, file->doubt());
     name_ = LastPathPart(path);
     const bool has_line_feeds = absl::StrContains(file->text(), '\n');

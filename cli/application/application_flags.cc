@@ -64,7 +64,7 @@ void ApplicationFlags::Describe(CLI::App* sim) {
       sim->add_option("--workload", workloads_,
                       "Transactions in pgbench's script format: FILE or FILE@WEIGHT")
           ->group(kApplicationGroup)
-          ->excludes("--scenario", "--show", "--story", "--at", "--list", "--probes");
+          ->excludes("--scenario", "--show", "--story", "--at", "--at", "--list", "--probes");
   const auto add = [&](const char* name, auto& value, const char* help) {
     return sim->add_option(name, value, help)->group(kApplicationGroup)->needs(workload);
   };
@@ -132,6 +132,8 @@ absl::Status ApplicationFlags::ReadFiles(simulation::Application* application) c
     return absl::InvalidArgumentError("one --workload needs a weight above 0");
   return absl::OkStatus();
 }
+
+bool ApplicationFlags::wants_film() const { return sim_->count("--html") > 0; }
 
 std::string ApplicationFlags::ToText() const {
   const auto is_plain = [](char c) {

@@ -17,6 +17,7 @@ class ApplicationFlags {
   // Call it after the command's other flags are described.
   void Describe(CLI::App* sim);
   bool given() const { return !workloads_.empty(); }
+  bool wants_film() const;
 
   // Reads the files.
   absl::StatusOr<simulation::Application> Parse(const simulation::ClusterShape& shape) const;

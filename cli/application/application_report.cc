@@ -33,10 +33,11 @@ std::string QuantileCell(const std::vector<runtime::Duration>& samples, double s
   return samples.empty() ? "-" : absl::StrFormat("%.1f", QuantileMs(samples, share));
 }
 
-std::string RoundTripsCell(const std::vector<double>& trips) {
+std::string RoundTripsCell(std::vector<double> trips) {
   if (trips.empty()) return "-";
-  const auto [fewest, most] = std::ranges::minmax(trips);
-  return fewest == most ? absl::StrCat(most) : absl::StrCat(fewest, " to ", most);
+  std::ranges::sort(trips);
+  if (trips.front() == trips.back()) return absl::StrCat(trips.front());
+  return absl::StrCat(trips[trips.size() / 2], " (", trips.front(), "-", trips.back(), ")");
 }
 
 uint64_t RunsOf(const ApplicationFigures::Timings& timings) {
@@ -110,10 +111,10 @@ ResultTable EachOutage(const std::vector<Outage>& outages) {
 ResultTable OutagesByFault(const std::vector<Outage>& outages) {
   ResultTable table{{{"fault"},
                      {"times", true},
-                     {"all clients, p50", true},
+                     {"one client, p50", true},
                      {"longest", true},
                      {"in seed", true},
-                     {"one client, longest", true},
+                     {"all clients, longest", true},
                      {"abandoned", true}},
                     {}};
   std::map<std::string, std::vector<Outage>> kinds;  // The episodes without a fault come first.
@@ -127,10 +128,10 @@ ResultTable OutagesByFault(const std::vector<Outage>& outages) {
       of_one.push_back(one.of_one);
       abandoned += one.abandoned;
     }
-    table.rows.push_back({kind.front().fault, FormatCount(kind.size()), QuantileCell(of_all, 0.5),
-                          QuantileCell(of_all),
-                          absl::StrCat(std::ranges::max(kind, {}, &Outage::of_all).seed),
-                          QuantileCell(of_one), FormatCount(abandoned)});
+    table.rows.push_back({kind.front().fault, FormatCount(kind.size()), QuantileCell(of_one, 0.5),
+                          QuantileCell(of_one),
+                          absl::StrCat(std::ranges::max(kind, {}, &Outage::of_one).seed),
+                          QuantileCell(of_all), FormatCount(abandoned)});
   }
   return table;
 }
@@ -156,7 +157,7 @@ std::string DrawApplicationFigures(const simulation::Application& application,
   std::string text;
   for (const auto& [index, of_script] : figures.scripts)
     text += DrawScriptFigures(application.scripts[index], of_script);
-  text += DrawUnder("Outages: the time in ms for which clients waited and no script ended",
+  text += DrawUnder("Outages: the time in ms for which clients waited for a script to end",
                     each_fault ? EachOutage(figures.outages) : OutagesByFault(figures.outages));
   ResultTable errors{{{"SQLSTATE"}, {"times", true}, {"first message"}}, {}};
   for (const auto& [state, error] : figures.errors)

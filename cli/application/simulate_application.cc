@@ -10,6 +10,7 @@
 #include "cli/terminal/printable.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
+#include "simulation/application/breach_film.h"
 
 namespace cli {
 namespace {
@@ -66,6 +67,8 @@ absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& f
   if (!counted.ok())
     absl::FPrintF(stderr, "Not all round trips were counted: %s\n", counted.message());
   if (result.violation.empty()) result.violation = FindHopelessScript(application, figures);
+  if (result.story && flags.wants_film())
+    RETURN_IF_ERROR(FilmBreach(application, each, &*result.story));
   const bool ok = result.violation.empty();
   const ApplicationVerdict verdict{ok ? kExitOk : kExitFailed, result.story};
   const std::string replay = absl::StrCat("isochron sim", flags.ToText(), FlagsOf(each.shape),

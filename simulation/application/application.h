@@ -52,7 +52,7 @@ struct Outage {
   std::string fault;
   std::string victim;
   runtime::Duration lasted{};
-  runtime::Duration of_all{};  // The longest time in which clients waited and no script ended.
+  runtime::Duration of_all{};  // The longest time in which all clients waited at once.
   runtime::Duration of_one{};  // The longest time that one client needed to end a script.
   uint64_t abandoned = 0;      // Scripts that ended with a lost connection or an unavailable shard.
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -128,7 +129,7 @@ class BreachTeller {
       const std::string node = absl::StrCat("node ", request.node.value());
       Add(StoryEvent::Kind::kClient, request.sent, ClientLane(run), node, request.text);
       const bool unheard = request.commit && !request.status.ok();
-      Add(StoryEvent::Kind::kMessage, request.answered, node, ClientLane(run),
+      Add(StoryEvent::Kind::kClient, request.answered, node, ClientLane(run),
           (unheard ? "it has committed, but " : "") + request.answer);
     }
   }
@@ -158,25 +159,27 @@ Outage OutageOf(const Episode& episode) {
       .lasted = episode.healed - episode.struck};
   // A client waits from the start of a script until one ends that no fault has cut short.
   std::map<int, MonotonicTime> waits_since;
-  std::vector<std::pair<MonotonicTime, MonotonicTime>> waits;
+  std::set<int> clients;
+  std::multimap<MonotonicTime, int> changes;  // +1 where a wait begins, and -1 where it ends.
+  const auto add_wait = [&](MonotonicTime since, MonotonicTime until) {
+    outage.of_one = std::max(outage.of_one, until - since);
+    changes.insert({{since, 1}, {until, -1}});
+  };
   for (const ScriptRun& run : episode.runs) {
-    const MonotonicTime since = waits_since.try_emplace(run.client, run.began).first->second;
+    clients.insert(run.client);
+    waits_since.try_emplace(run.client, run.began);
     if (IsCausedByFault(run.status)) {
       ++outage.abandoned;
-      continue;
+    } else {
+      add_wait(waits_since.extract(run.client).mapped(), run.ended);
     }
-    waits.emplace_back(since, run.ended);
-    waits_since.erase(run.client);
   }
-  for (const auto& [client, since] : waits_since)
-    waits.emplace_back(since, episode.runs.back().ended);
-  MonotonicTime oldest = MonotonicTime::Max();  // The first start of the waits from `i` on.
-  for (size_t i = waits.size(); i-- > 0;) {
-    const auto [since, until] = waits[i];
-    oldest = std::min(oldest, since);
-    outage.of_one = std::max(outage.of_one, until - since);
-    outage.of_all =
-        std::max(outage.of_all, until - (i == 0 ? oldest : std::max(oldest, waits[i - 1].second)));
+  for (const auto& [client, since] : waits_since) add_wait(since, episode.runs.back().ended);
+  MonotonicTime before;
+  for (int waiting = 0; const auto& [time, change] : changes) {
+    if (waiting == std::ssize(clients)) outage.of_all = std::max(outage.of_all, time - before);
+    waiting += change;
+    before = time;
   }
   return outage;
 }

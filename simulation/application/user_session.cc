@@ -88,7 +88,10 @@ Task<std::optional<runtime::Timestamp>> UserSession::TakeCommit() {
 
 std::string DescribeError(const absl::Status& error) {
   const sql::ErrorReport report = sql::ReportOf(error);
-  return absl::StrCat(report.message, " (", report.sqlstate, ")");
+  // Text that was copied from a web page may have spaces that SQL takes for letters.
+  const bool invisible = report.message.find("\u00a0") != std::string::npos;
+  return absl::StrCat(report.message, invisible ? ", which has a no-break space" : "", " (",
+                      report.sqlstate, ")");
 }
 
 std::string DescribeResult(const workload::SqlResult& result) {

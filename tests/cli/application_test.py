@@ -39,12 +39,13 @@ class Application(unittest.TestCase):
         return json.loads(done.stdout) if "--json" in flags else done.stdout
 
     def test_the_example_breaks_at_read_committed_and_its_seed_replays(self):
-        output = self.sim(FILES + "--isolation 'read committed' --svg story.svg", 1)
-        story = output[output.index("breaks an invariant") :]
+        output = self.sim(FILES + "--isolation 'read committed' --svg story.svg --html a.html", 1)
+        story = output[output.index("breaks an invariant") : output.index("Replay:")]
         self.assertIn("No room is booked twice", story)
         self.assertEqual(sum(line.endswith("  taken = 0") for line in story.splitlines()), 2)
         self.assertIn("INSERT INTO bookings", (self.folder / "story.svg").read_text())
-        replay = output.split("Replay: isochron sim")[1]
+        self.assertIn("taken = 0", (self.folder / "a.html").read_text())
+        replay = output.split("Replay: isochron sim")[1].splitlines()[0]
         self.assertIn(story, self.sim(replay + " --trace trace.txt --twice", 1))
         self.assertIn("COMMIT -> COMMIT", (self.folder / "trace.txt").read_text())
 
@@ -55,6 +56,7 @@ class Application(unittest.TestCase):
         outages = {one["fault"]: one for one in result["outages"]}
         self.assertEqual(set(outages), {"none", "crash", "pause"})
         self.assertLess(outages["none"]["one_client_ms"], 200)
+        self.assertTrue(all(o["all_clients_ms"] <= o["one_client_ms"] for o in outages.values()))
         paused = outages["pause"]
         self.assertGreater(paused["one_client_ms"], paused["lasted_ms"] - 250)
 
@@ -158,6 +160,7 @@ class Application(unittest.TestCase):
             ("book", "BEGIN;", "ends within a transaction"),
             ("book", "\\shell false", "the command failed"),
             ("schema", "CREATE TABLE t (k nothing)", "does not exist"),
+            ("schema", "SELECT\u00a01", "no-break space"),
             ("schema", "\\connect other", "only SQL"),
             ("invariants", "SELECT count(*) FROM bookings", "true or no rows"),
             ("invariants", "DELETE FROM rooms", "read-only"),
