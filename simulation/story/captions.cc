@@ -55,7 +55,8 @@ std::string KeyCaption(absl::string_view key) {
   const size_t prefix = sql::IndexPrefix(sql::TableId(1), sql::IndexId(1)).size();
   if (key.size() <= prefix) return "the first row";
   const auto id = storage::KeyReader(key.substr(prefix)).ReadInt64({});
-  return id.ok() && id->has_value() ? StrCat("row ", **id) : "a row";
+  const char* const noun = key[prefix - 1] == 1 ? "row " : "index entry ";
+  return id.ok() && id->has_value() ? StrCat(noun, **id) : "a row";
 }
 
 struct CommandCaption {
@@ -260,7 +261,7 @@ std::string PartCaption(const google::protobuf::Message& part) {
     std::string next = range.start();
     if (!next.empty()) ++next.back();
     const bool point = range.end() == storage::KeyAfter(range.start()) ||
-                       (range.end() == next && KeyCaption(next).starts_with("row "));
+                       (range.end() == next && absl::ascii_isdigit(KeyCaption(next).back()));
     return StrCat(point ? "" : "from ", KeyCaption(range.start()), " (",
                   absl::AsciiStrToLower(proto::LockMode_Name(lock->mode())), ")");
   }

@@ -61,20 +61,17 @@ void PlayVagueReading(Universe* universe) {
 
 void PlayStepBack(Universe* universe) {
   GroupStage stage(universe, kOneClock);
-  simulated::NodeWorld& node = universe->node(NodeId(1));
-  node.clock().SetDrift(0);
-  node.time_daemon().SetSilent(true);
-  universe->RunFor(100s);
-  stage.Say("Node 1 has had no reading for 100 s, so its interval is wide.");
+  stage.On(1, [&stage] { stage.ClockOf(1).Inject({.epsilon = 20ms}); });
+  universe->RunFor(500ms);
+  stage.Say("The clock of node 1 is uncertain by 20 ms, so its interval is wide.");
   const runtime::Timestamp first = AskTheTime(&stage, "Alice").latest;
   stage.Say(StrCat("Alice takes its upper end as a timestamp: ", CaptionOf(first), "."));
-  stage.ShowFault(1, "its time server is back");
-  node.time_daemon().SetSilent(false);
-  stage.On(1, [&stage] { stage.ClockOf(1).PollSoon(); });
+  stage.ShowFault(1, "its uncertainty shrinks");
+  stage.On(1, [&stage] { stage.ClockOf(1).Inject({}); });
   universe->RunFor(2ms);
   const runtime::Timestamp second = AskTheTime(&stage, "Bob").latest;
   stage.Say(
-      StrCat("A precise reading arrives. Then Bob takes a timestamp: ", CaptionOf(second), "."));
+      StrCat("The clock becomes precise. Then Bob takes a timestamp: ", CaptionOf(second), "."));
   if (second < first) universe->Fail("TT-MONOTONE: Bob came later, and has the lower timestamp.");
 }
 
@@ -105,7 +102,7 @@ std::vector<Play> ClockPlays() {
        {"TT-BOUND", "TT-CONTAINS"}},
       {{"vague-reading", "an imprecise reading follows a precise one", PlayVagueReading},
        {"TT-INTERSECT"}},
-      {{"step-back", "a precise reading narrows a wide interval", PlayStepBack}, {"TT-MONOTONE"}},
+      {{"step-back", "a wide interval becomes narrow", PlayStepBack}, {"TT-MONOTONE"}},
       {{"lying-clock", "one of three clocks leaves its error bound", PlayLyingClock},
        {"TT-CONTRADICTION", "TT-STATES", "TT-INJECT"}},
   };

@@ -286,6 +286,8 @@ void PlayOldSchema(Universe* universe) {
   stage.Show(Stage::kSystemShard);
   stage.PlaceLeaders(3, 3);
   universe->RunFor(3s);
+  // A change of its own makes node 1 read the catalog now, whenever its background work last did.
+  stage.Run(stage.Connect("", 1), "", "CREATE SCHEMA spare");
   Stage::Client* const alice = stage.Connect("Alice", 1);
   Stage::Client* const bob = stage.Connect("Bob", 2);
   stage.Say("Node 1 has the definition of the table in its cache.");

@@ -66,6 +66,7 @@ EXEMPTIONS: List[Exemption] = [
         {"file"},
         "the history that a person names, outside any World",
     ),
+    Exemption("cli/story_flags.cc", {"file"}, "a story is written outside any World"),
     Exemption(
         "cli/commands/sim_command.cc",
         {"file"},
