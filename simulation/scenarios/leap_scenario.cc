@@ -18,6 +18,8 @@
 #include "runtime/status_macros.h"
 #include "simulation/frame/nemesis.h"
 #include "simulation/scenarios/scenario_list.h"
+#include "simulation/story/captions.h"
+#include "simulation/story/voice.h"
 #include "truetime/chrony_source.h"
 #include "truetime/truetime.h"
 
@@ -106,6 +108,17 @@ std::vector<Harm> LeapHarms() {
   return {{"crash", crash}, {"silent daemon", silence}};
 }
 
+// Puts the realtime clocks, which may step, into the story beside the intervals, which must not.
+void ShowLeapingClocks(simulated::Universe* universe, const char* when) {
+  for (const auto& [id, node] : universe->nodes()) {
+    auto* const program = static_cast<LeapingNode*>(node->program());
+    if (program == nullptr || !program->truetime.TimeSafe()) continue;
+    Voice(universe).ShowArrow(LaneOf(id), LaneOf(id),
+                              absl::StrCat(when, ": realtime ", CaptionOf(node->clock().Realtime()),
+                                           ", interval ", CaptionOf(program->truetime.Now())));
+  }
+}
+
 // From `healed` on, all nodes must be usable.
 void CheckLeapingNodes(simulated::Universe* universe, Timestamp healed) {
   const Timestamp now = universe->true_time();
@@ -154,10 +167,12 @@ void RunLeapScenario(simulated::Universe* universe) {
   run_until(leap.SmearEnds());
   for (const auto& [id, node] : universe->nodes()) node->clock().SetDrift(drift_ppm[id]);
   run_until(leap.Step());
+  ShowLeapingClocks(universe, "before the leap second");
   for (const auto& [id, node] : universe->nodes()) {
     // The other nodes slew, as with chrony's `leapsecmode slew`.
     if (random.Chance(0.5)) node->clock().Step(-leap.seconds * 1s);
   }
+  ShowLeapingClocks(universe, "after the leap second");
   run_until(healed + 10s);
 }
 

@@ -29,7 +29,7 @@ namespace {
 using absl::StrCat;
 
 constexpr int kItemsNamed = 3;       // The rest of a list is only counted.
-constexpr size_t kQuotedBytes = 60;  // Longer keys and values are cut.
+constexpr size_t kQuotedBytes = 20;  // Longer keys and values are cut.
 constexpr size_t kReasonBytes = 240;
 
 std::string Excerpt(absl::string_view bytes, size_t most = kQuotedBytes) {
@@ -399,7 +399,7 @@ StoryEvent CaptionCall(const simulated::Traffic& traffic, absl::string_view meth
   event.routine = meaning == nullptr;
   if (asks && meaning != nullptr) event.meaning = meaning;
   if (traffic.kind == simulated::Traffic::Kind::kError) {
-    event.detail = Excerpt(traffic.bytes);
+    event.detail = Excerpt(traffic.bytes, kReasonBytes);
   } else {
     // The method "/isochron.txn.Shard/Read" takes an isochron.txn.ReadRequest.
     CaptionPayload(StrCat(method.substr(1, method.rfind('.')), name, asks ? "Request" : "Reply"),
