@@ -162,7 +162,7 @@ Task<absl::Status> BackupJob::Plan() {
       co_await archive_.WriteData(std::move(catalog.versions), manifest_.mutable_catalog()));
   // BK-CHAIN: a span that is new to the chain may have older rows, such as those of a restore.
   for (const ObjectId id : catalog.spans) PlanSpan(id, FindSpan(parent, id.value()) == nullptr);
-  co_return absl::OkStatus();
+  co_return co_await archive_.WriteManifest(head_.name() + kUnfinishedFile, &manifest_);
 }
 
 void BackupJob::PlanSpan(ObjectId id, bool has_base) {
