@@ -214,7 +214,8 @@ Task<absl::Status> BackupClients::RestoreSome() {
   CO_ASSIGN_OR_RETURN(const std::string job, co_await StartRestore("public", time, &schema));
   if (!stopped_ && random_.Chance(0.25)) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(500ms)));
-    if ((co_await Ask("SELECT isochron.cancel_job(" + job + ")")).ok())
+    workload::PatientClient client(&connector_, {});  // The job may have ended already.
+    if ((co_await client.RunOnce("SELECT isochron.cancel_job(" + job + ")")).ok())
       universe_.experiments().Probe("simulation.restore_cancelled");
     co_return absl::OkStatus();
   }

@@ -88,8 +88,8 @@ Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
   CatalogHistory result;
   std::set<ObjectId> kept;
   ObjectSet objects = ObjectSet().WithBuiltins(builtins);
-  for (const auto& [time, changes] : history) {
-    CO_ASSIGN_OR_RETURN(objects, WithResolved(objects, changes));
+  for (const auto& commit : history) {
+    CO_ASSIGN_OR_RETURN(objects, WithResolved(objects, commit.second));
     const Catalog catalog(0, objects);
     for (const ObjectId id : SelectObjects(catalog, backup->scope())) {
       kept.insert(id);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <ranges>
-#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -22,7 +21,7 @@ namespace {
 
 // Whether the first backup is finished, and none has an older parent. An increment that ran beside
 // a full backup continues the chain before it.
-Task<absl::StatusOr<bool>> NeedNothingOlder(Archive* archive, std::span<const BackupName> names) {
+Task<absl::StatusOr<bool>> NeedNothingOlder(Archive* archive, std::vector<BackupName> names) {
   for (const BackupName& name : names) {
     CO_ASSIGN_OR_RETURN(const auto manifest, co_await ReadIfFinished(archive, name.text));
     if (!manifest && &name == &names.front()) co_return false;
@@ -163,8 +162,8 @@ Task<absl::StatusOr<std::string>> ExpireBackups(Archive* archive, Timestamp kept
   CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(archive));
   for (size_t first = names.size(); first-- > 1;) {
     if (!names[first].full || names[first].as_of > kept) continue;
-    CO_ASSIGN_OR_RETURN(const bool enough,
-                        co_await NeedNothingOlder(archive, std::span(names).subspan(first)));
+    const std::vector later(names.begin() + static_cast<ptrdiff_t>(first), names.end());
+    CO_ASSIGN_OR_RETURN(const bool enough, co_await NeedNothingOlder(archive, later));
     if (!enough) continue;
     // Increments go before their parents, so an interruption leaves whole chains.
     for (size_t i = first; i-- > 0;) {

@@ -56,7 +56,8 @@ Task<absl::StatusOr<Renumbering>> TakeNewIds(const CatalogChanges* created, Renu
                                              std::shared_ptr<const Catalog> cluster,
                                              SchemaService* schema) {
   TableIds& source = schema->table_ids();
-  for (const auto& [old, object] : *created) {
+  for (const auto& entry : *created) {
+    const auto& [old, object] = entry;
     const Table* const table = object->As<Table>();
     const bool own_shards = table != nullptr && !table->split_at.empty();
     auto taking = object->kind == Object::Kind::kRole

@@ -262,7 +262,8 @@ class Large(Case):
     def test_jobs_outlive_their_nodes(self):
         self.new_cluster(3)
         self.sql("CREATE TABLE t (id int PRIMARY KEY, v text)",
-                 "INSERT INTO t SELECT n, repeat(md5(n::text), 100) FROM generate_series(1, 9000) n")
+                 "INSERT INTO t SELECT n, repeat(md5(n::text), 100) "
+                 "FROM generate_series(1, 9000) n")
         for start in [self.backup, lambda *flags: self.restore("--into-schema", "old", *flags)]:
             job = start("--table", "t", "--detached")
             time.sleep(0.2)
