@@ -1,7 +1,7 @@
 // RestorePlan: what a restore adds to the catalog. It never changes an existing table or role.
 //
 // A database, schema, extension or role whose name is taken stands for the existing one. When
-// tables are restored, so does any other thing that they only use. Any other taken name is an error.
+// tables are restored, so does any other thing that they only use. Other taken names are errors.
 //
 // Nothing here waits. The two catalogs outlive the plan.
 #ifndef SQL_BACKUP_RESTORE_PLAN_H_
