@@ -138,7 +138,8 @@ class StreamWorkload {
     if (table != subscriber_->accounts()) {
       co_return absl::DataLossError("CS-WINDOW: the subscriber's copy differs from the table");
     }
-    for (const auto& [token, committed] : acknowledged_) {
+    for (const auto& commit : acknowledged_) {
+      const auto [token, committed] = commit;
       const Lsn lsn = sql::changes::LsnAfter(committed);
       if (lsn <= start_ || subscriber_->HasApplied(token, lsn)) continue;
       co_return absl::DataLossError("CS-WINDOW: the stream lacks the commit at " +

@@ -42,21 +42,21 @@ absl::Status StreamSubscriber::Commit(Lsn end, Lines lines) {
 
 absl::Status StreamSubscriber::Apply(const std::string& line) {
   const nlohmann::json change = nlohmann::json::parse(line);
-  const auto read = [&change](const char* which) {
+  const auto row_of = [&change](const char* which) {
     const nlohmann::json& row = change.at(which);
     return std::pair(row.at("id").get<int64_t>(),
                      Account{row.at("balance"), row.at("place"), row.at("token")});
   };
   if (change.at("action") == "truncate") accounts_.clear();
   if (change.contains("old")) {
-    const auto [id, old] = read("old");
+    const auto [id, old] = row_of("old");
     const auto known = accounts_.extract(id);
     if (!known || known.mapped() != old) {
       return absl::DataLossError("CS-WINDOW: a change is missing before " + line);
     }
   }
   if (!change.contains("new")) return absl::OkStatus();
-  const auto [id, account] = read("new");
+  const auto [id, account] = row_of("new");
   for (const auto& [other_id, other] : accounts_) {
     if (other_id != id && other.place != account.place) continue;
     return absl::DataLossError("CS-ORDER: the subscriber gets a duplicate key from " + line);

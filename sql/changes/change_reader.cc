@@ -84,7 +84,9 @@ absl::Status ChangeReader::CheckPublicationsExist(const Catalog& catalog) const 
 Task<absl::Status> ChangeReader::CompareCatalogs(Timestamp committed) {
   const TablesPtr before = TablesAt(committed - runtime::Duration(1));
   const TablesPtr after = TablesAt(committed);
-  for (const auto& [id, table] : after->all()) {
+  for (const auto& entry : after->all()) {
+    const TableId id = entry.first;
+    const PublishedTable& table = entry.second;
     const PublishedTable* const old = before->all().contains(id) ? &before->all().at(id) : nullptr;
     // A subscriber copies a table that joins a publication.
     if (old == nullptr && before->catalog().Find(id) != nullptr) continue;

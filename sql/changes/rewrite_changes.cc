@@ -85,7 +85,7 @@ class RewriteComparison {
     if (matched_ < old_.size()) {
       ASSIGN_OR_RETURN(const Row old, old_.Take(matched_++));
       change.before = old[kValues].array().elements;
-      // Of several old rows with one key, the subscriber may keep any.
+      // The subscriber may keep any of several old rows with one key.
       const bool ambiguous = old_.size() > 1 && !table_.full_identity;
       if (!ambiguous &&
           table_.Fingerprint(*change.before, false) == table_.Fingerprint(*change.after, false)) {

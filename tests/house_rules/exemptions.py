@@ -108,8 +108,10 @@ EXEMPTIONS: List[Exemption] = [
         "reads the file that the user names; iconv reports failure as the address -1",
     ),
     Exemption(
-        "cli/client/sql_client.cc", {"sleep"}, "shows progress while it waits for the server"
+        "cli/client/sql_client.cc", {"sleep", "socket"},
+        "shows progress while it waits for the server, and hangs up on a silent stream",
     ),
+    Exemption("cli/commands/changes_command.cc", {"sleep"}, "pauses before it connects again"),
     Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
     Exemption("sql/types/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
