@@ -22,6 +22,8 @@ using runtime::Task;
 constexpr int kLoops = 2;
 constexpr bench::LoopLoad kLoad{.clients = 256, .transactions = 50};
 
+void OrDie(const absl::Status& status) { CHECK(status.ok()) << status; }
+
 Task<absl::Status> OpenNode(runtime::World* world, std::string path,
                             std::unique_ptr<server::Node>* node) {
   const cluster::ArrivalOptions arrival{
@@ -50,19 +52,19 @@ double CommitsPerSecond(real::RealWorld* world, server::Node* node, int loops) {
   tasks.reserve(loops);
   for (int loop = 0; loop < loops; ++loop) tasks.push_back(bench::LoadLoop(node, loop, kLoad));
   const double begin = bench::Now();
-  CHECK_OK(world->RunUntilDone(txn::AllOrFirstError(std::move(tasks))));
+  OrDie(world->RunUntilDone(txn::AllOrFirstError(std::move(tasks))));
   return loops * kLoad.clients * kLoad.transactions / (bench::Now() - begin);
 }
 
 int Measure(bench::Report* report) {
   const absl::StatusOr<bench::Folder> folder = bench::Folder::Make("/dev/shm");
-  CHECK_OK(folder.status());
+  OrDie(folder.status());
   real::RealWorldOptions options;
   options.loops = kLoops;
   options.log = real::LogDestination::kNowhere;
   const std::unique_ptr<real::RealWorld> world = real::RealWorld::Create(options).value();
   std::unique_ptr<server::Node> node;
-  CHECK_OK(world->RunUntilDone(OpenNode(world.get(), folder->path() + "/data", &node)));
+  OrDie(world->RunUntilDone(OpenNode(world.get(), folder->path() + "/data", &node)));
   report->Compare({.figure = "commits of two loops",
                    .reference = "one loop",
                    .unit = "/s",
