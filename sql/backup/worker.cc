@@ -30,7 +30,8 @@ namespace {
 constexpr runtime::Duration kReadStepMax = std::chrono::seconds(8);
 // The share of the node's cores that a gentle step takes.
 constexpr double kBusyShare = 0.03;
-constexpr size_t kPageRowsMax = 50'000;
+// A larger page would outlast GatewayOptions::hedge_after, so that other replicas read it too.
+constexpr size_t kPageRowsMax = 8192;
 constexpr size_t kPagesPerFile = 4;
 constexpr size_t kFilesPerMerge = 4;
 
