@@ -1,6 +1,5 @@
 #include "sql/frame/diagnosis.h"
 
-#include <algorithm>
 #include <chrono>
 
 #include "runtime/deadline.h"
@@ -11,14 +10,19 @@ namespace sql {
 namespace {
 
 bool IsDiagnosis(const PlannedStatement& plan) {
-  const auto is_for_monitoring = [&plan](TableId id) {
-    const Table* const table = plan.catalog->FindTable(id);
-    return table != nullptr && table->kind == Table::Kind::kSystemView &&
-           (table->schema == "isochron" || table->name.starts_with("pg_stat_"));
-  };
-  return !plan.may_write() && (plan.traits & (kReadsRows | kInTransaction)) == 0 &&
-         plan.routines.empty() && plan.own_functions.empty() && !plan.relations.empty() &&
-         std::ranges::all_of(plan.relations, is_for_monitoring);
+  if (plan.may_write() || (plan.traits & (kReadsRows | kInTransaction)) != 0 ||
+      !plan.routines.empty() || !plan.relations.empty()) {
+    return false;
+  }
+  // System views are not among the relations, but each has a need.
+  bool reads_view = false;
+  for (const Need& need : plan.needs) {
+    const Table* const view = plan.catalog->unrecorded().FindTable(need.object);
+    if (view == nullptr) continue;
+    if (view->schema != "isochron" && !view->name.starts_with("pg_stat_")) return false;
+    reads_view = true;
+  }
+  return reads_view;
 }
 
 // A node that has read no catalog since its start knows only the built-in superuser.

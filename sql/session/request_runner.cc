@@ -117,6 +117,8 @@ Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
 
 Task<absl::Status> RequestRunner::RunReplicationCommand(std::string text, ResultSink* sink) {
   BeginStatement(text);
+  // A stream may run for days, but it is no transaction.
+  if (!session_.block.open()) session_.record.began = runtime::Timestamp::Min();
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   running_ = &scope;
   const absl::Status status = co_await runtime::Under(

@@ -48,10 +48,11 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
          {"query", Datum("<insufficient privilege>")}});
     if (!IsShown(*frame, session)) continue;
     const bool is_running = session.state != "idle";
+    const bool has_transaction = is_running && session.began != runtime::Timestamp::Min();
     rows->Amend(
         {{"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
          {"backend_start", Datum(ToTimestamptz(session.connected))},
-         {"xact_start", is_running ? Datum(ToTimestamptz(session.began)) : Datum()},
+         {"xact_start", has_transaction ? Datum(ToTimestamptz(session.began)) : Datum()},
          {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
          {"state_change", Datum(ToTimestamptz(session.since))},
          {"state", Datum(session.state)},

@@ -157,6 +157,7 @@ class OutageTest(Cluster):
         cursor = self.connect(node)
         self.second.end()
         until("no leader", lambda: metric(node, "shards_without_leader") == 1, every=1)
+        until("the end of the schema lease", lambda: not node.answers(), every=1)
 
         silent = "SELECT node FROM isochron.nodes WHERE NOT live ORDER BY 1"
         self.assertEqual(node.sql(silent), ["2", "3"])
@@ -168,7 +169,7 @@ class OutageTest(Cluster):
         cursor.execute("TABLE pg_stat_statements")
         self.assertIn("node 3 are left out", cursor.connection.notices[-1])
         cursor.execute("SET statement_timeout = '2s'")
-        self.assertRaises(psycopg2.Error, cursor.execute, "SELECT * FROM isochron.nodes, t")
+        self.assertRaises(psycopg2.Error, cursor.execute, "SELECT * FROM isochron.nodes, pg_class")
         self.assertRaises(RuntimeError, node.sql, silent, "ada")
         prepared = f"pgbench -n -t 1 -M prepared -f - postgresql://isochron@{node.sql_address}"
         subprocess.run(prepared.split(), input=silent.encode(), timeout=LIMIT, check=True)
