@@ -123,10 +123,13 @@ Task<absl::Status> FillMetricsHistory(sql::Frame* frame, sql::ViewRows* rows) {
 
 // --- Functions ---
 
-// Returns the fingerprint of the last statement of a text.
+// Returns the fingerprint of the first query in a text, or else of its last statement.
 Task<absl::StatusOr<Datum>> QueryIdOfText(const sql::Function*, sql::Row arguments,
                                           sql::Frame* frame) {
   CO_ASSIGN_OR_RETURN(const auto parsed, co_await sql::ParseText(frame, arguments[0].text()));
+  for (const sql::ParsedStatementPtr& one : *parsed) {
+    if (sql::BoundStatement::Of(one).IsQuery()) co_return Datum(one->fingerprint().id);
+  }
   co_return parsed->empty() ? Datum() : Datum(parsed->back()->fingerprint().id);
 }
 

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/blocking.h"
@@ -66,7 +68,11 @@ void EncodeKind(const sql::FingerprintCounts& kind, bool details, wire::Statemen
   if (details && kind.timeline != nullptr) out->set_timeline(TimelineAsJson(*kind.timeline));
   if (kind.plan == nullptr) return;
   for (const sql::TableId table : kind.plan->relations) out->add_tables(table.value());
-  if (!details) return;
+  // A plan shows constants. Those of a bare call, such as that of a backup, may be secrets.
+  if (!details || kind.plan->relations.empty() ||
+      absl::StrContains(absl::AsciiStrToLower(kind.query), "password")) {
+    return;
+  }
   const absl::Status explained =
       sql::Guarded([&] { out->set_plan(absl::StrJoin(sql::Explain(*kind.plan), "\n")); });
   if (!explained.ok()) out->clear_plan();

@@ -3,7 +3,7 @@ import {actionButton} from './cards.js';
 import {h} from './dom.js';
 import {literal} from './fetched.js';
 import {link, nodeLink, runLink, shardLink} from './links.js';
-import {clockOf, rows, state} from './state.js';
+import {rows} from './state.js';
 import {clockTime, duration, empty, shownOf, table} from './widgets.js';
 
 const ROWS_SHOWN = 50;
@@ -65,11 +65,10 @@ export function sessions(wanted = Boolean) {
     .filter((s) => s.state !== 'idle' && s.application_name !== 'console panel')
     .sort((a, b) => a.since - b.since);
   if (busy.length === 0) return empty('All sessions are idle.');
-  const now = clockOf(state.self.node)?.system_clock ?? Date.now();
   return [
     table(['for', 'statement', 'state', 'node', 'session', 'user', ''],
       busy.slice(0, ROWS_SHOWN).map((s) => [
-        duration(now - s.since), runLink(s.query), s.state, nodeLink(s.node),
+        duration(s.age), runLink(s.query), s.state, nodeLink(s.node),
         s.transaction ? link(s.session, 'transaction', s.transaction) : s.session,
         userOf(s), endButton(s)])),
     shownOf(ROWS_SHOWN, busy.length, 'session'),

@@ -38,8 +38,19 @@ export async function select(sql, database = 'isochron') {
   return Object.assign(JSON.parse(results[0].rows[0][0] ?? '[]'), {warnings});
 }
 
+// A browser opens only six connections to a node. Queries that wait for a shard take at most two,
+// so that the polls go on.
+const running = new Set();
+async function selectInTurn(sql, database) {
+  while (running.size >= 2) await Promise.race(running);
+  const result = select(sql, database);
+  const ended = result.catch(() => {}).then(() => running.delete(ended));
+  running.add(ended);
+  return result;
+}
+
 export const query = (sql, everyMs, database) =>
-  fetched(sql, everyMs, () => select(sql, database));
+  fetched(sql, everyMs, () => selectInTurn(sql, database));
 
 const pauseFor = (seconds) => (seconds > 900 ? 30_000 : 5000);
 

@@ -20,7 +20,7 @@ const levelAt = (shades, row) => shades.charCodeAt(row) - 40;
 const rateOf = (level) => (2 ** (level / 4) - 1) / 4;
 
 // `share` is from 0 to 1.
-export function heatColour(share) {
+function heatColour(share) {
   const place = share * (RAMP.length - 1);
   const low = Math.min(Math.floor(place), RAMP.length - 2);
   const mix = (from, i) => Math.round(from + (RAMP[low + 1][i] - from) * (place - low));
@@ -31,13 +31,13 @@ export function heatColour(share) {
 const hottestOf = (shards, shades) => shards.reduce(
   (best, shard) => (levelAt(shades, shard.row) > levelAt(shades, best.row) ? shard : best));
 
-function paint(canvas, {frames, now}, lines, kind, top) {
+function paint(canvas, history, lines, kind, top) {
   const context = canvas.getContext('2d');
   const colours = Array.from({length: top + 1}, (_, level) => heatColour(level / top));
   context.clearRect(0, 0, WIDTH, lines.length);
-  for (const frame of frames) {
+  for (const frame of history.frames) {
     const [left, right] = [frame.time, frame.time + frame.step]
-      .map((time) => Math.round(WIDTH * placeOfTime(time, now)));
+      .map((time) => Math.round(WIDTH * placeOfTime(time, history)));
     lines.forEach((shards, y) => {
       context.fillStyle = colours[levelAt(frame[kind], hottestOf(shards, frame[kind]).row)];
       context.fillRect(left, y, right - left, 1);
@@ -45,14 +45,27 @@ function paint(canvas, {frames, now}, lines, kind, top) {
   }
 }
 
-// Names each run of shards with the same tables, and keys within a long run.
-function labels(shards, height) {
+// Groups the neighbours that hold the same tables.
+function runsOf(shards) {
   const runs = [];
   for (const shard of shards) {
     if (runs.at(-1)?.name !== contentOf(shard)) runs.push({name: contentOf(shard), own: []});
     runs.at(-1).own.push(shard);
   }
-  return h('.bands', runs.map(({name, own}) => {
+  return runs;
+}
+
+// Repeats the shards of a small table, so that it stays visible beside one with hundreds.
+function withSmallTablesStretched(shards) {
+  const runs = runsOf(shards);
+  const rowsMin = shards.length / Math.max(25, 2 * runs.length);
+  return runs.flatMap(({own}) =>
+    own.flatMap((shard) => Array(Math.ceil(rowsMin / own.length)).fill(shard)));
+}
+
+// Names each run, and keys within a long one.
+function labels(shards, height) {
+  return h('.bands', runsOf(shards).map(({name, own}) => {
     const room = (height * own.length) / shards.length;
     const [table, other] = tablesIn(own[0].shard);
     const target = table && !other ? ['table', table.relid] : ['shard', own[0].shard];
@@ -67,8 +80,8 @@ function labels(shards, height) {
 
 function picture(history, wanted, kind) {
   const known = new Map(rows('shards').map((shard) => [shard.shard, shard]));
-  const shards = history.shards.flatMap((id, row) =>
-    (known.has(id) && wanted(id) ? {...known.get(id), row} : []));
+  const shards = withSmallTablesStretched(history.shards.flatMap((id, row) =>
+    (known.has(id) && wanted(id) ? {...known.get(id), row} : [])));
   if (shards.length === 0 || history.frames.length === 0) return empty('There is no sample yet.');
   const perLine = Math.ceil(shards.length / HEIGHT_MAX);
   const lines = [...Map.groupBy(shards, (_, i) => Math.floor(i / perLine)).values()];
@@ -101,7 +114,7 @@ function picture(history, wanted, kind) {
       width: WIDTH, height: lines.length, style: `height: ${height}px`, onpointermove, onclick,
       role: 'img', 'aria-label': `The ${kind} of each shard over time`,
     }),
-    h('small', plural(shards.length, 'shard')), timeAxis(history.now),
+    h('small', plural(new Set(shards).size, 'shard')), timeAxis(history),
     h('span'),
     h('.legend', [0, 0.25, 0.5, 0.75, 1].map(swatch), h('small', `${kind}/s in a shard`)));
 }

@@ -7,7 +7,7 @@ import {rows, state} from './state.js';
 import {axisEnd, bytes, clockTime, colourOf, rate, seconds, showTip, sum} from './widgets.js';
 
 const SPANS = {'5 min': 300, '15 min': 900, '1 h': 3600, '3 h': 10_800, '1 day': 86_400};
-const TICKS_MS = [1, 3, 15, 30, 360].map((minutes) => minutes * 60_000);
+const TICKS_MS = [1, 3, 5, 15, 30, 60, 180, 360].map((minutes) => minutes * 60_000);
 
 const total = (values) => sum(values, (value) => value);
 const most = (values) => Math.max(...values);
@@ -39,36 +39,41 @@ const WORDS = new Map([[total, 'sum'], [most, 'max'], [least, 'min']]);
 
 export const span = () => pickOf('span', 900);
 export const spanChoice = () => choice('span', SPANS, span());
-// Where a time lies in the span that ends at `now`, from 0 to 1.
-export const placeOfTime = (time, now) => 1 + (time - now) / (1000 * span());
+// The time that a picture covers. A young history is stretched to fill it.
+const widthMs = ({now, frames}) => Math.max(60_000, now - (frames[0]?.time ?? now));
+// Where a time lies in the picture of a history, from 0 to 1.
+export const placeOfTime = (time, history) => 1 + (time - history.now) / widthMs(history);
 
 // Returns the newest figures of a node, or undefined.
 export const latestOf = (node) => (state.self.sees_everything
   ? figuresOf(20).value?.frames.at(-1)?.nodes.get(node) : undefined);
 
-export function timeAxis(now) {
-  const every = TICKS_MS.find((ms) => ms * 6 >= 1000 * span());
+export function timeAxis(history) {
+  const {now} = history;
+  const every = TICKS_MS.find((ms) => ms * 6 >= widthMs(history));
   const last = now - ((now - new Date(now).getTimezoneOffset() * 60_000) % every);
   const ticks = Array.from({length: 7}, (_, i) => last - i * every)
-    .filter((time) => Math.abs(placeOfTime(time, now) - 0.5) < 0.47);
+    .filter((time) => Math.abs(placeOfTime(time, history) - 0.5) < 0.47);
   return h('.ticks', ticks.map((time) => h('small',
-    {style: `left: ${100 * placeOfTime(time, now)}%`}, clockTime(time).slice(0, 5))));
+    {style: `left: ${100 * placeOfTime(time, history)}%`}, clockTime(time).slice(0, 5))));
 }
 
 // Returns the frame under the pointer, or undefined.
-export function frameAt({currentTarget, clientX}, {frames, now}) {
+export function frameAt({currentTarget, clientX}, history) {
+  const {frames, now} = history;
   const {left, width} = currentTarget.getBoundingClientRect();
-  const time = now - (1 - (clientX - left) / width) * 1000 * span();
+  const time = now - (1 - (clientX - left) / width) * widthMs(history);
   return frames.findLast((frame) => frame.time <= time && time < frame.time + 2 * frame.step);
 }
 
 // The line breaks where the node gave no figures.
-function lineOf(node, name, {frames, now}, top) {
+function lineOf(node, name, history, top) {
+  const {frames} = history;
   let last = -Infinity;
   const points = frames.filter((frame) => frame.nodes.has(node)).map(({time, step, nodes}) => {
     const command = time - last > 2 * step ? 'M' : 'L';
     last = time;
-    const [x, y] = [placeOfTime(time, now), 1 - nodes.get(node)[name] / top];
+    const [x, y] = [placeOfTime(time, history), 1 - nodes.get(node)[name] / top];
     return `${command}${(100 * x).toFixed(2)},${(100 * y).toFixed(1)}h0`;
   });
   return h('path', {d: points.join(''), style: colourOf(node)});
@@ -91,7 +96,7 @@ function historyChart(name, history, nodes) {
     h('.plot', {onpointermove}, h('small', format(top)),
       h('svg.chart', {viewBox: '0 0 100 100', preserveAspectRatio: 'none'},
         nodes.map((node) => lineOf(node, name, history, top)))),
-    timeAxis(history.now));
+    timeAxis(history));
 }
 
 const allNodes = () => rows('nodes').map(({node}) => node);

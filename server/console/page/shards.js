@@ -2,7 +2,6 @@
 import {list, numeric} from './cards.js';
 import {$, h} from './dom.js';
 import {addButton, splitButton} from './experiments.js';
-import {heatColour} from './heat.js';
 import {addressOf, contentOf, link, nodeLink, shardLink} from './links.js';
 import {rows, state} from './state.js';
 import {bytes, clockTime, colourOf, count, empty, rate, shownOf} from './widgets.js';
@@ -68,7 +67,8 @@ function shardRow(shard, busiest) {
 }
 
 function tiles(shards, busiest) {
-  const colour = (shard) => heatColour(Math.log1p(shard.requests) / Math.log1p(busiest));
+  const colour = (shard) => 'color-mix(in srgb, var(--inset), var(--accent) ' +
+    `${Math.round(100 * Math.sqrt(shard.requests / busiest))}%)`;
   const tile = (shard) => h(`a.tile.${shard.leader === null ? 'bad' : ''}`, {
     href: addressOf('shard', shard.shard),
     title: `Shard ${shard.shard}: ${shard.start_key} to ${shard.end_key}`,

@@ -37,6 +37,10 @@ function extendWaits(waits) {
 async function readViews(...names) {
   const views = await call('views', {names}, POLL_TIMEOUT_MS);
   extendWaits(views.lock_waits ?? []);
+  for (const session of views.sessions ?? []) {
+    const clock = views.truetime?.find(({node}) => node === session.node);
+    session.age = (clock?.system_clock ?? Date.now()) - session.since;
+  }
   Object.assign(state.views, views);
   for (const clock of views.truetime?.filter(isBounded) ?? []) {
     remember(state.epsilons, clock.node, clock.epsilon);
@@ -60,5 +64,5 @@ export function watch(changed) {
     ...(rows('nodes').some((node) => node.region) ? ['round_trips'] : [])));
   repeat(1500, () => readViews('lock_waits', 'transactions',
     ...(/^#(activity|node|transaction)/.test(location.hash)
-      ? ['sessions', 'slow_statements'] : ['operations'])));
+      ? ['sessions', 'slow_statements', 'truetime'] : ['operations'])));
 }
