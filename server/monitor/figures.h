@@ -18,7 +18,7 @@ struct Figure {
     kLevel,   // A gauge. Over several samples, its mean.
     kPeak,    // A gauge. Over several samples, its maximum.
     kRate,    // A counter's increase in a second.
-    kMedian,  // Of a histogram's new values.
+    kMedian,  // The median of a histogram's new values.
     kTail,    // Their 99th percentile. Over several samples, its maximum.
   };
   const char* name;

@@ -48,7 +48,7 @@ struct FingerprintCounts {
 
   runtime::Timestamp last_call = runtime::Timestamp::Min();
   ParsedStatementPtr planned;  // The statement of `plan`.
-  PlannedPtr plan;             // That of the last call. Null for a command or a long text.
+  PlannedPtr plan;             // The last plan. Null for a command or a long text.
   // The steps of a recent read-write transaction in which the statement ran, or null.
   std::shared_ptr<const std::vector<txn::TimelineStep>> timeline;
   std::optional<runtime::MonotonicTime> next_timeline;  // When it asks for another.
