@@ -370,12 +370,12 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
   }
   world_->log().Write(runtime::Severity::kInfo, "server.resources",
                       {{"cores", real::CoreCount()},
-                       {"shard_loops", sizes_.shard_loops},
                        {"sql_loops", sizes_.sql_loops},
                        {"sql_memory_mb", sizes_.sql_memory_mb},
                        {"cache_mb", sizes_.cache_mb},
                        {"write_buffer_mb", sizes_.write_buffer_mb},
-                       {"open_files", sizes_.open_files}});
+                       {"open_files", sizes_.open_files},
+                       {"shard_loops", sizes_.shard_loops}});
 }
 
 absl::Status RealNode::Listen() {

@@ -43,7 +43,7 @@ class TrueReadsTest : public testing::TestWithParam<LockLoss> {
   }
 
   simulated::Universe universe_{1};
-  Stage stage_{&universe_, std::chrono::seconds(3), /*wound_wait=*/GetParam() == LockLoss::kWound};
+  Stage stage_{&universe_, {.wound_wait = GetParam() == LockLoss::kWound}};
   Stage::Client* ada_ = nullptr;
   Stage::Client* bob_ = nullptr;
 };

@@ -4,6 +4,7 @@ add_isochron_test(
     commands_test.cc
     deadlock_test.cc
     gateway_faults_test.cc
+    gateway_walk_test.cc
     hot_row_test.cc
     leader_locks_test.cc
     lock_ledger_test.cc
