@@ -1,8 +1,8 @@
 // Links: the delay, loss and partition state of each ordered pair of simulated machines.
 //
 // The nemesis (the fault injector) may change a link at any time, which affects later traffic.
-// Links start with the settings of UniverseOptions::link. The distance between regions comes on top,
-// and no fault changes it.
+// Links start with the settings of UniverseOptions::link. The distance between regions comes on
+// top, and no fault changes it.
 #ifndef RUNTIME_SIMULATED_LINKS_H_
 #define RUNTIME_SIMULATED_LINKS_H_
 
