@@ -33,7 +33,7 @@ class RecentKeys {
   struct Entry {
     std::vector<KeyRange> ranges;
     Timestamp committed;
-    Timestamp newest;  // Of this and all earlier entries: two-phase commits arrive out of order.
+    Timestamp newest;  // The maximum up to this entry. Two-phase commits arrive out of order.
     size_t bytes;
   };
 
