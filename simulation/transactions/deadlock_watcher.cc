@@ -32,12 +32,13 @@ void DeadlockWatcher::Watch() {
   const simulated::NodeWorld* const world = universe_.FindNode(id);
   TransactionNode* const program = world == nullptr ? nullptr : FindTransactionNode(*world);
   if (program == nullptr) return;
-  std::vector<const txn::LeaderLocks*> tables;
+  std::vector<std::pair<storage::GroupId, const txn::LeaderLocks*>> tables;
   uint64_t changes = world->incarnation();
   for (const auto& [group, shard] : program->shards().all()) {
     const txn::LeaderLocks& locks = shard->participant().locks();
     if (!locks.ballot()) continue;
-    tables.push_back(&locks);
+    tables.emplace_back(group, &locks);
+    newest_[group] = std::max(newest_[group], *locks.ballot());
     const txn::LockCounts& counts = locks.table().counts();
     for (const uint64_t part : {counts.granted, counts.waited, counts.cancelled, counts.passed,
                                 uint64_t{locks.table().locks()}}) {
@@ -47,13 +48,14 @@ void DeadlockWatcher::Watch() {
   Node& node = nodes_[id];
   if (std::exchange(node.changes, changes) == changes) return;
   std::vector<Edge> edges;
-  for (const txn::LeaderLocks* const locks : tables) AddEdges(*locks, &edges);
+  for (const auto& [group, locks] : tables) AddEdges(group, *locks, &edges);
   if (edges == node.edges) return;
   node.edges = std::move(edges);
   Examine();
 }
 
-void DeadlockWatcher::AddEdges(const txn::LeaderLocks& locks, std::vector<Edge>* edges) {
+void DeadlockWatcher::AddEdges(storage::GroupId group, const txn::LeaderLocks& locks,
+                               std::vector<Edge>* edges) {
   constexpr size_t kAll = std::numeric_limits<size_t>::max();
   const txn::LockTable& table = locks.table();
   if (!wound_wait_ && table.counts().wounded > 0) {
@@ -68,7 +70,8 @@ void DeadlockWatcher::AddEdges(const txn::LeaderLocks& locks, std::vector<Edge>*
     for (const txn::TransactionId& blocker : wait.waits_for) {
       const txn::WaitEdge firm{wait.request, wait.transaction, wait.age, false};
       edges->push_back({wait.transaction, blocker, wait.age, wait.request,
-                        table.WhyWaitsFor(firm, blocker, wait.since).has_value()});
+                        table.WhyWaitsFor(firm, blocker, wait.since).has_value(), group,
+                        *locks.ballot()});
     }
   }
 }
@@ -77,7 +80,11 @@ void DeadlockWatcher::Examine() {
   Graph graph;
   for (const auto& [id, node] : nodes_) {
     if (!universe_.node(id).running()) continue;
-    for (const Edge& edge : node.edges) graph.emplace(edge.waiter, edge);
+    for (const Edge& edge : node.edges) {
+      // A deposed leader that is cut off still lists a request that its successor has granted.
+      if (wound_wait_ && edge.ballot < newest_[edge.group]) continue;
+      graph.emplace(edge.waiter, edge);
+    }
   }
   const auto lasts = [&graph](const Edge& edge) {
     const auto [begin, end] = graph.equal_range(edge.waiter);

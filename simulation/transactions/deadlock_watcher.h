@@ -34,6 +34,8 @@ class DeadlockWatcher {
     txn::Age age;  // The waiter's.
     txn::RequestId request;
     bool firm;  // Passing does not end it.
+    storage::GroupId group;
+    paxos::Ballot ballot;  // The ballot of the leader that has the lock table.
 
     friend bool operator==(const Edge&, const Edge&) = default;
   };
@@ -44,7 +46,7 @@ class DeadlockWatcher {
   using Graph = std::multimap<txn::TransactionId, Edge>;  // By waiter.
 
   void Watch();
-  void AddEdges(const txn::LeaderLocks& locks, std::vector<Edge>* edges);
+  void AddEdges(storage::GroupId group, const txn::LeaderLocks& locks, std::vector<Edge>* edges);
   void Examine();
   // Appends a path to `first.waiter` that continues `path`. With `as_youngest`, it takes only firm
   // edges of older transactions.
@@ -54,6 +56,7 @@ class DeadlockWatcher {
   simulated::Universe& universe_;
   const bool wound_wait_;
   std::map<runtime::NodeId, Node> nodes_;
+  std::map<storage::GroupId, paxos::Ballot> newest_;
   std::set<txn::TransactionId> may_be_victims_;
   // One of the present cycles, and when it was first seen.
   std::vector<Edge> cycle_;
