@@ -14,6 +14,8 @@
 #include "sql/catalog/system_scan.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/types/error.h"
+#include "storage/faults.h"
+#include "txn/shard/refusal.h"
 
 namespace sql {
 
@@ -90,6 +92,8 @@ Task<absl::StatusOr<std::string>> RunOrCleanUp(const JobKind* kind, JobRun* run)
 }
 
 bool MayPass(const absl::Status& error) {
+  // A shard is overloaded, or its disk is full.
+  if (absl::IsResourceExhausted(error)) return txn::RefusalOf(error) || storage::IsDiskFull(error);
   return absl::IsUnavailable(error) || absl::IsAborted(error) || absl::IsUnknown(error) ||
          absl::IsDeadlineExceeded(error);
 }

@@ -349,13 +349,19 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   // From here to the commit, no other change commits and no lease is extended.
   CO_ASSIGN_OR_RETURN(const CatalogVersion last,
                       co_await LockVersionAndLeases(transaction, &change.holders));
-  if (last.version != committed_->version()) {
+  const bool overtaken = last.version != committed_->version();
+  // A staged transaction takes only one more buffer. Its next attempt writes the records once.
+  const auto or_abort = [overtaken](absl::Status written) {
+    if (!overtaken || !absl::IsResourceExhausted(written)) return written;
+    return absl::AbortedError("the catalog changed during the commit");
+  };
+  if (overtaken) {
     CO_RETURN_IF_ERROR(co_await Refresh());
     if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles())) {
       co_return absl::AbortedError("the catalog changed during the commit");
     }
     // SC-COMMENT: the records now have the comments that others have committed meanwhile.
-    CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
+    CO_RETURN_IF_ERROR(or_abort(WriteRecords(transaction, build_claim, uses_legacy_rows, &change)));
   }
   if (may_take_over && !committed_->holds_roles()) {
     CO_RETURN_IF_ERROR(WriteMarkOfTakeover(transaction, &change));
@@ -365,9 +371,10 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   change.version = last.version + 1;
   announced_ = std::make_unique<Announcement>(std::move(change));
   CO_RETURN_IF_ERROR(co_await catalogs_.announcer().Announce(announced_.get()));  // SC-LEASE
-  CO_RETURN_IF_ERROR(WriteChangeList(transaction, last.version + 1, announced_->definitions));
-  co_return WriteVersion(transaction,
-                         {.version = last.version + 1, .in_force_from = truetime.Now().earliest});
+  CO_RETURN_IF_ERROR(
+      or_abort(WriteChangeList(transaction, last.version + 1, announced_->definitions)));
+  co_return or_abort(WriteVersion(
+      transaction, {.version = last.version + 1, .in_force_from = truetime.Now().earliest}));
 }
 
 }  // namespace sql
