@@ -59,8 +59,8 @@ Task<absl::Status> ShardLoop::Recover() {
     founding = [](GroupId) { return txn::ShardDescriptor(); };
     CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
         &base_.world->blocking(), [files = &base_.world->files(), folder, data = base_.data] {
-          RETURN_IF_ERROR(storage::MakeDirectory(files, folder));
-          return storage::SyncDirectory(files, data);
+          const absl::Status made = storage::MakeDirectory(files, folder);
+          return made.ok() ? storage::SyncDirectory(files, data) : made;
         }));
   }
   CO_ASSIGN_OR_RETURN(host_, co_await paxos::Host::Recover(base_.world, base_.truetime,

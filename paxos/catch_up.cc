@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/calls.h"
 #include "paxos/group.h"
+#include "paxos/instruments.h"
 #include "paxos/records.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"

@@ -16,7 +16,7 @@ namespace paxos {
 using runtime::Task;
 
 absl::StatusOr<Held> Host::Core::Hold(const Takeover& takeover) {
-  const absl::Status later = absl::UnavailableError("the other group is behind here");
+  absl::Status later = absl::UnavailableError("the other group is behind here");
   if (unborn_.contains(takeover.group)) return later;
   const std::shared_ptr<Group> group = FindGroup(takeover.group);
   if (group == nullptr) {

@@ -39,12 +39,12 @@ class SessionLoops::Services final : public sql::TableShards, public sql::RowCou
 
 struct SessionLoops::Loop {
   Loop(SessionLoops* owner, cluster::ShardMapVersions::VersionPtr first,
-       sql::DatabaseOptions options)
+       const sql::DatabaseOptions& options)
       : map(&owner->maps_, std::move(first)),
         gateway(owner->base_.world, owner->base_.truetime, &map, owner->first_server_,
                 owner->base_.gateway),
         database(owner->base_.world, owner->base_.truetime, &gateway, owner->base_.services,
-                 std::move(options)) {}
+                 options) {}
 
   cluster::ShardMapCopy map;
   txn::Gateway gateway;
@@ -74,7 +74,7 @@ Task<sql::Database*> SessionLoops::OpenLoop(size_t index,
   options.primary = base_.primary;
   options.table_shards = services_.get();
   options.row_counter = services_.get();
-  loops_[index] = std::make_unique<Loop>(this, std::move(map), std::move(options));
+  loops_[index] = std::make_unique<Loop>(this, std::move(map), options);
   co_return &loops_[index]->database;
 }
 

@@ -205,12 +205,11 @@ Task<ShardFunctions::Lines> ShardFunctions::ChangeLoop(Arguments arguments, cons
   if (!absl::SimpleAtoi(arguments[1], &loop)) {
     co_return Reject(absl::StrCat("a loop must be an integer, not \"", arguments[1], "\""));
   }
-  CO_ASSIGN_OR_RETURN(
-      const Planned planned,
-      co_await Plan([this, group, loop](const Picture& picture) -> absl::StatusOr<Order> {
-        RETURN_IF_ERROR(CheckKnown(group));
-        return shardmaster::ChangeLoop(picture, group, loop);
-      }));
+  const Planner planner = [this, group, loop](const Picture& picture) -> absl::StatusOr<Order> {
+    RETURN_IF_ERROR(CheckKnown(group));
+    return shardmaster::ChangeLoop(picture, group, loop);
+  };
+  CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan(planner));
   CO_RETURN_IF_ERROR(co_await master_.Hold(group));
   const absl::Status done = co_await master_.Give(planned.order, planned.leader);
   if (!absl::IsDeadlineExceeded(done)) CO_RETURN_IF_ERROR(ToSql(done));

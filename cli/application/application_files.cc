@@ -103,8 +103,11 @@ class SqlFileCutter {
     pieces_.push_back({Place(line), std::string(text), std::exchange(comment_, {})});
     if (!IsCopyFromStdin(text)) return;
     std::string& data = pieces_.back().copy_data.emplace();
-    while (read_ < lines_.size() && absl::StripTrailingAsciiWhitespace(lines_[read_++]) != "\\.")
-      absl::StrAppend(&data, lines_[read_ - 1], "\n");
+    while (read_ < lines_.size()) {
+      const absl::string_view row = lines_[read_++];
+      if (absl::StripTrailingAsciiWhitespace(row) == "\\.") return;
+      absl::StrAppend(&data, row, "\n");
+    }
   }
 
   // A backslash at the end of a line continues the command.

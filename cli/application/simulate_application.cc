@@ -70,7 +70,7 @@ absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& f
   if (result.story && flags.wants_film())
     RETURN_IF_ERROR(FilmBreach(application, each, &*result.story));
   const bool ok = result.violation.empty();
-  const ApplicationVerdict verdict{ok ? kExitOk : kExitFailed, result.story};
+  ApplicationVerdict verdict{ok ? kExitOk : kExitFailed, result.story};
   const std::string replay = absl::StrCat("isochron sim", flags.ToText(), FlagsOf(each.shape),
                                           each.without.empty() ? "" : " --without ",
                                           absl::StrJoin(each.without, ","), " --seeds ", each.seed);

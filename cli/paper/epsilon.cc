@@ -117,7 +117,8 @@ absl::Status AddSawtooth(PaperReport* report) {
 
 void AddPercentiles(const std::vector<Samples>& points, const Size& size, PaperReport* report) {
   constexpr double kPercentiles[] = {90, 99, 99.9};
-  const double minutes = static_cast<double>(size.polls_in_point) * (kPollEvery / 1.0min);
+  const double minutes =
+      static_cast<double>(size.polls_in_point) * static_cast<double>(kPollEvery / 1.0min);
   Plot plot{"Epsilon just after a poll",
             "minutes",
             "epsilon, ms",
@@ -127,7 +128,7 @@ void AddPercentiles(const std::vector<Samples>& points, const Size& size, PaperR
   std::vector<Samples> periods(kPeriods);
   for (size_t i = 0; i < points.size(); ++i) {
     std::ranges::copy(points[i], std::back_inserter(periods[i / kPointsInPeriod]));
-    for (size_t line = 0; line < plot.series.size(); ++line) {
+    for (size_t line = 0; line < std::size(kPercentiles); ++line) {
       plot.series[line].points.push_back(
           {(static_cast<double>(i) + 0.5) * minutes, PercentileOf(points[i], kPercentiles[line])});
     }

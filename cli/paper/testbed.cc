@@ -85,7 +85,8 @@ absl::Status Testbed::LoadTable() {
     do {
       absl::StrAppend(&insert, insert.empty() ? "INSERT INTO t VALUES (" : ", (", id, ", '",
                       RandomDigits(options_.value_bytes, &digits), "')");
-    } while (++id < rows() && id % kRowsInStatement != 0);
+      ++id;
+    } while (id < rows() && id % kRowsInStatement != 0);
     RETURN_IF_ERROR(Ask(insert).status());
   }
   return Await(absl::StrFormat("SELECT count(*) >= %d FROM isochron.shards s JOIN isochron.nodes n "

@@ -240,6 +240,7 @@ Console::Reply Console::RunSql(Call call) {
 }
 
 // The panels must not disturb the tab's session, so each of their queries gets its own.
+// NOLINTNEXTLINE(readability-make-member-function-const): all actions have one type.
 Console::Reply Console::Query(Call call) {
   call.fields.try_emplace("database", "isochron");
   SqlBox box(base_.database, call.login->user, call.client_address);

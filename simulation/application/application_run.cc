@@ -203,7 +203,8 @@ void ApplicationRun::RunEpisode(const Harm* harm) {
   for (ScriptClient& client : clients_) Begin(Work(&client, spread));
   universe_.RunFor(before);
   const runtime::NodeId victim = frame_.nodes()[random.Uniform(0, std::ssize(frame_.nodes()) - 1)];
-  if (const auto heal = harm == nullptr ? nullptr : harm->inflict(&universe_.node(victim))) {
+  if (const auto heal = harm == nullptr ? nullptr : harm->inflict(&universe_.node(victim));
+      harm != nullptr && heal) {
     episode_.fault = harm->name;
     episode_.victim = victim;
     episode_.struck = universe_.now();

@@ -50,7 +50,7 @@ absl::Status ResolveScope(const pb::Scope& saved, const Catalog& catalog, Timest
     return SqlError(sqlstate::kInvalidParameter, "name the database to restore into another one");
   if (scope.tables().empty() && !request->into_schema().empty())
     return SqlError(sqlstate::kInvalidParameter, "name the tables to restore into another schema");
-  const absl::Status found = CheckScope(catalog, scope);
+  absl::Status found = CheckScope(catalog, scope);
   if (found.ok()) return found;
   return SqlError(ReportOf(found).sqlstate,
                   absl::StrCat(found.message(), " in the backup as of ", ExactText(at)));

@@ -22,9 +22,9 @@ void ChooseFields(const std::vector<size_t>& columns, PublishedTable* table) {
   table->full_identity = key == nullptr || !std::ranges::all_of(key->columns, is_published);
   for (const size_t i : columns) {
     const Column& column = table->shown->columns[i];
-    table->fields.push_back(
-        {&column, *table->stored->FindColumn(column.name),
-         table->full_identity || std::ranges::count(key->columns, i, &IndexColumn::column) > 0});
+    table->fields.push_back({&column, *table->stored->FindColumn(column.name),
+                             key == nullptr || table->full_identity ||
+                                 std::ranges::count(key->columns, i, &IndexColumn::column) > 0});
   }
 }
 
@@ -125,7 +125,9 @@ absl::Status PublishedTables::Add(const Table& table,
 
 std::vector<const PublishedTable*> PublishedTables::Holding(const storage::Key& key) const {
   auto found = by_prefix_.upper_bound(key);
-  if (found == by_prefix_.begin() || !key.starts_with((--found)->first)) return {};
+  if (found == by_prefix_.begin()) return {};
+  --found;
+  if (!key.starts_with(found->first)) return {};
   return found->second;
 }
 

@@ -17,7 +17,8 @@ Task<absl::StatusOr<std::string>> JobRun::ReadCheckpoint() {
   co_return found.front().value_or("");
 }
 
-Task<absl::StatusOr<JobRecord>> JobRun::LockOwn(txn::LockMode mode, txn::Transaction* transaction) {
+Task<absl::StatusOr<JobRecord>> JobRun::LockOwn(txn::LockMode mode,
+                                                txn::Transaction* transaction) const {
   CO_ASSIGN_OR_RETURN(std::optional<JobRecord> job, co_await LockJob(id(), mode, transaction));
   if (!job) co_return absl::CancelledError("the job has ended");
   if (job->run != record_.run)

@@ -51,7 +51,7 @@ class JobRun {
  private:
   // Returns the stored record, if this run is its latest.
   runtime::Task<absl::StatusOr<JobRecord>> LockOwn(txn::LockMode mode,
-                                                   txn::Transaction* transaction);
+                                                   txn::Transaction* transaction) const;
   runtime::Task<absl::Status> Update(std::function<void(JobRecord*)> update,
                                      txn::Transaction* transaction);
 
