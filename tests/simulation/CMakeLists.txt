@@ -63,7 +63,8 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario MATCHES "^(sql-backup|sql-migrate|sql-history|sql-jobs|hot-row)$")  # Several seconds for each seed.
+  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|loops|stream)|hot-row)$")
+    # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
   elseif(scenario MATCHES "^sql-(constraints|levels|load|replay|audit|rights)$")
