@@ -107,6 +107,18 @@ class RoundTrips : public testing::Test {
       EXPECT_EQ(zones_.TripsOf(Run(row)), row.trips) << row.name << ", " << when;
     }
   }
+  // The change may meet the renewal of a schema lease, which locks its row for two round trips.
+  void ExpectTripsOfSchemaChange() {
+    ZonedCluster::Answer answer = zones_.Run(
+        1, {"SET isochron.keep_timeline = on", "CREATE TABLE second ()",
+            "SELECT coalesce(sum(lasted_ms), 0)::int FROM isochron.timeline "
+            "WHERE step = 'lock wait'"});
+    ASSERT_EQ(answer.status, absl::OkStatus());
+    const std::chrono::milliseconds waited(std::stoi(answer.value));
+    EXPECT_LE(waited, 2 * kZoneTrip + 1ms);
+    answer.took -= waited;
+    EXPECT_EQ(zones_.TripsOf(answer), 5);
+  }
 
   ZonedCluster zones_;
   int runs_ = 0;
@@ -119,7 +131,7 @@ TEST_F(RoundTrips, AreTheSameForQuietAndBusyClients) {
   ExpectTrips("quiet", 600ms);
   Must("CREATE TABLE first ()");
   ExpectTrips("after a schema change", 0ms);
-  EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"CREATE TABLE second ()"})), 5);
+  ExpectTripsOfSchemaChange();
   zones_.KeepBusy(1, "SELECT v FROM accounts_here WHERE id = 200");
   ExpectTrips("busy", 200ms);
   // The second read may first wait for the local replica, which is expected to catch up sooner.
