@@ -109,10 +109,10 @@ class RoundTrips : public testing::Test {
   }
   // The change may meet the renewal of a schema lease, which locks its row for two round trips.
   void ExpectTripsOfSchemaChange() {
-    ZonedCluster::Answer answer = zones_.Run(
-        1, {"SET isochron.keep_timeline = on", "CREATE TABLE second ()",
-            "SELECT coalesce(sum(lasted_ms), 0)::int FROM isochron.timeline "
-            "WHERE step = 'lock wait'"});
+    ZonedCluster::Answer answer =
+        zones_.Run(1, {"SET isochron.keep_timeline = on", "CREATE TABLE second ()",
+                       "SELECT coalesce(sum(lasted_ms), 0)::int FROM isochron.timeline "
+                       "WHERE step = 'lock wait'"});
     ASSERT_EQ(answer.status, absl::OkStatus());
     const std::chrono::milliseconds waited(std::stoi(answer.value));
     EXPECT_LE(waited, 2 * kZoneTrip + 1ms);
