@@ -144,6 +144,38 @@ class Levels(unittest.TestCase):
         node.start()
         self.assertEqual(["for sale|r_team|owns|t"], node.sql(facts))
 
+    def test_background_work_waits_for_the_finalize_and_outlasts_a_rolling_restart(self):
+        nodes = self.old_nodes(3)
+        first = nodes[0]
+        first.launch()
+        for node in nodes[1:]:
+            node.launch("--join", first.address)
+        until("all nodes confirm", lambda: self.ask(first, LEVEL) == ["1|0.1.0|2|{}"])
+        until("the first shard serves", lambda: self.ask(first, "TABLE parent"))
+        first.sql("CREATE TABLE work (id int PRIMARY KEY, n int)")
+        place = f"{self.folder}/backups"
+        starts = [f"SELECT isochron.schedule_backup('{place}', '1 minute', tables => '{{work}}')",
+                  "SELECT pg_create_logical_replication_slot('slot', 'json')",
+                  "SELECT isochron.start_job('CREATE INDEX built ON work (n)')"]
+        for start in starts:
+            self.assertRaisesRegex(RuntimeError, "level 2", first.sql, start)
+        self.assertEqual(0, finalize(first)[0])
+        for start in starts:
+            first.sql(start)
+
+        for node in nodes:
+            self.assertEqual(0, node.stop())
+            node.start()
+            node.sql(f"INSERT INTO work VALUES ({node.number}, 0)")
+        until("the jobs have ended", lambda: first.sql(
+            "SELECT DISTINCT kind, state FROM isochron.jobs WHERE kind <> 'index build' ORDER BY 1")
+            == ["backup|succeeded", "schema change|succeeded"])
+        first.sql(f"SELECT isochron.verify_backup('{place}')")
+        self.assertEqual(["built"], first.sql("SELECT 'built'::regclass"))
+        self.assertEqual(["3"], first.sql(
+            "SELECT count(*) FROM pg_logical_slot_get_changes('slot', NULL, NULL) "
+            "WHERE data::json->>'action' = 'insert'"))
+
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)
