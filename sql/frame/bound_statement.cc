@@ -3,16 +3,60 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/syntax/parse.h"
+#include "sql/syntax/text_template.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
 namespace sql {
 
+namespace {
+
+// Whether constants in place of the parameters may give a better plan.
+bool MayGainFromConstants(const PlannedStatement& plan) {
+  const auto may_gain = [&plan](TableId id) {
+    const Table* const table = plan.catalog->FindTable(id);
+    return table == nullptr || table->kind != Table::Kind::kStored || table->partitioning ||
+           std::ranges::any_of(table->indexes, &Index::partial) ||
+           std::ranges::any_of(table->columns, &Column::is_index_expression);
+  };
+  return plan.relations.empty() || plan.decisive_tables.size() > 1 ||
+         std::ranges::any_of(plan.relations, may_gain);
+}
+
+}  // namespace
+
 BoundStatement BoundStatement::Of(ParsedStatementPtr parsed) {
   const syntax::Statement* const statement = &parsed->statement();
   return {.parsed = std::move(parsed), .statement = statement};
+}
+
+std::optional<BoundStatement> BoundStatement::OfTemplate(const std::string& text,
+                                                         StatementCache* cache) {
+  const std::optional<syntax::TextTemplate> made = syntax::TemplateOf(text);
+  if (!made) return std::nullopt;
+  const absl::StatusOr<std::shared_ptr<const ParsedText>> parsed = cache->Parse(made->text);
+  if (!parsed.ok() || (*parsed)->size() != 1 || (*parsed)->front()->needs_constants())
+    return std::nullopt;
+  BoundStatement bound = Of((*parsed)->front());
+  if (!bound.IsQuery() || !bound.statement->names_with_database.empty() ||
+      bound.statement->current_of) {
+    return std::nullopt;
+  }
+  bound.types.assign(made->values.size(), kIntegerType);
+  for (const int64_t value : made->values) bound.parameters.emplace_back(value);
+  bound.written = text;
+  return bound;
+}
+
+absl::string_view BoundStatement::Text() const {
+  if (written.empty()) return statement->text;
+  const absl::string_view own = absl::string_view(written).substr(statement->position);
+  return absl::StripSuffix(absl::StripTrailingAsciiWhitespace(own), ";");
 }
 
 BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
@@ -55,6 +99,14 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
                                  : plan_exactly(given);
   };
   absl::StatusOr<PlannedPtr> plan = plan_with(types);
+  // An error's position, too, must come from the text as it was written.
+  if (!written.empty() && (!plan.ok() || MayGainFromConstants(**plan))) {
+    ASSIGN_OR_RETURN(const std::vector<syntax::Statement> own, syntax::Parse(written));
+    ASSIGN_OR_RETURN(PlannedStatement planned,
+                     PlanStatement(own.front(), catalog, types, sizes, isolation, run));
+    parsed->set_needs_constants();
+    return std::make_shared<const PlannedStatement>(std::move(planned));
+  }
   if (described == nullptr) return plan;
   // A new schema may suggest other parameter types, but the client sends the described ones.
   if (!plan.ok() || !std::ranges::equal((*plan)->parameters, described->parameters, SameType)) {

@@ -4,11 +4,13 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "sql/frame/results/result_sink.h"
 #include "sql/frame/shared/statement_cache.h"
 
@@ -36,8 +38,14 @@ struct BoundStatement {
   bool of_cursor = false;  // It is planned by PlanCursor().
   // For Statement::current_of. A replay uses this row, wherever the cursor has moved since.
   std::shared_ptr<const CursorRow> cursor_row = {};
+  std::string written = {};  // The client's text, if `parsed` is its template.
 
   static BoundStatement Of(ParsedStatementPtr parsed);
+  // Returns the template of a text with the text's integers as its parameters (text_template.h).
+  // Returns nullopt if the text must be parsed as it is.
+  static std::optional<BoundStatement> OfTemplate(const std::string& text, StatementCache* cache);
+  // Returns the statement as the client wrote it.
+  absl::string_view Text() const;
   BoundStatement Within(const syntax::Statement& inner) const;
   // Whether the statement is SELECT, INSERT, UPDATE or DELETE.
   bool IsQuery() const;

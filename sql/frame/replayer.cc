@@ -56,7 +56,7 @@ std::string QuoteStatement(absl::string_view text) {
 
 std::string DescribeChange(const BlockStep& step, const absl::Status& status) {
   const std::string name =
-      step.statement != nullptr ? QuoteStatement(step.statement->statement->text) : "a statement";
+      step.statement != nullptr ? QuoteStatement(step.statement->Text()) : "a statement";
   // The calls of a step that differ from the original's end it with this code.
   if (status.ok() || absl::IsFailedPrecondition(status)) {
     return absl::StrCat("the result of ", name, " has changed");

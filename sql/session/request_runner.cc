@@ -102,11 +102,7 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
 
 Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   BeginStatement(text);
-  const absl::StatusOr<std::shared_ptr<const ParsedText>> parsed = co_await Parse(std::move(text));
-  absl::Status status = parsed.status();
-  if (status.ok()) {
-    status = co_await ((*parsed)->empty() ? sink->Complete("") : RunAll(parsed->get(), sink));
-  }
+  const absl::Status status = co_await RunText(std::move(text), sink);
   if (!status.ok()) Fail();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (!session_.block.open()) session_.commands->ClosePortals();
@@ -140,6 +136,25 @@ Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> RequestRunner::Parse(std
   co_return parsed;
 }
 
+Task<absl::Status> RequestRunner::RunText(std::string text, ResultSink* sink) {
+  StatementCache& cache = session_.database.statements();
+  if (const auto one = lacks_defaults_ ? std::nullopt : BoundStatement::OfTemplate(text, &cache)) {
+    CO_RETURN_IF_ERROR(co_await RunOne(&*one, sink));
+  } else {
+    CO_ASSIGN_OR_RETURN(const auto parsed, co_await Parse(std::move(text)));
+    if (parsed->empty()) co_return co_await sink->Complete("");
+    CO_RETURN_IF_ERROR(co_await RunAll(parsed.get(), sink));
+  }
+  const TransactionBlock& block = session_.block;
+  if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> RequestRunner::RunOne(const BoundStatement* statement, ResultSink* sink) {
+  CountedStatement counted(&session_, statement->parsed, sink);
+  co_return counted.End(co_await Bounded(RunStatement(&base_, statement, &counted)));
+}
+
 Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSink* sink) {
   TransactionBlock& block = session_.block;
   const bool several = statements->size() > 1;
@@ -153,10 +168,8 @@ Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSin
       block.Open(/*is_explicit=*/false, session_.DefaultOptions());
     }
     const BoundStatement statement = BoundStatement::Of(parsed);
-    CountedStatement counted(&session_, parsed, sink);
-    CO_RETURN_IF_ERROR(counted.End(co_await Bounded(RunStatement(&base_, &statement, &counted))));
+    CO_RETURN_IF_ERROR(co_await RunOne(&statement, sink));
   }
-  if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();
   co_return absl::OkStatus();
 }
 

@@ -46,6 +46,8 @@ class RequestRunner {
   void EndStatement();
 
  private:
+  runtime::Task<absl::Status> RunText(std::string text, ResultSink* sink);
+  runtime::Task<absl::Status> RunOne(const BoundStatement* statement, ResultSink* sink);
   runtime::Task<absl::Status> RunAll(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> RunAsOneStep(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> CommitImplicitBlock();

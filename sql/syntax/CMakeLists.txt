@@ -13,7 +13,9 @@ add_floor(
     convert_trigger.cc
     expression.cc
     fingerprint.cc
+    lexeme.cc
     literal_rows.cc
+    text_template.cc
     nesting.cc
     parse.cc
     resolved.cc

@@ -1,8 +1,5 @@
-// Fingerprint: what statements have in common that differ only in their numbers and strings, in
-// blanks and comments, and in the case of unquoted words.
-//
-// Every parsed statement gets one. So this makes one pass over the text, and does not use
-// Tokenize(), which builds a message for each token.
+// Fingerprint: what statements have in common that differ only in their numbers, strings and
+// parameters, in blanks and comments, and in the case of unquoted words.
 #ifndef SQL_SYNTAX_FINGERPRINT_H_
 #define SQL_SYNTAX_FINGERPRINT_H_
 

@@ -44,6 +44,9 @@ class ParsedStatement {
   const syntax::Fingerprint& fingerprint() const { return fingerprint_; }
   // If this is false, the statement names no view of schema isochron and no pg_stat view.
   bool may_name_monitoring_view() const { return may_name_monitoring_view_; }
+  // Whether texts that have this statement as their template are better planned as they are.
+  bool needs_constants() const { return needs_constants_; }
+  void set_needs_constants() { needs_constants_ = true; }
 
   // Like PlanStatement(), but reuses a cached plan if possible.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog,
@@ -68,6 +71,7 @@ class ParsedStatement {
   const syntax::Statement statement_;
   const syntax::Fingerprint fingerprint_;
   const bool may_name_monitoring_view_;
+  bool needs_constants_ = false;
   std::vector<Made> plans_;
   uint64_t sizes_version_ = 0;  // When the plans' sizes were last checked.
 };

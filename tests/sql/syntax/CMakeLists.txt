@@ -5,6 +5,7 @@ add_isochron_test(
     errors_test.cc
     expression_test.cc
     fingerprint_test.cc
+    text_template_test.cc
     print.cc
     query_test.cc
     statement_test.cc
