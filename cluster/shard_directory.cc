@@ -32,8 +32,10 @@ ShardLocation LocationOf(const ShardRecord& shard) {
   ShardLocation location{.group = shard.group,
                          .range = shard.descriptor.range,
                          .generation = shard.descriptor.generation};
-  for (const paxos::Member& member : shard.configuration.members()) {
-    location.nodes.push_back(member.node);
+  for (const paxos::MemberRole role : {paxos::MemberRole::kFull, paxos::MemberRole::kReadOnly}) {
+    for (const paxos::Member& member : shard.configuration.members()) {
+      if (member.role == role) location.nodes.push_back(member.node);
+    }
   }
   return location;
 }

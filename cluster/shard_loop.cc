@@ -81,7 +81,8 @@ Task<bool> ShardLoop::HandOver() {
     if (!group->leading()) continue;
     std::vector<paxos::ReplicaId> successors;
     for (const paxos::Member& member : group->replica().configuration().members()) {
-      if (member.voter && member.node != base_.world->node()) successors.push_back(member.replica);
+      if (member.may_lead() && member.node != base_.world->node())
+        successors.push_back(member.replica);
     }
     if (successors.empty()) continue;
     tasks.push_back(HandOverGroup(group, successors[tasks.size() % successors.size()]));

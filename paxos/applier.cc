@@ -48,6 +48,7 @@ Applier::Applier(GroupHome* home, storage::GroupId group, Start start, StateMach
       group_(group),
       founding_(std::move(start.founding)),
       self_(start.self),
+      witness_(start.witness),
       machine_(*machine),
       listener_(*listener),
       scope_(*scope),
@@ -175,7 +176,12 @@ absl::StatusOr<std::optional<AppliedState>> Applier::ReadState() {
   if (absl::IsFailedPrecondition(view.status())) return std::nullopt;
   RETURN_IF_ERROR(view.status());
   ASSIGN_OR_RETURN(const std::optional<std::string> bytes, view->Applied());
-  if (bytes) return DecodeAppliedState(*bytes);
+  if (bytes) {
+    ASSIGN_OR_RETURN(AppliedState stored, DecodeAppliedState(*bytes));
+    // PX-WITNESS: the state may be that of an earlier replica in another role.
+    if (stored.witness != witness_) return std::nullopt;
+    return stored;
+  }
   if (founding_ == nullptr) return std::nullopt;
   if (founding_->parent != storage::GroupId()) {
     if (home_.StateMayCome(*founding_)) return absl::UnavailableError("its parent is behind");
@@ -185,7 +191,8 @@ absl::StatusOr<std::optional<AppliedState>> Applier::ReadState() {
                       .timestamp = Timestamp::Min(),
                       .configuration = founding_->configuration,
                       .configuration_slot = Slot(0),
-                      .range = machine_.range()};
+                      .range = machine_.range(),
+                      .witness = witness_};
 }
 
 runtime::Task<absl::Status> Applier::Restore() {
@@ -298,6 +305,7 @@ runtime::Task<absl::Status> Applier::ApplyQueued() {
 
 runtime::Task<absl::Status> Applier::ApplyBatch(const std::vector<Chosen>* chosen) {
   storage::ApplyBatch batch(epoch_);
+  if (witness_) batch.LeaveOutRows();
   std::vector<Command> commands = Commands(*chosen);
   std::vector<Birth> births;
   std::vector<Takeover> takeovers;
@@ -396,7 +404,7 @@ runtime::Task<absl::Status> Applier::WriteWithBirths(storage::ApplyBatch batch, 
     begun.push_back({.group = births[i].group,
                      .slot = births[i].slot,
                      .floor = births[i].floor,
-                     .configuration = members[i].OnlyVoters()});
+                     .configuration = members[i].WithoutLearners()});
     // Create the child's log before its state, so that even its first promise is durable.
     CO_RETURN_IF_ERROR(co_await home_.Expect(group_, self_, begun.back()));
   }
@@ -436,7 +444,8 @@ absl::StatusOr<bool> Applier::AddBirth(const Birth& birth, const Child& child, T
                                                      .timestamp = birth.timestamp,
                                                      .configuration = child.configuration,
                                                      .configuration_slot = Slot(0),
-                                                     .range = birth.range}));
+                                                     .range = birth.range,
+                                                     .witness = witness_}));
   return true;
 }
 
@@ -465,6 +474,11 @@ absl::Status Applier::ReadChildren() {
 runtime::Task<absl::StatusOr<Held>> Applier::Hold(Takeover takeover) {
   while (true) {
     absl::StatusOr<Held> held = home_.Hold(takeover);
+    // PX-WITNESS: this node's replica was replaced by one in another role since the merge began.
+    if (held.ok() && held->group->witness() != witness_) {
+      held->group->ResumeApplying();
+      co_return absl::NotFoundError("the other group's replica has another role");
+    }
     if (!absl::IsUnavailable(held.status())) co_return held;
     // Give up if a snapshot is about to be installed or the store was reopened.
     if (stopped_ || !restored_) co_return NoStore();

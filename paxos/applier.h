@@ -63,6 +63,7 @@ class Applier {
     // The initial state, used if the store has no data of the group. See GroupMeta.
     std::shared_ptr<const Founding> founding;
     ReplicaId self = {};
+    bool witness = false;
   };
 
   // The pointer arguments must outlive the applier. Its task runs in `scope`.
@@ -142,6 +143,7 @@ class Applier {
   const storage::GroupId group_;
   const std::shared_ptr<const Founding> founding_;
   const ReplicaId self_;
+  const bool witness_;
   StateMachine& machine_;
   Listener& listener_;
   runtime::TaskScope& scope_;

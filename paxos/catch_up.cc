@@ -80,6 +80,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
   request.set_group(group->id().value());
   request.set_snapshot(snapshot);
   request.set_resume_token(std::move(token));
+  request.set_witness(group->witness());
   request.set_not_before(group->replica().applied().value());
   co_return co_await CallReplica(&home.world().network(), kFetchSnapshot, node, std::move(request),
                                  home.options().chunk_timeout());
@@ -222,6 +223,19 @@ Task<absl::Status> InstallAndLearnFrom(Group* group, NodeId node) {
   co_return absl::IsNotFound(learned) ? absl::OkStatus() : learned;
 }
 
+// PX-WITNESS-LOG: a witness keeps more log than a full replica. Its entries are better than a
+// snapshot, which destroys the local state first and is of no use if its source fails midway.
+Task<bool> LearnFromWitnesses(Group* group, NodeId except) {
+  const std::vector<Member> members = group->replica().configuration().members();
+  for (const Member& member : members) {
+    if (member.has_rows() || member.node == except || member.replica == group->replica().self()) {
+      continue;
+    }
+    if (group->installed() && (co_await LearnFrom(group, member.node)).ok()) co_return true;
+  }
+  co_return false;
+}
+
 }  // namespace
 
 Task<absl::Status> OpenInstalled(storage::LogStore* log, storage::Store* store,
@@ -238,6 +252,7 @@ Task<void> CatchUp(Group* group, ReplicaId first) {
   for (const NodeId node : group->Teachers(first)) {
     absl::Status done = absl::OutOfRangeError("not installed");
     if (group->installed()) done = co_await LearnFrom(group, node);
+    if (absl::IsOutOfRange(done) && co_await LearnFromWitnesses(group, node)) co_return;
     if (absl::IsOutOfRange(done) && !group->ended()) {
       done = co_await InstallAndLearnFrom(group, node);
     }

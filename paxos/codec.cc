@@ -135,6 +135,7 @@ void EncodeBody(const Accept& body, wire::GroupMessage* out) {
     accept.mutable_safe_time()->set_slot(body.safe_time->slot.value());
     accept.mutable_safe_time()->set_timestamp(body.safe_time->timestamp.nanoseconds());
   }
+  accept.set_truncated_by_all(body.truncated_by_all.value());
 }
 
 absl::StatusOr<Body> DecodeBody(wire::Accept* in) {
@@ -156,6 +157,7 @@ absl::StatusOr<Body> DecodeBody(wire::Accept* in) {
     ASSIGN_OR_RETURN(const Slot slot, DecodeSlot(in->safe_time().slot()));
     accept.safe_time = SafeTimePromise{slot, Timestamp(in->safe_time().timestamp())};
   }
+  ASSIGN_OR_RETURN(accept.truncated_by_all, DecodeSlot(in->truncated_by_all()));
   return accept;
 }
 
@@ -167,6 +169,7 @@ void EncodeBody(const Accepted& body, wire::GroupMessage* out) {
   if (body.vote_expiry) accepted.set_vote_expiry(body.vote_expiry->nanoseconds());
   accepted.set_support(body.support.id.value());
   accepted.set_durable_through(body.durable_through.value());
+  accepted.set_truncated_through(body.truncated_through.value());
 }
 
 absl::StatusOr<Body> DecodeBody(wire::Accepted* in) {
@@ -178,6 +181,7 @@ absl::StatusOr<Body> DecodeBody(wire::Accepted* in) {
   if (in->has_vote_expiry()) accepted.vote_expiry = Timestamp(in->vote_expiry());
   accepted.support.id = SupportId(in->support());
   ASSIGN_OR_RETURN(accepted.durable_through, DecodeSlot(in->durable_through()));
+  ASSIGN_OR_RETURN(accepted.truncated_through, DecodeSlot(in->truncated_through()));
   return accepted;
 }
 
@@ -266,12 +270,18 @@ absl::StatusOr<Slot> DecodeSlot(uint64_t slot) {
   return Slot(slot);
 }
 
+absl::StatusOr<MemberRole> DecodeRole(int role) {
+  if (!wire::Member::Role_IsValid(role)) return Bad("an unknown role");
+  return static_cast<MemberRole>(role);
+}
+
 void EncodeConfiguration(const Configuration& configuration, wire::Configuration* out) {
   for (const Member& member : configuration.members()) {
     wire::Member& encoded = *out->add_members();
     encoded.set_replica(member.replica.value());
     encoded.set_node(member.node.value());
     encoded.set_voter(member.voter);
+    encoded.set_role(static_cast<wire::Member::Role>(member.role));
   }
   out->set_next_replica(configuration.next_replica().value());
 }
@@ -282,8 +292,9 @@ absl::StatusOr<Configuration> DecodeConfiguration(const wire::Configuration& in)
   }
   std::vector<Member> members;
   for (const wire::Member& member : in.members()) {
+    ASSIGN_OR_RETURN(const MemberRole role, DecodeRole(member.role()));
     members.push_back(
-        {ReplicaId(member.replica()), runtime::NodeId(member.node()), member.voter()});
+        {ReplicaId(member.replica()), runtime::NodeId(member.node()), member.voter(), role});
   }
   Configuration configuration(std::move(members), ReplicaId(in.next_replica()));
   if (const absl::Status valid = configuration.Validate(); !valid.ok()) {

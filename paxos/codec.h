@@ -44,6 +44,7 @@ absl::StatusOr<Configuration> DecodeConfiguration(const wire::Configuration& in)
 void EncodeEntry(const Entry& entry, wire::Entry* out);
 absl::StatusOr<Entry> DecodeEntry(wire::Entry* in);
 absl::StatusOr<Slot> DecodeSlot(uint64_t slot);
+absl::StatusOr<MemberRole> DecodeRole(int role);
 
 }  // namespace paxos
 

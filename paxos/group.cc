@@ -52,7 +52,8 @@ Group::Group(GroupHome* home, Start start, std::unique_ptr<StateMachine> machine
                {.state = std::move(start.applied),
                 .installed = start.recovered.installed,
                 .founding = founding_,
-                .self = start.recovered.hard_state.self},
+                .self = start.recovered.hard_state.self,
+                .witness = start.recovered.hard_state.witness},
                machine_.get(), this, &scope_),
       garbage_collector_(home, id_),
       log_meter_(home->options().log_retained_bytes, LastAccepted(start.recovered)),
@@ -340,6 +341,10 @@ runtime::Task<absl::Status> Group::CollectGarbage() {
 std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {
   if (ended_ || !applier_.current()) return std::nullopt;
   const Slot checkpoint = applier_.checkpoint();
+  if (witness()) {
+    const Slot needed = std::min(NeededAfter(), given.value_or(checkpoint));
+    return log_meter_.CutPoint(checkpoint, needed, home_.options().log_witness_bytes_max);
+  }
   if (!given) return log_meter_.CutPoint(checkpoint);
   return log_meter_.CutPoint(checkpoint, *given, home_.options().log_given_bytes_max);
 }
@@ -347,6 +352,13 @@ std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {
 void Group::WasCut(Slot before) {
   truncated_before_ = std::max(truncated_before_, before);
   log_meter_.Cut(before);
+  replica_.Truncated(Previous(truncated_before_));
+}
+
+// PX-WITNESS-LOG: after a crash, a full member knows only the slots in its store to be chosen. It
+// may then have to fetch all others from the witness.
+Slot Group::NeededAfter() const {
+  return witness() ? std::min(applied(), replica_.acceptor().truncated_by_all()) : applied();
 }
 
 }  // namespace paxos

@@ -152,8 +152,10 @@ class Group final : private Applier::Listener {
   // slot, or the call fails with BadChange() (SH-FENCE).
   //
   // Adds a learner on `node`, which must have no replica yet. That node creates the replica itself.
+  // Roles other than kFull need level 2. A read-only replica needs no Promote().
   runtime::Task<absl::StatusOr<ReplicaId>> AddLearner(runtime::NodeId node,
-                                                      std::optional<Slot> since = std::nullopt);
+                                                      std::optional<Slot> since = std::nullopt,
+                                                      MemberRole role = MemberRole::kFull);
   // Makes a learner a voter, once it has caught up.
   runtime::Task<absl::Status> Promote(ReplicaId learner, std::optional<Slot> since = std::nullopt);
   // A leader asked to remove itself hands over instead, and returns NotLeader(the successor).
@@ -188,6 +190,13 @@ class Group final : private Applier::Listener {
   // At the leader: the nodes that reported their voting replica missing, and have sent nothing from
   // it since. In the child of a split, a node first gets ten seconds to apply that split.
   std::vector<runtime::NodeId> absent() const;
+  // At the leader: whether `replica` was reported missing, and no split will create it any more.
+  bool IsAbsent(ReplicaId replica) const;
+  // At the leader: the nodes of silent full voters that lack entries which all witnesses have
+  // discarded. Only a full replica can bring them up to date (PX-WITNESS-LOG).
+  std::vector<runtime::NodeId> outrun() const;
+  // Whether this replica is a witness. It then has no rows, and must serve no read (PX-WITNESS).
+  bool witness() const { return replica_.hard_state().witness; }
 
   const Replica& replica() const { return replica_; }
   StateMachine& state_machine() { return *machine_; }
@@ -250,6 +259,8 @@ class Group final : private Applier::Listener {
   // being sent. The caller must sync the store before truncating.
   std::optional<Slot> CutPoint(std::optional<Slot> given) const;
   void WasCut(Slot before);
+  // The last slot that no other member needs from this log: applied(), or less at a witness.
+  Slot NeededAfter() const;
   // The first slot that the log still keeps.
   Slot truncated_before() const override { return truncated_before_; }
   const std::shared_ptr<const Founding>& founding() const { return founding_; }

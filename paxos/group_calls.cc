@@ -8,6 +8,7 @@
 #include "paxos/group.h"
 #include "paxos/instruments.h"
 #include "paxos/store_rescue.h"
+#include "runtime/cluster_level.h"
 #include "runtime/event.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -377,9 +378,15 @@ runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step
 }
 
 runtime::Task<absl::StatusOr<ReplicaId>> Group::AddLearner(runtime::NodeId node,
-                                                           std::optional<Slot> since) {
-  CO_RETURN_IF_ERROR(co_await ChangeMembers(
-      since, [node](Configuration* configuration) { return configuration->AddLearner(node); }));
+                                                           std::optional<Slot> since,
+                                                           MemberRole role) {
+  if (ended_) co_return NoSuchGroup(id_);
+  if (role != MemberRole::kFull && !home_.world().level().Allows(runtime::Level::k2)) {
+    co_return BadChange(id_, absl::StrCat("a ", MemberRoleName(role), " needs level 2"));
+  }
+  CO_RETURN_IF_ERROR(co_await ChangeMembers(since, [node, role](Configuration* configuration) {
+    return configuration->AddLearner(node, role);
+  }));
   hold_until_ = MonotonicTime::Min();
   const Member* const member = replica_.configuration().FindNode(node);
   if (member == nullptr) co_return BadChange(id_, "the new member was removed again");
@@ -401,7 +408,7 @@ runtime::Task<absl::Status> Group::Remove(ReplicaId replica, std::optional<Slot>
     Slot most;
     for (const Member& member : replica_.configuration().members()) {
       const Peer* const peer = replica_.FindPeer(member.replica);
-      if (!member.voter || member.replica == replica || peer == nullptr) continue;
+      if (!member.may_lead() || member.replica == replica || peer == nullptr) continue;
       if (successor != ReplicaId() && peer->durable_through <= most) continue;
       successor = member.replica;
       most = peer->durable_through;
@@ -424,7 +431,7 @@ runtime::Task<absl::Status> Group::AwaitSuccessor(ReplicaId successor) {
   MonotonicTime asked = In(Duration(0));
   Slot chosen = replica_.chosen_through();
   AnnounceChosen();
-  while (!ended_ && replica_.leads(home_.Now()) && replica_.configuration().IsVoter(successor)) {
+  while (!ended_ && replica_.leads(home_.Now()) && replica_.configuration().MayLead(successor)) {
     const Peer* const peer = replica_.FindPeer(successor);
     const MonotonicTime now = In(Duration(0));
     const bool answers = peer != nullptr && peer->heard_at >= asked;
@@ -507,14 +514,38 @@ std::optional<runtime::NodeId> Group::leader_node() const {
   return heard == nodes_.end() ? std::nullopt : std::optional(heard->second);
 }
 
+bool Group::IsAbsent(ReplicaId replica) const {
+  const auto reported = absent_.find(replica);
+  if (reported == absent_.end()) return false;
+  const bool from_split = founding_ != nullptr && founding_->parent != storage::GroupId() &&
+                          founding_->configuration.Find(replica) != nullptr;
+  return !from_split || home_.Now().monotonic >= reported->second + kBirthMax;
+}
+
 std::vector<runtime::NodeId> Group::absent() const {
-  const bool is_child = founding_ != nullptr && founding_->parent != storage::GroupId();
-  const Duration patience = is_child ? kBirthMax : Duration(0);
   std::vector<runtime::NodeId> nodes;
   for (const Member& member : replica_.configuration().members()) {
-    const auto reported = absent_.find(member.replica);
-    if (!member.voter || reported == absent_.end()) continue;
-    if (home_.Now().monotonic >= reported->second + patience) nodes.push_back(member.node);
+    if (member.voter && IsAbsent(member.replica)) nodes.push_back(member.node);
+  }
+  return nodes;
+}
+
+std::vector<runtime::NodeId> Group::outrun() const {
+  const std::vector<Member>& members = replica_.configuration().members();
+  std::optional<Slot> discarded;
+  for (const Member& member : members) {
+    const Peer* const peer = replica_.FindPeer(member.replica);
+    if (member.has_rows() || peer == nullptr) continue;
+    if (!discarded || peer->truncated_through < *discarded) discarded = peer->truncated_through;
+  }
+  std::vector<runtime::NodeId> nodes;
+  if (!discarded) return nodes;
+  for (const Member& member : members) {
+    const Peer* const peer = replica_.FindPeer(member.replica);
+    // Nothing is known of a member that has not reported to this leader.
+    if (!member.may_lead() || peer == nullptr || peer->durable_through == Slot()) continue;
+    const bool silent = peer->heard_at + home_.options().replica.lease < In(Duration(0));
+    if (silent && peer->durable_through < *discarded) nodes.push_back(member.node);
   }
   return nodes;
 }

@@ -43,11 +43,13 @@ bool Host::Core::AwaitsChildOf(GroupId parent) const {
 Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child child) {
   const GroupId id = child.group;
   // A replica that joined the parent after the split is not in the child. Ids are never reused.
-  if (!child.configuration.IsVoter(self) || HasLivedHere(id)) co_return absl::OkStatus();
+  const Member* const member = child.configuration.Find(self);
+  if (member == nullptr || HasLivedHere(id)) co_return absl::OkStatus();
   if (!Enter(id) || !leaving_.insert(id).second)
     co_return absl::UnavailableError("the replica is being created or removed");
   HardState state;
   state.self = self;
+  state.witness = !member->has_rows();
   state.configuration = child.configuration;
   // PX-CEILING: every phase 1 in the child will report the parent's timestamp bound.
   state.ceiling = child.floor;

@@ -52,6 +52,7 @@ void Reinstate(Group* group, const std::vector<storage::StoredGroup>& stored) {
   if (group->ended() || group->installed() || there == stored.end() || there->install) return;
   absl::StatusOr<AppliedState> state = DecodeAppliedState(there->applied);
   if (!state.ok() || Next(state->slot) < group->truncated_before()) return;
+  if (state->witness != group->witness()) return;
   const LogWindow& window = group->replica().window();
   if (state->slot < window.base()) {
     // The kernel cannot go back. The applier finds the older state, and replays the log up to here.
@@ -100,7 +101,7 @@ Task<void> Host::Core::HandOverAll() {
     if (!group->replica().leading_ballot()) continue;
     std::vector<ReplicaId> others;
     for (const Member& member : group->replica().configuration().members()) {
-      if (member.voter && member.node != world_.node()) others.push_back(member.replica);
+      if (member.may_lead() && member.node != world_.node()) others.push_back(member.replica);
     }
     if (others.empty()) continue;
     // The successor is drawn, because its own store may fail too.

@@ -43,8 +43,8 @@ Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
                                                                      Configuration configuration) {
   CO_RETURN_IF_ERROR(configuration.Validate());
   const Member* const self = configuration.FindNode(world_.node());
-  if (self == nullptr || !self->voter) {
-    co_return absl::InvalidArgumentError("a group is created at its voters");
+  if (self == nullptr || self->learner()) {
+    co_return absl::InvalidArgumentError("a group is created at its voters and read-only replicas");
   }
   if (HasLivedHere(id) || !Enter(id) || !leaving_.insert(id).second) {
     co_return absl::AlreadyExistsError(
@@ -53,6 +53,7 @@ Task<absl::StatusOr<std::shared_ptr<Group>>> Host::Core::CreateGroup(GroupId id,
   Group::Start start;
   start.group = id;
   start.recovered.hard_state.self = self->replica;
+  start.recovered.hard_state.witness = !self->has_rows();
   start.recovered.hard_state.configuration = configuration;
   start.applied.configuration = configuration;
   start.founding = std::make_shared<const Founding>(Founding{.configuration = configuration});
@@ -114,6 +115,7 @@ Task<absl::Status> Host::Core::Join(NodeId sender, GroupId id, ReplicaId replica
   if (self == nullptr || self->node != world_.node() || self->voter) {
     co_return absl::DataLossError("the leader's answer does not name this replica as a learner");
   }
+  state.witness = !self->has_rows();
   // PX-DURABLE: this replica may have granted a lease vote that was lost with an earlier disk.
   // Refuse other candidates until any such vote has expired.
   const Moment moment = Now();
@@ -151,6 +153,8 @@ Task<absl::StatusOr<wire::JoinReply>> Host::Core::ServeJoin(NodeId caller,
     co_return absl::PermissionDeniedError(
         absl::StrCat("replica ", request.replica(), " is not a learner on node ", caller.value()));
   }
+  // A read-only replica that a split is about to create needs no copy of the rows.
+  if (!group->IsAbsent(member->replica)) co_return NotNow(id, "the split has yet to reach it");
   wire::JoinReply reply;
   EncodeConfiguration(replica.configuration(), reply.mutable_configuration());
   reply.set_configuration_slot(replica.hard_state().configuration_slot.value());

@@ -60,6 +60,9 @@ struct HostOptions {
   // How much log is kept after a snapshot that is being sent. Without those entries, the receiver
   // would need one snapshot after another under steady writes.
   size_t log_given_bytes_max = 1 << 30;
+  // How much log a witness keeps for a full member that lags (PX-WITNESS-LOG). Beyond the size of a
+  // shard, copying its rows costs less.
+  size_t log_witness_bytes_max = 256 << 20;
   Duration cut_period = std::chrono::seconds(1);
   // The interval of garbage collection. It is short, so that most old versions are deleted before
   // LevelDB compacts them. The pause after a pass is at least `collect_rest` times its duration.

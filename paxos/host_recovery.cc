@@ -146,6 +146,11 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
   }
   // A state older than the start of the log means that the store lost synced data.
   if (Next(start.applied.slot) < recovered.truncated_before) recovered.installed = false;
+  // PX-WITNESS: the state may be that of an earlier replica in another role.
+  if (stored != nullptr && !stored->applied.empty() &&
+      start.applied.witness != recovered.hard_state.witness) {
+    recovered.installed = false;
+  }
   if (!recovered.installed) start.applied = {};
   recovered.applied = start.applied.slot;
   recovered.applied_timestamp = start.applied.timestamp;

@@ -39,6 +39,7 @@ std::string EncodeGroupMeta(const HardState& hard_state, const Founding* foundin
   meta.set_ceiling(hard_state.ceiling.nanoseconds());
   EncodeConfiguration(hard_state.configuration, meta.mutable_configuration());
   meta.set_configuration_slot(hard_state.configuration_slot.value());
+  meta.set_witness(hard_state.witness);
   if (founding != nullptr) {
     EncodeConfiguration(founding->configuration, meta.mutable_founding());
     meta.set_parent(founding->parent.value());
@@ -79,6 +80,7 @@ absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes) {
   state.ceiling = Timestamp(in.ceiling());
   ASSIGN_OR_RETURN(state.configuration, DecodeConfiguration(in.configuration()));
   ASSIGN_OR_RETURN(state.configuration_slot, DecodeSlot(in.configuration_slot()));
+  state.witness = in.witness();
   if (in.has_founding()) {
     Founding founding;
     ASSIGN_OR_RETURN(founding.configuration, DecodeConfiguration(in.founding()));
@@ -131,6 +133,7 @@ std::string EncodeAppliedState(const AppliedState& state) {
   out.set_configuration_slot(state.configuration_slot.value());
   out.mutable_range()->set_start(state.range.start);
   out.mutable_range()->set_end(state.range.end);
+  out.set_witness(state.witness);
   return out.SerializeAsString();
 }
 
@@ -143,6 +146,7 @@ absl::StatusOr<AppliedState> DecodeAppliedState(absl::string_view bytes) {
   ASSIGN_OR_RETURN(state.configuration_slot, DecodeSlot(in.configuration_slot()));
   if (state.configuration_slot > state.slot) return NotA("applied state: a later configuration");
   state.range = {in.range().start(), in.range().end()};
+  state.witness = in.witness();
   return state;
 }
 

@@ -56,6 +56,8 @@ struct AppliedState {
   Configuration configuration;
   Slot configuration_slot;
   storage::KeyRange range;
+  // PX-WITNESS: this is a witness's state, so the rows of `range` are not in the store.
+  bool witness = false;
 
   friend bool operator==(const AppliedState&, const AppliedState&) = default;
 };

@@ -77,6 +77,7 @@ class ReplicaMove {
   MoveSite& from_;
   MoveSite& to_;
   uint64_t snapshot_ = 0;
+  bool witness_ = false;
   AppliedState copied_;
   uint64_t takeovers_ = 0;
   const storage::Store* store_ = nullptr;  // The store that got the rows.
@@ -84,6 +85,7 @@ class ReplicaMove {
   std::optional<storage::RecoveredGroup> old_log_;
   HardState promises_;
   Slot applied_;
+  Slot first_moved_;  // The first slot of the new host's log.
 };
 
 Task<absl::StatusOr<Slot>> ReplicaMove::Run() {
@@ -115,6 +117,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> ReplicaMove::TakeSnapshot() {
   if (group == nullptr) co_return NoSuchGroup(id_);
   if (!group->current()) co_return NotNow(id_, "this replica has no rows yet");
   takeovers_ = from_.takeovers();
+  witness_ = group->witness();
   co_return co_await ReadChunk("");
 }
 
@@ -127,6 +130,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> ReplicaMove::ReadChunk(std::strin
   request.set_resume_token(std::move(token));
   request.set_not_before(1);
   request.set_done(done);
+  request.set_witness(witness_);
   co_return co_await from_.shelf().Serve(from_.world().node(), std::move(request));
 }
 
@@ -164,7 +168,7 @@ Task<absl::Status> ReplicaMove::HandOverLead(std::shared_ptr<Group> group) {
   absl::Status handed;
   for (const Member& member : members) {
     if (!group->leading()) co_return absl::OkStatus();
-    if (!member.voter || member.replica == group->replica().self()) continue;
+    if (!member.may_lead() || member.replica == group->replica().self()) continue;
     const Duration limit = 2 * from_.options().hand_over_max + 4 * from_.round_trip();
     handed = co_await runtime::WithTimeout(limit, group->Abdicate(member.replica));
   }
@@ -194,6 +198,9 @@ Task<absl::Status> ReplicaMove::Stop() {
   if (!from_.Reserve(id_)) co_return NoSuchGroup(id_);
   CO_ASSIGN_OR_RETURN(promises_, co_await from_.Suspend(group));
   applied_ = group->applied();
+  // PX-WITNESS-LOG: a witness takes along the entries that other members may need.
+  first_moved_ =
+      std::max(group->truncated_before(), Next(std::min(copied_.slot, group->NeededAfter())));
   old_log_ = {.group = id_,
               .meta = EncodeGroupMeta(promises_, group->founding().get()),
               .truncated_before = group->truncated_before(),
@@ -211,12 +218,14 @@ Task<absl::StatusOr<std::vector<storage::LogEntry>>> ReplicaMove::ReadEntries(Sl
 
 Task<absl::Status> ReplicaMove::CopyEntries() {
   storage::LogWrite write{.group = id_, .erase = true, .meta = EncodeArrivingMeta()};
-  write.truncate_before = Next(copied_.slot);
+  write.truncate_before = first_moved_;
   size_t bytes = 0;
-  for (Slot first = Next(copied_.slot); write.erase || first <= old_log_->last;) {
+  for (Slot first = first_moved_; write.erase || first <= old_log_->last;) {
     CO_ASSIGN_OR_RETURN(write.entries, co_await RunOn(from_.loop(), ReadEntries(first)));
     first = Next(write.entries.empty() ? old_log_->last : write.entries.back().slot);
-    for (const storage::LogEntry& entry : write.entries) bytes += entry.bytes.size();
+    for (const storage::LogEntry& entry : write.entries) {
+      if (entry.slot > copied_.slot) bytes += entry.bytes.size();
+    }
     if (bytes > kMovedLogBytesMax) co_return NotNow(id_, "too much was written during the copy");
     CO_RETURN_IF_ERROR(co_await to_.log().Write(std::exchange(write, {.group = id_})));
   }
@@ -228,7 +237,7 @@ Task<absl::Status> ReplicaMove::CopyEntries() {
 Task<absl::Status> ReplicaMove::Commit() {
   storage::RecoveredGroup log = *old_log_;
   log.meta = EncodeGroupMeta(promises_, nullptr);
-  log.truncated_before = Next(copied_.slot);
+  log.truncated_before = first_moved_;
   CO_RETURN_IF_ERROR(co_await InsistOnWrite(&to_, {.group = id_, .meta = log.meta}));
   to_.world().experiments().Probe("paxos.wait.in_two_logs");
   CO_RETURN_IF_ERROR(co_await RunOn(from_.loop(), Depart()));

@@ -76,9 +76,12 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
   ASSIGN_OR_RETURN(storage::View view, store->NewView(group));
   ASSIGN_OR_RETURN(const std::optional<std::string> applied, view.Applied());
   if (!applied) return absl::FailedPreconditionError("nothing is applied here");
-  ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(*applied));
+  ASSIGN_OR_RETURN(AppliedState state, DecodeAppliedState(*applied));
   if (state.slot.value() < request.not_before()) {
     return absl::FailedPreconditionError("this replica's applied state is too old");
+  }
+  if (state.witness && !request.witness()) {  // PX-WITNESS.
+    return absl::FailedPreconditionError("a witness has no rows");
   }
   // The id must be nonzero: in a request, 0 asks for a new snapshot.
   const uint64_t id = home_.world().random().Next() | 1;
@@ -86,6 +89,10 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
                    storage::SnapshotReader::Create(
                        std::move(view), state.range, id,
                        {.chunk_bytes_max = home_.options().snapshot_chunk_bytes_max}));
+  if (request.witness()) {
+    state.witness = true;
+    reader.LeaveOutRows(EncodeAppliedState(state));
+  }
   auto given = std::make_shared<Given>(Given{group, asker, state.slot, std::move(reader)});
   given_[id] = given;
   home_.instruments().snapshots_given.Add();

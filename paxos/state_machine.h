@@ -9,6 +9,8 @@
 // Checkpoints: after a crash, the entries since the last checkpoint are applied again. A machine
 //              that reads no rows in Apply() may defer its other writes to the checkpoint, because
 //              replay rewrites the same rows.
+// Witnesses:   a witness runs the machine too, but the rows of its batches are dropped. So a machine
+//              that splits or merges must not let that depend on rows.
 // Determinism: the same commands at the same slots make the same changes on every replica.
 #ifndef PAXOS_STATE_MACHINE_H_
 #define PAXOS_STATE_MACHINE_H_
@@ -42,7 +44,7 @@ struct Command {
 };
 
 // A new group that a split creates from part of this group's keys (SH-SPLIT). The rows stay in
-// place. Its members are this group's voters at the split.
+// place. Its members are those of this group at the split, except for learners.
 struct Birth {
   storage::GroupId group;  // A fresh id.
   Slot slot;               // The slot of the split command.
@@ -54,7 +56,7 @@ struct Birth {
 };
 
 // A group whose keys and rows are merged into this group (SH-MERGE). Its replicas are on the same
-// nodes, and it changes no rows from `slot` on.
+// nodes in the same roles, and it changes no rows from `slot` on.
 struct Takeover {
   storage::GroupId group;
   Slot slot;

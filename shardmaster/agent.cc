@@ -5,6 +5,7 @@
 #include "cluster/calls.h"
 #include "cluster/group_record.h"
 #include "cluster/records.h"
+#include "paxos/codec.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
 #include "runtime/cluster_level.h"
@@ -30,9 +31,10 @@ Task<absl::Status> Carry(cluster::ShardLoop* loop, wire::ChangeRequest request) 
   const paxos::ReplicaId replica(request.replica());
   std::optional<storage::Slot> since;
   if (request.has_configured_at()) since = storage::Slot(request.configured_at());
+  CO_ASSIGN_OR_RETURN(const paxos::MemberRole role, paxos::DecodeRole(request.role()));
   switch (request.kind()) {
     case wire::ChangeRequest::ADD_LEARNER:
-      co_return (co_await group->AddLearner(NodeId(request.node()), since)).status();
+      co_return (co_await group->AddLearner(NodeId(request.node()), since, role)).status();
     case wire::ChangeRequest::PROMOTE:
       co_return co_await group->Promote(replica, since);
     case wire::ChangeRequest::REMOVE:
@@ -93,6 +95,7 @@ wire::LeadsReply ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
     Encode(*record, led->mutable_shard());
     Encode(GaugeOf(loop).LoadOf(group.get()), led->mutable_load());
     for (const NodeId node : group->absent()) led->add_absent(node.value());
+    for (const NodeId node : group->outrun()) led->add_outrun(node.value());
     led->set_loop(loop->number());
     led->set_scattered(loop->host()->IsScattered(group.get()));
   }

@@ -364,6 +364,7 @@ Task<Picture> ShardMaster::TakePicture() {
                                 .leader = nodes[i],
                                 .load = Decode(led.load()),
                                 .absent = {led.absent().begin(), led.absent().end()},
+                                .outrun = {led.outrun().begin(), led.outrun().end()},
                                 .loop = static_cast<int>(led.loop()),
                                 .scattered = led.scattered()});
     }

@@ -92,6 +92,7 @@ wire::ChangeRequest ToRequest(const Order& order) {
   request.set_replica(order.replica.value());
   request.set_generation(order.generation);
   request.set_loop(order.loop);
+  request.set_role(static_cast<isochron::paxos::Member::Role>(order.role));
   request.set_key(order.at);
   request.set_other(order.other.value());
   request.set_other_generation(order.other_generation);

@@ -126,6 +126,7 @@ bool Acceptor::Take(ReplicaId from, const Accept& accept, const Moment& moment) 
   TakeEntries(accept);
   MarkChosen(accept);
   if (accept.safe_time) NoteSafeTime(*accept.safe_time);
+  if (accept.vote) truncated_by_all_ = accept.truncated_by_all;
   return true;
 }
 
@@ -144,6 +145,7 @@ void Acceptor::Answer(ReplicaId from, const Accept& accept, bool installed, cons
                     .durable_through = installed ? window_.chosen_through() : Slot()};
   if (accept.vote) accepted.vote_expiry = GiveVote(from, accept.ballot, *accept.vote, moment);
   if (accepted.vote_expiry) accepted.support.id = rests_on_;
+  if (state_.configuration.HasWitness()) accepted.truncated_through = truncated_through_;
   outbox_.SendWhenSaved(from, accepted);  // PX-DURABLE.
 }
 

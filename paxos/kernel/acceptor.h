@@ -34,6 +34,11 @@ class Acceptor {
   // The last promise for a lower slot. It holds while the newest one's slot is not yet applied.
   const SafeTimePromise& earlier_safe_time() const { return earlier_safe_time_; }
 
+  // As in the last Accept that renewed the vote; 0 until there is one.
+  Slot truncated_by_all() const { return truncated_by_all_; }
+  // Notes that the local log has been truncated through `slot`, to report that in replies.
+  void Truncated(Slot slot) { truncated_through_ = slot; }
+
   // The end of the granted vote. It is before the hard state's if the vote was cut short.
   VoteEnd vote_end() const;
   // Whether the granted vote lost its support, and has not been renewed since.
@@ -92,6 +97,8 @@ class Acceptor {
   ReplicaCounts& counts_;
   SafeTimePromise safe_time_;
   SafeTimePromise earlier_safe_time_;
+  Slot truncated_through_;
+  Slot truncated_by_all_;
   // Supports are not saved: after a restart, a vote lasts as long as the hard state says.
   SupportId rests_on_;
   VoteEnd firm_;  // How long the vote lasts without `rests_on_`.

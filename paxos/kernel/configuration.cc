@@ -14,6 +14,11 @@ absl::Status Invalid(const std::string& why) { return absl::InvalidArgumentError
 
 }  // namespace
 
+const char* MemberRoleName(MemberRole role) {
+  static constexpr const char* kNames[] = {"replica", "witness", "read-only replica"};
+  return kNames[static_cast<size_t>(role)];
+}
+
 Configuration::Configuration(std::vector<Member> members, ReplicaId next_replica)
     : members_(std::move(members)), next_replica_(next_replica) {
   std::sort(members_.begin(), members_.end(),
@@ -49,12 +54,19 @@ bool Configuration::IsVoter(ReplicaId replica) const {
   return member != nullptr && member->voter;
 }
 
-Configuration Configuration::OnlyVoters() const {
-  std::vector<Member> voters;
+bool Configuration::MayLead(ReplicaId replica) const {
+  const Member* const member = Find(replica);
+  return member != nullptr && member->may_lead();
+}
+
+bool Configuration::HasWitness() const { return !std::ranges::all_of(members_, &Member::has_rows); }
+
+Configuration Configuration::WithoutLearners() const {
+  std::vector<Member> staying;
   for (const Member& member : members_) {
-    if (member.voter) voters.push_back(member);
+    if (!member.learner()) staying.push_back(member);
   }
-  return {std::move(voters), next_replica_};
+  return {std::move(staying), next_replica_};
 }
 
 bool Configuration::HasMajority(const std::set<ReplicaId>& replicas) const {
@@ -63,7 +75,7 @@ bool Configuration::HasMajority(const std::set<ReplicaId>& replicas) const {
   return count >= majority();
 }
 
-absl::Status Configuration::AddLearner(runtime::NodeId node) {
+absl::Status Configuration::AddLearner(runtime::NodeId node, MemberRole role) {
   if (const Member* const member = FindNode(node)) {
     return Invalid(absl::StrCat("node ", node.value(), " is a member already, as replica ",
                                 member->replica.value()));
@@ -71,7 +83,7 @@ absl::Status Configuration::AddLearner(runtime::NodeId node) {
   if (members_.size() >= kMembersMax) {
     return Invalid(absl::StrCat("a group has at most ", kMembersMax, " members"));
   }
-  members_.push_back({next_replica_, node, false});
+  members_.push_back({next_replica_, node, false, role});
   next_replica_ = ReplicaId(next_replica_.value() + 1);
   return absl::OkStatus();
 }
@@ -80,6 +92,7 @@ absl::Status Configuration::Promote(ReplicaId learner) {
   for (Member& member : members_) {
     if (member.replica != learner) continue;
     if (member.voter) return Invalid(absl::StrCat("replica ", learner.value(), " is a voter"));
+    if (!member.learner()) return Invalid("a read-only replica never votes");
     member.voter = true;
     CountVoters();
     return absl::OkStatus();
@@ -94,6 +107,9 @@ absl::Status Configuration::Remove(ReplicaId replica) {
   if (IsVoter(replica) && voters_ == 1) {
     return Invalid(absl::StrCat("replica ", replica.value(), " is the only voter"));
   }
+  if (MayLead(replica) && std::ranges::count_if(members_, &Member::may_lead) == 1) {
+    return Invalid(absl::StrCat("replica ", replica.value(), " is the only voter with rows"));
+  }
   std::erase_if(members_, [replica](const Member& member) { return member.replica == replica; });
   CountVoters();
   return absl::OkStatus();
@@ -107,6 +123,7 @@ absl::Status Configuration::CheckStepTo(const Configuration& next) const {
     const Member* const then = next.Find(member.replica);
     if (then == nullptr || then->voter != member.voter) ++steps;
     if (then != nullptr && then->node != member.node) return Invalid("a replica never moves");
+    if (then != nullptr && then->role != member.role) return Invalid("a replica keeps its role");
     if (then != nullptr && member.voter && !then->voter) return Invalid("a voter is never demoted");
   }
   for (const Member& member : next.members_) {
@@ -121,12 +138,18 @@ absl::Status Configuration::CheckStepTo(const Configuration& next) const {
 
 absl::Status Configuration::Validate() const {
   if (voters_ == 0) return Invalid("a group needs a voter");
+  if (std::ranges::none_of(members_, &Member::may_lead)) {
+    return Invalid("a group needs a voter with rows");
+  }
   if (members_.size() > kMembersMax) return Invalid("too many members");
   std::set<runtime::NodeId> nodes;
   ReplicaId last;
   for (const Member& member : members_) {
     if (member.replica <= last) return Invalid("replica ids are above 0 and differ");
     last = member.replica;
+    if (member.voter && member.role == MemberRole::kReadOnly) {
+      return Invalid("a read-only replica never votes");
+    }
     if (member.node == runtime::NodeId() || !nodes.insert(member.node).second) {
       return Invalid("each member has a node of its own");
     }
@@ -143,7 +166,9 @@ void Configuration::CountVoters() {
 std::ostream& operator<<(std::ostream& out, const Configuration& configuration) {
   const char* separator = "";
   for (const Member& member : configuration.members_) {
-    out << separator << (member.voter ? "" : "learner ") << member.replica << "@" << member.node;
+    out << separator << (member.learner() ? "learner " : "");
+    if (member.role != MemberRole::kFull) out << MemberRoleName(member.role) << " ";
+    out << member.replica << "@" << member.node;
     separator = ", ";
   }
   return out;

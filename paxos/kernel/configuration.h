@@ -4,6 +4,7 @@
 #define PAXOS_KERNEL_CONFIGURATION_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <ostream>
 #include <set>
 #include <vector>
@@ -14,10 +15,27 @@
 
 namespace paxos {
 
+// What a member is for. A replica keeps its role for life. The numbers are stored and sent.
+enum class MemberRole : uint8_t {
+  kFull = 0,      // Stores the rows. As a voter it may lead.
+  kWitness = 1,   // Votes and keeps the log, but stores no rows and never leads (PX-WITNESS).
+  kReadOnly = 2,  // Stores the rows and serves reads, but never votes (PX-READ-ONLY).
+};
+
+// Returns "replica", "witness" or "read-only replica".
+const char* MemberRoleName(MemberRole role);
+
 struct Member {
+  // Whether the member has been added to become a voter, and is not yet promoted.
+  bool learner() const { return !voter && role != MemberRole::kReadOnly; }
+  bool may_lead() const { return voter && role == MemberRole::kFull; }
+  bool has_rows() const { return role != MemberRole::kWitness; }
+
   ReplicaId replica;
   runtime::NodeId node;
-  bool voter = true;  // False for a learner, which receives the log but does not vote.
+  // False for a learner and for a read-only replica. Both receive the log.
+  bool voter = true;
+  MemberRole role = MemberRole::kFull;
 
   friend bool operator==(const Member&, const Member&) = default;
 };
@@ -38,16 +56,19 @@ class Configuration {
   const Member* Find(ReplicaId replica) const;  // Returns null for a non-member.
   const Member* FindNode(runtime::NodeId node) const;
   bool IsVoter(ReplicaId replica) const;
-  // Returns a copy without the learners.
-  Configuration OnlyVoters() const;
+  bool MayLead(ReplicaId replica) const;
+  bool HasWitness() const;
+  Configuration WithoutLearners() const;
+  // The number of voters, including witnesses.
   size_t voters() const { return voters_; }
   size_t majority() const { return voters_ / 2 + 1; }
   // Whether `replicas` includes a majority of the voters.
   bool HasMajority(const std::set<ReplicaId>& replicas) const;
 
   // Each change affects one member, so that old and new majorities intersect. An invalid change
-  // returns INVALID_ARGUMENT with the reason.
-  absl::Status AddLearner(runtime::NodeId node);
+  // returns INVALID_ARGUMENT with the reason. Every member begins without a vote, and a read-only
+  // replica is never promoted.
+  absl::Status AddLearner(runtime::NodeId node, MemberRole role = MemberRole::kFull);
   absl::Status Promote(ReplicaId learner);
   absl::Status Remove(ReplicaId replica);
 

@@ -30,6 +30,8 @@ struct HardState {
   // The latest configuration known to be chosen, and its slot.
   Configuration configuration;
   Slot configuration_slot;
+  // Whether this replica is a witness. The configuration no longer tells once it has been removed.
+  bool witness = false;
 
   friend bool operator==(const HardState&, const HardState&) = default;
 };

@@ -90,6 +90,8 @@ struct Accept {
   Slot chosen_through;
   std::optional<VoteRequest> vote;
   std::optional<SafeTimePromise> safe_time;
+  // Set with `vote`, for witnesses: no full member needs the log through here (PX-WITNESS-LOG).
+  Slot truncated_by_all = {};
 };
 
 struct Accepted {
@@ -100,6 +102,8 @@ struct Accepted {
   // Every slot up to here is chosen, and on the sender's disk.
   Slot durable_through;
   HeldSupport support = {};  // What the vote rests on, if anything.
+  // In a group with a witness: the sender has truncated its log through here.
+  Slot truncated_through = {};
 };
 
 enum class RefuseReason : uint8_t {

@@ -49,4 +49,15 @@ void ChooseFirstWave(const Configuration& configuration, ReplicaId self, Monoton
   for (size_t i = 0; i < needed; ++i) voters[i].peer->first_wave = true;
 }
 
+Slot TruncatedByAll(const Configuration& configuration, const Peers& peers) {
+  std::optional<Slot> lowest;
+  for (const Member& member : configuration.members()) {
+    if (member.role != MemberRole::kFull) continue;
+    const auto peer = peers.find(member.replica);
+    const Slot truncated = peer == peers.end() ? Slot() : peer->second.truncated_through;
+    if (!lowest || truncated < *lowest) lowest = truncated;
+  }
+  return lowest.value_or(Slot());
+}
+
 }  // namespace paxos

@@ -42,6 +42,7 @@ struct Peer {
   // Whether the peer gets proposals at once, or slightly later (docs/paxos.md, "Two waves").
   bool first_wave = true;
   AnswerTime answers = {};
+  Slot truncated_through = {};  // As in Accepted.
 };
 
 using Peers = std::map<ReplicaId, Peer>;
@@ -51,6 +52,10 @@ using Peers = std::map<ReplicaId, Peer>;
 // replied once, all are in the first wave.
 void ChooseFirstWave(const Configuration& configuration, ReplicaId self, MonotonicTime now,
                      Peers* peers);
+
+// The slot through which all full members have truncated their logs (PX-WITNESS-LOG). A member
+// that has not replied counts with 0.
+Slot TruncatedByAll(const Configuration& configuration, const Peers& peers);
 
 }  // namespace paxos
 

@@ -36,6 +36,7 @@ Replica::Replica(ReplicaOptions options, Recovered recovered, uint64_t seed)
       handed_out_(window_.base()),
       noted_chosen_(window_.base()) {
   CHECK(hard_state().self == options_.self);
+  acceptor_.Truncated(Previous(recovered.truncated_before));
   for (AcceptedEntry& accepted : recovered.accepted) {
     // A crash during a large save can leave entries without the promise of their ballot.
     acceptor_.Follow(accepted.ballot);

@@ -122,6 +122,8 @@ class Replica {
   void Saved(SaveId id, const Moment& moment);
   // Reports that the state machine has applied all entries through `slot`.
   void Applied(Slot slot);
+  // Reports that the store is durable through `slot`, and that the log is truncated there.
+  void Truncated(Slot slot) { acceptor_.Truncated(slot); }
   // With options.asks_to_stand: whether an election is due. The driver calls Stand() when the node
   // has capacity for another election.
   bool wants_to_stand() const { return wants_to_stand_; }
@@ -174,7 +176,7 @@ class Replica {
   // Proposes a configuration that differs by one member. Returns ABORTED if slots are still open or
   // the new majority lacks the log; the caller should retry soon.
   absl::StatusOr<Proposed> Reconfigure(Configuration next, const Moment& moment);
-  // Hands the lead to `successor`, a voter; see PX-ABDICATE.
+  // Hands the lead to `successor`, a full voter; see PX-ABDICATE.
   absl::Status Abdicate(ReplicaId successor, const Moment& moment);
   // Makes a leader announce its chosen slots now, instead of with the next proposal. The members
   // reply with their progress.

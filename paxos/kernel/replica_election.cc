@@ -10,7 +10,7 @@ namespace paxos {
 
 bool Replica::MayStand(const Moment& moment) const {
   return installed_ && moment.time_safe && role_ == Role::kFollower && !Stalled(moment) &&
-         configuration().IsVoter(self());
+         configuration().MayLead(self());
 }
 
 void Replica::StandIn(Duration wait, const Moment& moment) {
@@ -44,8 +44,8 @@ void Replica::TickElection(const Moment& moment) {
   if (!MayStand(moment)) {
     stand_at_.reset();
     // This replica may have been removed, or its group may have ended. A candidate would learn that
-    // from its canvass. A non-voter or a replica without state has to ask.
-    const bool must_ask = !installed_ || !configuration().IsVoter(self());
+    // from its canvass. A replica that cannot be a candidate has to ask.
+    const bool must_ask = !installed_ || !configuration().MayLead(self());
     if (must_ask && moment.monotonic >= ask_member_at_) {
       ask_member_at_ = moment.monotonic + options_.renew_every;
       AskWhetherMember(configuration());

@@ -71,6 +71,9 @@ void Replica::Renew(const Moment& moment) {
   if (!leader.second_wave.entries.empty()) TellChosen(moment);
   Accept accept = NewAccept();
   accept.vote = VoteRequest{moment.now.earliest + options_.lease, options_.lease};
+  if (configuration().HasWitness()) {
+    accept.truncated_by_all = TruncatedByAll(configuration(), leader.peers);
+  }
   leader.MarkAnnounced(chosen_through());
   SendToOthers(accept);
   if (!AcceptOwn(accept, moment)) LoseLead();
@@ -167,7 +170,7 @@ void Replica::Open() {
 }
 
 void Replica::PreferOther(const Moment& moment) {
-  if (preferred_ == ReplicaId() || preferred_ == self() || !configuration().IsVoter(preferred_)) {
+  if (preferred_ == ReplicaId() || preferred_ == self() || !configuration().MayLead(preferred_)) {
     return;
   }
   const Peer* const peer = FindPeer(preferred_);
@@ -271,6 +274,7 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
   Peer& peer = leader.peers[from];
   peer.heard_at = moment.monotonic;
   peer.durable_through = std::max(peer.durable_through, accepted.durable_through);
+  peer.truncated_through = accepted.truncated_through;
   if (accepted.count > 0) {
     peer.answers.Answered(Slot(accepted.first.value() + accepted.count - 1), moment.monotonic);
   }
@@ -450,6 +454,10 @@ absl::Status Replica::Abdicate(ReplicaId successor, const Moment& moment) {
   if (successor == self() || !configuration().IsVoter(successor)) {
     return absl::InvalidArgumentError(
         absl::StrCat("replica ", successor.value(), " is not another voter of the group"));
+  }
+  if (!configuration().MayLead(successor)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("replica ", successor.value(), " is a witness, which never leads"));
   }
   if (leadership_->reconfiguring) {
     return absl::AbortedError("the members of the group are being changed");

@@ -33,7 +33,11 @@ std::string ToText(const Order& order, absl::string_view at) {
     case Order::Kind::kAddLearner:
     case Order::Kind::kPromote:
     case Order::Kind::kRemove:
-      return absl::StrCat(text, " on node ", order.node.value());
+      if (order.role == paxos::MemberRole::kFull) {
+        return absl::StrCat(text, " on node ", order.node.value());
+      }
+      return absl::StrCat(text, " on node ", order.node.value(), " (",
+                          paxos::MemberRoleName(order.role), ")");
     case Order::Kind::kLead:
       return absl::StrCat(text, " to node ", order.node.value());
     case Order::Kind::kSplit:

@@ -8,6 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/ballot.h"
+#include "paxos/kernel/configuration.h"
 #include "runtime/strong_id.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
@@ -34,6 +35,9 @@ struct Order {
   storage::GroupId other = {};    // For kMerge: the right neighbour that `group` absorbs.
   uint64_t other_generation = 0;
   int loop = 0;  // For kChangeLoop.
+  // For kAddLearner. A witness is then promoted like a full replica, and a read-only replica never.
+  // For kPromote and kRemove it only changes the text.
+  paxos::MemberRole role = paxos::MemberRole::kFull;
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.

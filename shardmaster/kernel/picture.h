@@ -62,6 +62,9 @@ struct Picture {
     ShardLoad load = {};
     // Live nodes that lack their voting replica, because it was lost or never created.
     std::vector<runtime::NodeId> absent = {};
+    // Silent nodes whose full voter lags beyond the witnesses' logs. Such a replica is no longer a
+    // second copy of the rows, and is replaced without waiting (PX-WITNESS-LOG).
+    std::vector<runtime::NodeId> outrun = {};
     // None of its keys belongs to an existing table or index.
     bool unused = false;
     // An operator has just moved its leader or a replica, so its load does not move it.

@@ -29,6 +29,7 @@ void ApplyBatch::Put(absl::string_view key, runtime::Timestamp timestamp, absl::
 
 void ApplyBatch::PutPiece(absl::string_view key, runtime::Timestamp timestamp, uint32_t index,
                           absl::string_view bytes) {
+  if (!has_rows_) return;
   std::string value(1, static_cast<char>(VersionKind::kPiece));
   PutStored(PieceKey(DataKey(key, timestamp), index), value.append(bytes.data(), bytes.size()));
 }
@@ -46,6 +47,7 @@ void ApplyBatch::Delete(absl::string_view key, runtime::Timestamp timestamp) {
 
 void ApplyBatch::PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
                             absl::string_view row) {
+  if (!has_rows_) return;
   stored_key_.clear();
   AppendDataKey(key, timestamp, &stored_key_);
   sealed_.assign(1, static_cast<char>(kind));

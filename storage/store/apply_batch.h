@@ -44,6 +44,9 @@ class ApplyBatch {
  public:
   explicit ApplyBatch(StoreEpoch epoch) : epoch_(epoch) {}
 
+  // Makes the batch ignore the versions and pieces that are added from now on.
+  void LeaveOutRows() { has_rows_ = false; }
+
   // Writes a version of the row `key` at `timestamp`.
   void Put(absl::string_view key, runtime::Timestamp timestamp, absl::string_view value);
   // Write a large row over several batches: first all pieces, numbered from 0, then the version.
@@ -91,6 +94,7 @@ class ApplyBatch {
   StoreEpoch epoch_;
   // Held by pointer, because moving a WriteBatch copies it, and a snapshot's batch has a megabyte.
   std::unique_ptr<leveldb::WriteBatch> changes_ = std::make_unique<leveldb::WriteBatch>();
+  bool has_rows_ = true;
   size_t versions_ = 0;
   runtime::Timestamp newest_ = runtime::Timestamp::Min();
   std::vector<DeadRange> dead_;

@@ -116,6 +116,11 @@ absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeyRange range,
 SnapshotReader::SnapshotReader(View view, KeyRange range, uint64_t id, SnapshotOptions options)
     : view_(std::move(view)), range_(std::move(range)), id_(id), options_(options) {}
 
+void SnapshotReader::LeaveOutRows(std::string applied) {
+  has_rows_ = false;
+  applied_ = std::move(applied);
+}
+
 absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_token) {
   SnapshotChunk chunk;
   chunk.snapshot = id_;
@@ -124,9 +129,10 @@ absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_t
   absl::StatusOr<SnapshotPosition> begin = DecodeSnapshotPosition(resume_token);
   if (!begin.ok()) return absl::InvalidArgumentError(begin.status().message());
   chunk.begin = *std::move(begin);
-  const std::vector<KeyRange> ranges = SnapshotRanges(chunk.group, range_);
+  std::vector<KeyRange> ranges = SnapshotRanges(chunk.group, range_);
   // The chunk extends to the end of the snapshot, unless it fills up earlier.
   chunk.end.stored_key = ranges.back().end;
+  if (!has_rows_) ranges = {StoredState(chunk.group)};
   ASSIGN_OR_RETURN(std::string bytes, CollectEntries(ranges, &chunk));
   next_token_ = chunk.last ? "" : EncodeSnapshotPosition(chunk.end);
   return bytes;

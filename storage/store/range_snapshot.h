@@ -51,6 +51,10 @@ class SnapshotReader {
   static absl::StatusOr<SnapshotReader> Create(View view, KeyRange range, uint64_t id,
                                                SnapshotOptions options);
 
+  // Makes this a snapshot of the group's own state alone, with `applied` as its applied state. It
+  // empties the range at its receiver. Call it before the first ReadChunk().
+  void LeaveOutRows(std::string applied);
+
   uint64_t id() const { return id_; }
   const KeyRange& range() const { return range_; }
   // The applied state at which the snapshot was taken.
@@ -76,6 +80,7 @@ class SnapshotReader {
   uint64_t id_;
   SnapshotOptions options_;
   std::string applied_;
+  bool has_rows_ = true;
   std::string next_token_;
   runtime::MonotonicTime last_used_;
 };

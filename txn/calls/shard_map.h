@@ -21,8 +21,9 @@ namespace txn {
 struct ShardLocation {
   storage::GroupId group;
   storage::KeyRange range;
-  uint64_t generation = 0;                  // The version of the shard's range.
-  std::vector<runtime::NodeId> nodes = {};  // The nodes of its replicas, in any order.
+  uint64_t generation = 0;  // The version of the shard's range.
+  // The nodes that have its rows: no witnesses, and read-only replicas last.
+  std::vector<runtime::NodeId> nodes = {};
 
   friend bool operator==(const ShardLocation&, const ShardLocation&) = default;
 };

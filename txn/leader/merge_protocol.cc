@@ -46,11 +46,21 @@ std::vector<uint32_t> MemberNodes(const paxos::Configuration& members) {
   return nodes;
 }
 
+// In the order of MemberNodes(). The list is empty if all members are full, as in release 0.1.0.
+std::vector<uint32_t> MemberRoles(const paxos::Configuration& members) {
+  std::vector<uint32_t> roles;
+  for (const uint32_t node : MemberNodes(members)) {
+    roles.push_back(static_cast<uint32_t>(members.FindNode(runtime::NodeId(node))->role));
+  }
+  if (std::ranges::max(roles) == 0) roles.clear();
+  return roles;
+}
+
 bool AllHave(const paxos::Replica& leader, storage::Slot slot) {
   return std::ranges::all_of(
       leader.configuration().members(), [&leader, slot](const paxos::Member& member) {
         const paxos::Peer* const peer = leader.FindPeer(member.replica);
-        return member.voter && peer != nullptr && peer->durable_through >= slot;
+        return !member.learner() && peer != nullptr && peer->durable_through >= slot;
       });
 }
 
@@ -104,9 +114,11 @@ Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
 
 Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, TransactionId id,
                                    proto::OfferReply offer) {
-  // Rows change owner locally, so both shards must have their replicas on the same nodes.
-  if (MemberNodes(group->replica().configuration()) !=
-      std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end())) {
+  // Rows change owner locally, so both shards must have their replicas on the same nodes, and
+  // in the same roles.
+  const paxos::Configuration& members = group->replica().configuration();
+  if (MemberNodes(members) != std::vector<uint32_t>(offer.nodes().begin(), offer.nodes().end()) ||
+      MemberRoles(members) != std::vector<uint32_t>(offer.roles().begin(), offer.roles().end())) {
     co_return absl::UnavailableError(
         "a replica of one of the shards is behind, unreachable or has moved");
   }
@@ -188,6 +200,7 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kCopiesLook));
   }
   for (const uint32_t node : MemberNodes(group->replica().configuration())) reply.add_nodes(node);
+  for (const uint32_t role : MemberRoles(group->replica().configuration())) reply.add_roles(role);
   co_return reply;
 }
 

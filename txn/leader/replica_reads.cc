@@ -71,7 +71,8 @@ bool IsInstalling(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
 }  // namespace
 
 bool ReplicaReads::Has(GroupId group) const {
-  return host_ != nullptr && host_->FindGroup(group) != nullptr;
+  const GroupPtr here = host_ == nullptr ? nullptr : host_->FindGroup(group);
+  return here != nullptr && !here->witness();
 }
 
 bool ReplicaReads::Leads(GroupId group) const {
@@ -82,6 +83,10 @@ bool ReplicaReads::Leads(GroupId group) const {
 Task<absl::StatusOr<ReplicaRows>> ReplicaReads::Read(ReplicaRead read) {
   const GroupPtr group = host_ == nullptr ? nullptr : host_->FindGroup(read.group);
   if (group == nullptr) co_return ToStatus(Translate(paxos::NoSuchGroup(read.group)));
+  // PX-WITNESS: only a gateway with a stale map asks a witness.
+  if (group->witness()) {
+    co_return ToStatus(Translate(paxos::NotLeader(read.group, group->leader_node())));
+  }
   absl::StatusOr<ReplicaRows> rows = co_await ReadIn(group, std::move(read));
   const runtime::NodeId leader = group->leader_node().value_or(runtime::NodeId());
   if (rows.ok()) {

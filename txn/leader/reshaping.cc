@@ -19,7 +19,7 @@ namespace {
 bool SameMembers(const paxos::Configuration& a, const paxos::Configuration& b) {
   const auto has = [&b](const paxos::Member& member) {
     const paxos::Member* const other = b.FindNode(member.node);
-    return other != nullptr && other->voter && member.voter;
+    return other != nullptr && other->role == member.role && !other->learner() && !member.learner();
   };
   return a.members().size() == b.members().size() && std::ranges::all_of(a.members(), has);
 }
