@@ -74,6 +74,9 @@ class GroupCaller {
 
   // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
+  std::optional<runtime::NodeId> KnownLeader(storage::GroupId group) const {
+    return leaders_.contains(group) ? std::optional(leaders_.at(group)) : std::nullopt;
+  }
   // Whether this node is the last known leader.
   bool LeadsHere(storage::GroupId group) const {
     return leaders_.contains(group) && leaders_.at(group) == world_.node();

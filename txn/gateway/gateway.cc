@@ -7,6 +7,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/gateway_core.h"
+#include "txn/gateway/newest_nearby.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/snapshot_reads.h"
@@ -32,8 +33,29 @@ std::unique_ptr<Transaction> Gateway::Begin(std::optional<Age> age) {
                                      std::move(refused));
 }
 
+std::unique_ptr<Transaction> Gateway::BeginFor(const Delegation& delegation,
+                                               std::optional<Age> age) {
+  // An id of its own would be refused for the same reasons.
+  return std::make_unique<ReadWrite>(core_.get(), delegation.id,
+                                     age.value_or(Age::Of(delegation.id)), NewId().status(),
+                                     delegation.coordinator);
+}
+
+absl::StatusOr<TransactionId> Gateway::NewId() {
+  absl::Status refused;
+  const TransactionId id = core_->NewId(&refused);
+  RETURN_IF_ERROR(refused);
+  return id;
+}
+
 std::unique_ptr<ReadOnly> Gateway::BeginReadOnly(ReadBound bound) {
   return std::make_unique<SnapshotReads>(core_.get(), bound);
+}
+
+Task<absl::StatusOr<Timestamp>> Gateway::NewestNearby(std::vector<KeyRange> ranges,
+                                                      Duration staleness,
+                                                      std::vector<NodeId> neighbours) {
+  return FindNewestNearby(core_.get(), std::move(ranges), staleness, std::move(neighbours));
 }
 
 Task<absl::StatusOr<Timestamp>> Gateway::Run(Body body, std::optional<Age>* age) {
@@ -62,6 +84,14 @@ Task<absl::StatusOr<Outcome>> Gateway::Conclude(TransactionId id, storage::Group
       co_await core_->Conclude(id, coordinator, "", {}, core_->Deadline());
   if (!outcome.ok()) co_return ReadError(outcome.status());
   co_return outcome;
+}
+
+std::optional<NodeId> Gateway::KnownLeader(storage::GroupId group) const {
+  return core_->caller().KnownLeader(group);
+}
+
+void Gateway::LearnLeader(storage::GroupId group, NodeId leader) {
+  core_->caller().Learn(group, leader);
 }
 
 runtime::Experiments& Gateway::experiments() { return core_->world().experiments(); }

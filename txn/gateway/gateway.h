@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -80,6 +81,13 @@ struct GatewayOptions {
   runtime::Duration promise_length = std::chrono::milliseconds(500);
 };
 
+// What a gateway fixes about an attempt that another one runs for it, so that it can Conclude() the
+// attempt without hearing from there (TX-FORWARD). It needs level 2.
+struct Delegation {
+  TransactionId id;
+  storage::GroupId coordinator;
+};
+
 class Gateway {
  public:
   // `local` gives access to this node's shards without the network. It may be null.
@@ -95,7 +103,18 @@ class Gateway {
 
   // Starts an attempt. To retry an aborted transaction, pass its `age`.
   std::unique_ptr<Transaction> Begin(std::optional<Age> age = std::nullopt);
+  // Starts an attempt for another gateway. It commits under the delegation's id and coordinator,
+  // or not at all.
+  std::unique_ptr<Transaction> BeginFor(const Delegation& delegation, std::optional<Age> age);
+  // Returns an id for a Delegation. Fails where the first call of a transaction would.
+  absl::StatusOr<TransactionId> NewId();
   std::unique_ptr<ReadOnly> BeginReadOnly(ReadBound bound);
+  // Returns the newest timestamp, at most `staleness` old, at which the near replicas can serve
+  // `ranges` at once (TX-STALE). A replica is near if it is on this node, or else on one of
+  // `neighbours`. A shard without a near replica that is recent enough does not count.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> NewestNearby(std::vector<KeyRange> ranges,
+                                                                 runtime::Duration staleness,
+                                                                 std::vector<NodeId> neighbours);
 
   // Run() executes `body`, commits, and returns the commit timestamp. It retries on ABORTED. Any
   // other error from the body rolls the transaction back and is returned. The optional `age` passes
@@ -108,6 +127,10 @@ class Gateway {
   // Forces and returns the outcome of a commit that returned UNKNOWN (TX-ONCE). `coordinator` is
   // Transaction::coordinator(). Returns OUT_OF_RANGE if the outcome is no longer kept.
   runtime::Task<absl::StatusOr<Outcome>> Conclude(TransactionId id, storage::GroupId coordinator);
+
+  // The node that last proved to lead the group, if any has. LearnLeader() passes on such a hint.
+  std::optional<NodeId> KnownLeader(storage::GroupId group) const;
+  void LearnLeader(storage::GroupId group, NodeId leader);
 
   const GatewayOptions& options() const;
   runtime::Experiments& experiments();

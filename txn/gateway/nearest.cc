@@ -53,7 +53,8 @@ std::vector<Nearest::Candidate> Nearest::Order(const Question& question, Monoton
       question.farthest < kFarFrom ? kLagAssumed : kFarLagAssumed + question.farthest / 2;
   for (const NodeId node : question.nodes) {
     Candidate candidate{.node = node};
-    if (node != question.leader) {
+    const auto reached = reached_.find({question.group, node});
+    if (node != question.leader && (reached == reached_.end() || reached->second < question.at)) {
       const auto lag = lags_.find({question.group, node});
       const bool known = lag != lags_.end() && now - lag->second->at <= kLagKept;
       const Duration behind = known ? lag->second->value : lag_assumed;

@@ -34,7 +34,8 @@ class Nearest {
     std::optional<runtime::NodeId> leader;
     // How far in the past the read timestamp is.
     runtime::Duration ago{};
-    runtime::Duration farthest{};  // The round trip to the farthest node.
+    runtime::Duration farthest{};                       // The round trip to the farthest node.
+    runtime::Timestamp at = runtime::Timestamp::Max();  // The read timestamp.
   };
 
   // Records a measured round trip.
@@ -44,6 +45,10 @@ class Nearest {
   // Records how far the replica's safe time lagged behind the clock.
   void Behind(storage::GroupId group, runtime::NodeId node, runtime::Duration lag,
               runtime::MonotonicTime now);
+  // Records that the replica has reached a safe time, so that reads up to it expect no wait.
+  void Reached(storage::GroupId group, runtime::NodeId node, runtime::Timestamp safe) {
+    reached_[{group, node}] = safe;
+  }
 
   // Returns the replicas, fastest first.
   std::vector<Candidate> Order(const Question& question, runtime::MonotonicTime now) const;
@@ -60,6 +65,7 @@ class Nearest {
   std::map<runtime::NodeId, std::optional<Guess>> round_trips_;
   std::map<runtime::NodeId, runtime::MonotonicTime> silent_;
   std::map<Replica, std::optional<Guess>> lags_;
+  std::map<Replica, runtime::Timestamp> reached_;
 };
 
 }  // namespace txn

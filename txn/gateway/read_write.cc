@@ -23,10 +23,12 @@ using runtime::Task;
 using runtime::Timestamp;
 using storage::GroupId;
 
-ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused)
+ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused,
+                     std::optional<GroupId> fixed_coordinator)
     : core_(*core),
       id_(id),
       age_(age),
+      fixed_coordinator_(fixed_coordinator),
       writes_(core->options().scratch != nullptr ? std::numeric_limits<size_t>::max()
                                                  : core->options().write_bytes_max),
       spiller_(&writes_, core->options().scratch, core->options().write_bytes_max),

@@ -43,8 +43,9 @@ namespace txn {
 
 class ReadWrite final : public Transaction {
  public:
-  // If `refused` is an error, every call returns it.
-  ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused);
+  // If `refused` is an error, every call returns it. `fixed_coordinator` is that of a Delegation.
+  ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused,
+            std::optional<storage::GroupId> fixed_coordinator = std::nullopt);
   ~ReadWrite() override;
 
   const TransactionId& id() const override { return id_; }
@@ -252,6 +253,7 @@ class ReadWrite final : public Transaction {
   GatewayCore& core_;
   TransactionId id_;
   const Age age_;
+  const std::optional<storage::GroupId> fixed_coordinator_;
   State state_ = State::kOpen;
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;

@@ -111,6 +111,8 @@ absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
     if (!location) return NoShard(PointRange(key));
     plan[location->group].push_back({key, written.value});
   }
+  // TX-FORWARD: the outcome will be asked for there, even if nothing is written there.
+  if (fixed_coordinator_ && !plan.empty()) plan.try_emplace(*fixed_coordinator_);
   return plan;
 }
 
@@ -153,6 +155,11 @@ std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write
   std::vector<Lock> locks;
   locks.reserve(writes.size());
   for (const Write& write : writes) locks.push_back(LockFor(write));
+  if (writes.empty() && group == fixed_coordinator_ && !ledger_.Holds(group)) {
+    // A leader coordinates only a transaction that has a lock in its group. Any will do.
+    if (const auto shard = core_.map().FindGroup(group); shard && !shard->range.empty())
+      locks.push_back({PointRange(shard->range.start), LockMode::kExistence});
+  }
   return ledger_.Missing(group, std::move(locks));
 }
 
@@ -283,6 +290,7 @@ Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
 }
 
 GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
+  if (fixed_coordinator_) return *fixed_coordinator_;
   for (const auto& [group, writes] : plan) {
     if (core_.caller().LeaderOf(group) == core_.world().node()) return group;
   }

@@ -308,6 +308,8 @@ Task<bool> ReadWrite::Reopen() {
     commit_by_ = Timestamp::Max();
     co_return true;
   }
+  // TX-FORWARD: the gateway that has chosen the id would not know a new one.
+  if (fixed_coordinator_) co_return false;
   const absl::Status aborted = end_;
   // The rows that it has read may have changed, or may never have existed.
   if (!unlocked_.empty() || !followed_.empty()) co_return false;

@@ -128,6 +128,22 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
                              : ReadAtAny(std::move(read), deadline));
 }
 
+Task<std::optional<Timestamp>> ReplicaCaller::SafeTimeAt(NodeId node, GroupId group, KeyRange range,
+                                                         Timestamp at) {
+  ReplicaRead read{.group = group, .timestamp = at};
+  read.wanted.scan = ScanQuery{.range = std::move(range), .rows_max = 1};
+  const MonotonicTime asked = Now();
+  const absl::StatusOr<ReplicaRows> rows = co_await Ask(node, read, options_.hedge_after);
+  Learn(read, node, asked, rows);
+  if (!rows.ok()) {
+    const std::optional<Refusal> refusal = RefusalOf(rows.status());
+    if (!refusal || refusal->kind != Refusal::Kind::kNotSafeYet) co_return std::nullopt;
+    at = std::min(at, refusal->safe_time);
+  }
+  nearest_.Reached(group, node, at);
+  co_return at;
+}
+
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadAtAny(ReplicaRead read,
                                                            MonotonicTime deadline) {
   Task<absl::StatusOr<ReplicaRows>> first = ReadInRounds(read, deadline, Duration::max());
@@ -180,7 +196,8 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
                                           .self = world_.node(),
                                           .leader = leader,
                                           .ago = truetime_.Now().latest - read.timestamp,
-                                          .farthest = world_.network().round_trip()},
+                                          .farthest = world_.network().round_trip(),
+                                          .at = read.timestamp},
                                          Now());
   for (Nearest::Candidate& candidate : candidates) {
     // After a failed round the leader may have changed or died, so followers get the full wait too.

@@ -45,6 +45,12 @@ class ReplicaCaller {
   ReplicaCaller& operator=(const ReplicaCaller&) = delete;
 
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
+  // Asks one replica once how far, up to `at`, it can serve `range` without a wait. Returns nullopt
+  // if it does not say.
+  runtime::Task<std::optional<runtime::Timestamp>> SafeTimeAt(runtime::NodeId node,
+                                                              storage::GroupId group,
+                                                              KeyRange range,
+                                                              runtime::Timestamp at);
 
  private:
   using Candidates = std::vector<Nearest::Candidate>;

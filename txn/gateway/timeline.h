@@ -37,9 +37,10 @@ struct TimelineStep {
   Kind kind = Kind::kSession;
   runtime::Duration begin{};  // The offset from the start of the timeline.
   runtime::Duration length{};
-  storage::GroupId group = {};  // 0 unless the step concerns exactly one group.
-  std::string detail = {};      // For a lock wait, a description of the blocker.
-  runtime::NodeId leader = {};  // The node that led `group` at the time.
+  storage::GroupId group = {};   // 0 unless the step concerns exactly one group.
+  std::string detail = {};       // For a lock wait, a description of the blocker.
+  runtime::NodeId leader = {};   // The node that led `group` at the time.
+  runtime::NodeId gateway = {};  // Set if another node took the step, for a forwarded statement.
 
   bool beside() const { return kind >= Kind::kWholeCommitWait; }
 };

@@ -186,8 +186,11 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
     return std::find(groups.begin(), groups.end(), group_) != groups.end();
   };
   const bool staged = request.staged().parts() > 0;
-  if (!readable || (writes->empty() && !staged) || names_this(*writers) || names_this(*readers))
+  // The coordinator of a forwarded statement may have no writes itself (TX-FORWARD).
+  if (!readable || (writes->empty() && !staged && writers->empty()) || names_this(*writers) ||
+      names_this(*readers)) {
     return refuse(Refusal::Kind::kInvalid, "malformed commit request");
+  }
   // A transaction that waits for a lock must not be prepared elsewhere.
   if (!locks->empty() && (staged || !writers->empty() || !readers->empty())) {
     return refuse(Refusal::Kind::kInvalid,

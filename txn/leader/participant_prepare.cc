@@ -94,7 +94,9 @@ absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group,
   }
   RETURN_IF_ERROR(BeginCommit(id, writes));
   Open& open = open_.at(id);
-  if (writes.empty() && prepare.parts == 0) open.guarded_until = guarded_until;
+  // A coordinator is prepared until the outcome, even if it has no writes (TX-FORWARD).
+  if (writes.empty() && prepare.parts == 0 && prepare.participants.empty())
+    open.guarded_until = guarded_until;
   if (guarded_until != Timestamp::Max()) open.guard = guarded_until;
   return guarded_until;
 }
