@@ -45,7 +45,7 @@ std::vector<std::string> FindCrossings(const cluster::Directory& directory, runt
     RegionSet others;
     if (step.kind == kRead || step.kind == kLock || step.kind == kWay ||
         step.kind == kParticipantPrepare) {
-      others = {RegionIn(directory, gateway)};
+      others = {RegionIn(directory, step.gateway != runtime::NodeId() ? step.gateway : gateway)};
     }
     if (step.kind == kPrepare) others = participants;
     if (step.kind == kReplication) others = RegionsForMajority(directory, step.group, leader);

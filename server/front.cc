@@ -69,6 +69,7 @@ Task<void> Front::Open() {
   regions_.Start();
   co_await loops_.Open();
   co_await backups_.Open(loops_.databases().back()->loop(), &loops_.databases().back()->core());
+  co_await forwarding_.Open(loops_.databases());
   clients_.UseSessionLoops(loops_.databases());
   services_.sessions.Start(loops_.databases());
   services_.monitor.Start(options_.monitor, &database_);
@@ -95,6 +96,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   services_.sessions.Close();
   co_await services_.monitor.Close();
   co_await backups_.Close();
+  co_await forwarding_.Close();
   co_await loops_.Close();
   co_await database_.Close();
   services_.views.Close();

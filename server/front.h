@@ -15,6 +15,7 @@
 #include "runtime/task.h"
 #include "server/console/console.h"
 #include "server/experiments/faults.h"
+#include "server/forward_service.h"
 #include "server/http/http_server.h"
 #include "server/node_services.h"
 #include "server/node_views.h"
@@ -79,6 +80,7 @@ class Front {
   NodeServices services_;
   sql::Database database_;
   SessionLoops loops_;
+  ForwardService forwarding_{base_.world, &regions_};
   sql::backup::BackupService backups_;
   std::optional<Console> console_;
   sql::wire::ClientServer clients_;

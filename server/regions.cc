@@ -79,6 +79,11 @@ Task<void> Regions::Measure(std::string region, NodeId node) {
   if (probes.size() > kRegionProbesKept) probes.pop_front();
 }
 
+bool Regions::Reaches(const std::string& region) const {
+  return region == own() ||
+         (probes_.contains(region) && std::ranges::min(probes_.at(region)) != Duration::max());
+}
+
 std::vector<sql::Row> Regions::Rows() const {
   std::vector<sql::Row> rows;
   if (own().empty()) return rows;

@@ -36,6 +36,9 @@ class Regions {
   void Start();
   runtime::Task<void> Close();
 
+  const std::string& own() const { return directory_.self().region; }
+  // Whether it is the own region, or has answered one of the last probes.
+  bool Reaches(const std::string& region) const;
   // The nodes of each region.
   std::map<std::string, std::vector<runtime::NodeId>> Members() const;
   // Changes the delay on every node that runs, even across a cut. It needs the network switch.
@@ -47,7 +50,6 @@ class Regions {
   using Probe = isochron::server::RegionProbe;
   using Method = runtime::Method<Probe, Probe>;
 
-  const std::string& own() const { return directory_.self().region; }
   runtime::Task<void> FollowDirectory();
   runtime::Task<void> ProbeInTurn();
   runtime::Task<void> Measure(std::string region, runtime::NodeId node);

@@ -40,6 +40,8 @@ struct Command {
   absl::string_view refused_in_block = {};  // It fails after BEGIN.
   // It changes the session, and a repetition of the query would change it again.
   absl::string_view refused_in_query = {};
+  // It neither uses nor changes what only the session's node has (TX-FORWARD).
+  bool on_any_node = false;
 };
 
 // Has one overload for each kind of statement, so a kind without a command does not compile.
@@ -49,17 +51,26 @@ class CommandTable {
       : statements_(statements), portals_(portals), interpreter_(interpreter) {}
 
   Command operator()(const syntax::TransactionControl&) const { return {&RunTransactionControl}; }
-  Command operator()(const syntax::Set&) const { return {&RunSet}; }
+  Command operator()(const syntax::Set& set) const {
+    return {.run = &RunSet, .on_any_node = set.local && set.values.has_value()};
+  }
   Command operator()(const syntax::Show&) const { return {&RunShow, &DescribeShow}; }
-  Command operator()(const syntax::Explain&) const { return {&RunExplain, &DescribeExplain}; }
+  Command operator()(const syntax::Explain&) const {
+    return {.run = &RunExplain, .describe = &DescribeExplain, .on_any_node = true};
+  }
   Command operator()(const syntax::Do&) const {
-    return {std::bind_front(&plpgsql::Interpreter::RunDo, interpreter_)};
+    return {.run = std::bind_front(&plpgsql::Interpreter::RunDo, interpreter_),
+            .on_any_node = true};
   }
   Command operator()(const syntax::CallProcedure&) const {
-    return {std::bind_front(&RunCall, interpreter_), &DescribeCall};
+    return {.run = std::bind_front(&RunCall, interpreter_),
+            .describe = &DescribeCall,
+            .on_any_node = true};
   }
   Command operator()(const syntax::ChannelCommand&) const { return {&RunChannelCommand}; }
-  Command operator()(const syntax::SetConstraints&) const { return {&RunSetConstraints}; }
+  Command operator()(const syntax::SetConstraints&) const {
+    return {.run = &RunSetConstraints, .on_any_node = true};
+  }
   Command operator()(const syntax::Copy& copy) const {
     return {copy.from ? &RunCopyFrom : &RunCopyTo};
   }
@@ -119,6 +130,7 @@ class CommandTable {
 };
 
 absl::Status CheckNeeds(const Command& command, const Frame& frame) {
+  if (!command.on_any_node) RETURN_IF_ERROR(frame.session().StayHome());
   if (!command.refused_in_query.empty() && frame.transaction() != nullptr) {
     return NotSupported(absl::StrCat(command.refused_in_query, " inside a running query"));
   }

@@ -77,7 +77,8 @@ void AddActualNumbers(const syntax::Explain& explain, const ExplainedStep& step,
 std::vector<std::string> ExplainedLines(const syntax::Explain& explain,
                                         const PlannedStatement& plan,
                                         const std::vector<StepFigures>* figures,
-                                        runtime::Duration execution, const Evaluation& in) {
+                                        runtime::Duration execution, const Evaluation& in,
+                                        const std::string& forwarded = "") {
   const StepNote note = [&](const ExplainedStep& step) {
     StepNumbers numbers;
     if (explain.costs && (step.plan != nullptr || figures != nullptr)) {
@@ -88,8 +89,13 @@ std::vector<std::string> ExplainedLines(const syntax::Explain& explain,
     if (figures != nullptr) AddActualNumbers(explain, step, *figures, &numbers);
     return numbers;
   };
-  if (!ExplainsAsJson(explain)) return Explain(plan, note, in);
+  if (!ExplainsAsJson(explain)) {
+    std::vector<std::string> lines = Explain(plan, note, in);
+    if (!forwarded.empty()) lines.push_back("Forwarded: " + forwarded);
+    return lines;
+  }
   JsonMembers summary;
+  if (!forwarded.empty()) summary.emplace_back("Forwarded", absl::StrCat("\"", forwarded, "\""));
   if (figures != nullptr && explain.summary)
     summary.emplace_back("Execution Time", InMilliseconds(execution));
   return {ExplainAsJson(plan, note, std::move(summary), in)};
@@ -132,8 +138,10 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
   }
   CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
   result->execution = runtime::Now() - begun;
+  const SessionState& session = frame->session();
   result->lines = ExplainedLines(explain, run->plan(), &run->figures(), result->execution,
-                                 {.parameters = &query.parameters, .session = frame});
+                                 {.parameters = &query.parameters, .session = frame},
+                                 session.is_guest ? session.route->Describe() : "");
   co_return absl::OkStatus();
 }
 

@@ -54,7 +54,7 @@ absl::Status ChangeSetting(Frame* frame, const syntax::Set& set) {
   }
   RETURN_IF_ERROR(SetAsUser(*frame, set.name, values, set.local));
   // A read-only block that has not read yet adopts the new read timestamp.
-  if (set.name.starts_with("isochron.read_") && block.open() && block.read_only() &&
+  if (IsReadTimeSetting(set.name) && block.open() && block.read_only() &&
       frame->transaction() == nullptr) {
     return block.SetMode(session.BlockOptions(/*only_reads=*/true, block.isolation()));
   }

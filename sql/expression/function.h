@@ -169,6 +169,8 @@ enum FunctionTrait : unsigned {
   kLastingEffect = 1 << 16,
   kRecorded = 1 << 17,      // A replay of the block reuses the result instead of calling again.
   kUnrepeatable = 1 << 18,  // After a call, the statement is not retried, nor the block replayed.
+  // It needs nothing of the session's node, so a forwarded statement may call it (TX-FORWARD).
+  kOnAnyNode = 1 << 27,
 
   kReadsRoles = 1 << 24,   // It reads the catalog's roles or comments.
   kReadsOwners = 1 << 25,  // It reads only the roles that own objects.

@@ -5,6 +5,8 @@ add_floor(
     builtin_calls.cc
     diagnosis.cc
     loop_access.cc
+    forward_coding.cc
+    forwarding.cc
     frame.cc
     identity.cc
     query_run.cc
@@ -26,6 +28,7 @@ add_floor(
     shared/cluster_sessions.cc
     shared/counted_tables.cc
     shared/error_names.cc
+    shared/forwarder.cc
     shared/learned_locks.cc
     shared/long_texts.cc
     shared/loop_shared.cc
@@ -41,9 +44,12 @@ add_floor(
     transaction/large_object.cc
     transaction/large_object_calls.cc
     transaction/lock_learner.cc
+    transaction/read_time.cc
+    transaction/route.cc
     transaction/sql_transaction.cc
     transaction/step_inputs.cc
     transaction/transaction_block.cc
+  PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
          sql/history sql/jobs

@@ -17,6 +17,7 @@ using runtime::Task;
 Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, Row arguments) {
   SessionState& session = frame->session();
   SqlTransaction* const transaction = frame->transaction();
+  if (!function->Has(kOnAnyNode)) CO_RETURN_IF_ERROR(session.StayHome());
   // Defaults and the arguments of CALL are evaluated without a plan, so nobody has checked them.
   if (frame->stored_catalog() != nullptr && frame->stored_catalog()->enforces_rights()) {
     const Catalog& catalog = frame->catalog();
@@ -44,6 +45,7 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ReadViewInFrame(Frame* frame, const ViewRequest* request) {
+  CO_RETURN_IF_ERROR(frame->session().StayHome());
   if (request->view->sequence) {
     Sequences& sequences = frame->session().database.coordination().sequences();
     CO_ASSIGN_OR_RETURN(const SequencePosition position,

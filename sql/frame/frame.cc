@@ -183,6 +183,7 @@ absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::
                               bool local) const {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(session_.CheckSetConfig(name, value));
+  if (!local || !value) RETURN_IF_ERROR(session_.StayHome());
   if (name == "transaction_isolation") return absl::OkStatus();
   std::optional<std::vector<std::string>> values;
   if (value.has_value()) values.emplace(1, *value);

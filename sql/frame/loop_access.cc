@@ -6,11 +6,42 @@
 #include "runtime/pacer.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/frame/transaction/route.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
 
 using runtime::Task;
+
+namespace {
+
+// A read that has failed before it began.
+struct RefusedRead {
+  template <typename T>
+  static Task<T> Return(absl::Status status) {
+    co_return status;
+  }
+  template <typename T>
+  operator Task<T>() && {  // NOLINT(google-explicit-constructor): it fits each read's result.
+    return Return<T>(std::move(error));
+  }
+
+  absl::Status error;
+};
+
+}  // namespace
+
+absl::Status LoopRows::CheckRoute(absl::Span<const txn::Key> keys, bool writes) const {
+  Route* const route = rows_->route();
+  return route != nullptr ? route->NoteKeys(*rows_, keys, writes) : absl::OkStatus();
+}
+
+absl::Status LoopRows::CheckRoute(absl::Span<const txn::ScanQuery> queries) const {
+  if (rows_->route() == nullptr) return absl::OkStatus();
+  std::vector<txn::Key> starts;
+  for (const txn::ScanQuery& query : queries) starts.push_back(query.range.start);
+  return CheckRoute(starts);
+}
 
 // Like StayOnLoop(), at the read point.
 template <typename T>
@@ -76,12 +107,15 @@ void LoopRows::DropReadPoint() {
 
 Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
   return Read(rows_->Get(std::move(keys), lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(absl::MakeConstSpan(&query, 1)); !routed.ok())
+    return RefusedRead{std::move(routed)};
   if (measured_ != nullptr) return MeasuredScan(std::move(query), lock);
   return Read(rows_->Scan(std::move(query), lock));
 }
@@ -89,6 +123,8 @@ Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(queries); !routed.ok())
+    return RefusedRead{std::move(routed)};
   if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
   if (measured_ != nullptr) return MeasuredScanEach(std::move(queries), lock, std::move(program));
   return Read(rows_->ScanEach(std::move(queries), lock, std::move(program)));
@@ -101,6 +137,7 @@ std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> rang
 
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
   return Read(rows_->LockExistence(std::move(keys)));
 }
@@ -108,12 +145,14 @@ Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn:
 Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
                                                           RowLock lock) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
   return Read(rows_->TryLock(std::move(keys), lock));
 }
 
 Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
   const runtime::OnLoop on_loop;
+  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
   return Read(rows_->LockUnchanged(std::move(keys), lock));
 }
@@ -126,12 +165,14 @@ void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
 absl::Status LoopRows::Put(txn::Key key, std::string value) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());
+  RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
   return rows_->Put(std::move(key), std::move(value));
 }
 
 absl::Status LoopRows::Delete(txn::Key key) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());
+  RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
   return rows_->Delete(std::move(key));
 }
 

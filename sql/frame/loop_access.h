@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
@@ -63,6 +64,10 @@ class LoopRows final : public RowAccess {
  private:
   template <typename T>
   runtime::Task<T> Read(runtime::Task<T> read);
+
+  // These show keys to the statement's route, and fail if it is to run on another node.
+  absl::Status CheckRoute(absl::Span<const txn::Key> keys, bool writes = false) const;
+  absl::Status CheckRoute(absl::Span<const txn::ScanQuery> queries) const;
 
   void CountKeys(const std::vector<txn::Key>& keys) const;
   void CountPage(const txn::ScanQuery& query, const txn::ScanPage& page) const;

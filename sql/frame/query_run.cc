@@ -127,6 +127,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   SqlTransaction& transaction = *caller->transaction();
   auto run = std::make_unique<QueryRun>(caller, query);
   transaction.SetLockTimeout(session.settings.effects().lock_timeout);
+  if (transaction.wants_tables()) run->AnnounceTables(options);
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
   run->frame_.UseCatalog(std::move(catalog));
   const Frame* const calling = run->frame_.CallingQuery();
@@ -198,6 +199,19 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   }
   // A type may have been altered since the parameters were read.
   return UpdateValues(plan_->parameters, &context_.parameters);
+}
+
+// The catalog depends on the timestamp, so the tables come from a plan with the last known one.
+void QueryRun::AnnounceTables(const QueryOptions& options) {
+  const BoundStatement* const query = frame_.statement_;
+  if (options.planner) return;
+  LoopShared& database = frame_.session().database;
+  frame_.UseCatalog(database.catalogs().LastKnown());
+  const absl::StatusOr<PlannedPtr> plan =
+      query->Plan(frame_.visible_catalog(), &database.sizes(), transaction_.isolation(), &frame_);
+  const auto is_routine = [](const Function* called) { return called->routine != nullptr; };
+  if (plan.ok() && std::ranges::none_of((*plan)->called, is_routine))
+    transaction_.ExpectTables((*plan)->relations);
 }
 
 void QueryRun::Measure() {

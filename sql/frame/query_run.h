@@ -69,6 +69,7 @@ class QueryRun {
 
  private:
   absl::Status MakePlan(const QueryOptions& options);
+  void AnnounceTables(const QueryOptions& options);
   void Measure();
   void NoteChanges();
 

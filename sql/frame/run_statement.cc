@@ -8,6 +8,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/forwarding.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/routine_call.h"
@@ -62,6 +63,13 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   co_return co_await sink->Complete(run->Tag(given));
 }
 
+Task<absl::Status> RunOnThisNode(Frame* frame, ResultSink* sink) {
+  const BoundStatement& statement = frame->statement();
+  if (!statement.IsQuery()) return frame->session().commands->Run(frame, sink);
+  BlockStep step{.work = &SendRowsOfQuery, .statement = &statement};
+  return Transact(frame, std::move(step), /*writes=*/!statement.IsPlainSelect(), sink);
+}
+
 Task<absl::Status> RunWithCursorRow(Frame* caller, const BoundStatement* written,
                                     const syntax::CurrentOf* of, ResultSink* sink) {
   BoundStatement statement = *written;
@@ -88,10 +96,8 @@ Task<absl::Status> RunStatement(Frame* caller, const BoundStatement* statement, 
   }
   if (frame.depth() > 1) CO_RETURN_IF_ERROR(CheckStackDepth());
   if (frame.in_stable_routine()) CO_RETURN_IF_ERROR(CheckInStableRoutine(*statement));
-  if (!statement->IsQuery()) co_return co_await frame.session().commands->Run(&frame, sink);
-  BlockStep step{.work = &SendRowsOfQuery, .statement = statement};
-  co_return co_await Transact(&frame, std::move(step), /*writes=*/!statement->IsPlainSelect(),
-                              sink);
+  co_return co_await (MayForward(frame) ? RunOrForward(&RunOnThisNode, &frame, sink)
+                                        : RunOnThisNode(&frame, sink));
 }
 
 Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,

@@ -33,9 +33,10 @@ SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId d
                            std::vector<std::string> aliases)
     : database(*shared),
       database_aliases(std::move(aliases)),
+      is_guest(identity.process_id != 0),
       record(std::move(identity)),
       scope(database_id) {
-  record.process_id = database.Register(&record);
+  if (!is_guest) record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);
 }
 
@@ -43,7 +44,7 @@ SessionState::~SessionState() {
   if (!scope.temporary_schema().empty() && !runtime::Executor::Current().crashing()) {
     database.temporary_schemas().Release(scope.database(), scope.temporary_schema());
   }
-  database.Unregister(record.process_id);
+  if (!is_guest) database.Unregister(record.process_id);
 }
 
 void SessionState::ApplySettings() {
@@ -87,7 +88,7 @@ absl::Status SessionState::CheckSetConfig(const std::string& name,
                                           const std::optional<std::string>& value) const {
   // These settings would replace the transaction in which the calling query runs.
   if (name == "transaction_read_only" ||
-      (absl::StartsWith(name, "isochron.read_") && block.is_explicit() && block.read_only())) {
+      (IsReadTimeSetting(name) && block.is_explicit() && block.read_only())) {
     return NotSupported(absl::StrCat("set_config() of ", name, " for the current transaction"));
   }
   return name == "transaction_isolation" && value ? ConfirmIsolation(*this, *value)
@@ -116,8 +117,12 @@ Isolation SessionState::IsolationFor(Isolation named) const {
 
 SqlTransactionOptions SessionState::ReadOptions() const {
   const SettingEffects& effects = settings.effects();
+  ReadTime time{.at = effects.read_timestamp, .staleness = effects.read_staleness};
+  if (!time.is_past() && effects.max_staleness)
+    time = {.staleness = effects.max_staleness, .bounded = true};
   return {.read_only = true,
-          .time = {.at = effects.read_timestamp, .staleness = effects.read_staleness},
+          .time = time,
+          .neighbours = &database.forwarder().neighbours(),
           .isolation = default_isolation(),
           .one_query = true};
 }

@@ -21,6 +21,7 @@
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/channels.h"
+#include "sql/frame/transaction/route.h"
 #include "sql/frame/transaction/step_inputs.h"
 #include "sql/frame/transaction/transaction_block.h"
 #include "txn/gateway/timeline.h"
@@ -28,7 +29,8 @@
 namespace sql {
 
 struct SessionState {
-  // Lists the session among those of the node, until it is destroyed.
+  // Lists the session among those of the node, until it is destroyed. An `identity` that has a
+  // process id makes a guest instead, which runs the statements of another node's sessions.
   SessionState(LoopShared* shared, SessionRecord identity, TableId database_id,
                std::vector<std::string> aliases);
   ~SessionState();
@@ -65,6 +67,7 @@ struct SessionState {
 
   LoopShared& database;
   const std::vector<std::string> database_aliases;  // See SessionOptions.
+  const bool is_guest;
   SessionRecord record;
   SessionScope scope;
   Settings settings;
@@ -84,6 +87,10 @@ struct SessionState {
     bool wants_timeline = false;      // EXPLAIN ANALYZE needs the timeline of the next commit.
   };
   Request request;
+  // Set while a statement runs that may be forwarded, or has been (forwarding.h).
+  Route* route = nullptr;
+  // Call this before the statement uses something that only the session's own node has.
+  absl::Status StayHome() const { return route != nullptr ? route->StayHome() : absl::OkStatus(); }
 
   // What the session has learned about the role that logged in (identity.h).
   struct Login {

@@ -28,6 +28,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   if (!session.scope.temporary_schema().empty()) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }
+  if (session.route != nullptr) CO_RETURN_IF_ERROR(session.route->BeforeCommit(transaction.id()));
   if (transaction.id().has_value()) session.last_transaction = transaction.id();
   const TableChanges changes = transaction.changes();
   CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp,
@@ -49,6 +50,41 @@ Task<absl::Status> RunWithinStep(Frame* caller, BlockStep step, ResultSink* sink
   co_return co_await step.work(&frame, sink);
 }
 
+// Returns the route of the frame's statement, if it has one and may still leave with these options.
+Route* RouteFor(const Frame& frame, const SqlTransactionOptions& options) {
+  Route* const route = frame.session().route;
+  if (route == nullptr) return nullptr;
+  if (route->depth() == frame.depth() && !options.time.is_past()) return route;
+  route->StayHome().IgnoreError();  // A guest fails when it commits.
+  return nullptr;
+}
+
+// Call it before the first result leaves the statement.
+Task<absl::Status> ConfirmResults(const SessionState* session, SqlTransaction* transaction) {
+  CO_RETURN_IF_ERROR(session->StayHome());
+  co_return co_await transaction->ConfirmReads();
+}
+
+// Makes one attempt of a forwarded statement. The guest holds the results, and retries.
+Task<absl::Status> RunAsGuest(Frame* caller, BlockStep step, SqlTransactionOptions options,
+                              ResultSink* sink) {
+  SessionState& session = caller->session();
+  Route& route = *session.route;
+  if (RouteFor(*caller, options) == nullptr) co_return route.StayHome();
+  if (route.delegation()) options = session.DefaultOptions();
+  options.route = &route;
+  options.delegation = route.delegation();
+  SqlTransaction transaction(&session.database.schema(), options);
+  Frame frame(caller, step.statement, &transaction);
+  session.inputs.Begin(&route.inputs(), /*finished=*/false);
+  const absl::Status status = co_await step.work(&frame, sink);
+  session.inputs.End();
+  if (options.one_query && HasState(status, sqlstate::kReadOnlyTransaction))
+    co_return route.StayHome();
+  co_return co_await (status.ok() ? CommitTransactionOf(&frame, nullptr)
+                                  : transaction.Reconsider(status));
+}
+
 Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransactionOptions options,
                                        ResultSink* sink) {
   SessionState& session = caller->session();
@@ -57,7 +93,9 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
   session.locks.BeginAttempt();
   const Settings::Mark old_settings = settings.Save();  // A query may call set_config().
   const size_t old_notices = caller->notices().size();
-  StepInputs::Record inputs;
+  Route* const route = RouteFor(*caller, options);
+  StepInputs::Record own_inputs;
+  StepInputs::Record& inputs = route != nullptr ? route->inputs() : own_inputs;
   TracedResults traced(sink, settings.effects().replay ? BlockLog::kResultBytesMax : 0);
   absl::Status cause;
   while (true) {
@@ -65,16 +103,23 @@ Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransac
     HeldResults held(options.read_only ? sink : &traced,
                      options.read_only || traced.seen() ? 0 : kHeldBytesMax);
     options.shown_id = &session.record.transaction;
+    options.route = route;
     SqlTransaction transaction(&session.database.schema(), options);
     if (options.one_query && MayBeDiagnosis(step.statement)) {
       if (auto known = co_await CatalogForDiagnosis(caller, step.statement))
         transaction.AssumeCatalog(std::move(known));
     }
-    if (!options.read_only) held.BeforeSending([&] { return transaction.ConfirmReads(); });
+    if (!options.read_only || route != nullptr)
+      held.BeforeSending([&] { return ConfirmResults(&session, &transaction); });
     Frame frame(caller, step.statement, &transaction);
     session.inputs.Begin(&inputs, /*finished=*/false);
     absl::Status status = co_await step.work(&frame, &held);
     session.inputs.End();
+    if (route != nullptr && route->destination()) {
+      settings.RollBackTo(old_settings);
+      caller->notices().resize(std::min(old_notices, caller->notices().size()));
+      co_return route->StayHome();
+    }
     if (!absl::IsAborted(status) && !traced.caught_up()) {
       settings.RollBackTo(old_settings);
       co_return GiveUp(std::move(cause), kSentRowsChanged, transaction.isolation());
@@ -126,8 +171,9 @@ Task<absl::Status> Transact(Frame* frame, BlockStep step, bool writes, ResultSin
   SessionState& session = frame->session();
   if (frame->transaction() != nullptr) return RunWithinStep(frame, std::move(step), sink);
   if (session.block.open()) return session.replayer.Run(frame, std::move(step), sink);
-  return RunInOwnTransaction(frame, std::move(step),
-                             writes ? session.DefaultOptions() : session.ReadOptions(), sink);
+  const auto run = session.is_guest ? &RunAsGuest : &RunInOwnTransaction;
+  return run(frame, std::move(step), writes ? session.DefaultOptions() : session.ReadOptions(),
+             sink);
 }
 
 Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
@@ -148,16 +194,14 @@ Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
       co_return absl::OkStatus();
     }
   }
-  VersionedCatalog& catalogs = session.database.catalogs();
-  const ReadTime time = session.ReadOptions().time;
-  if (time.is_past() && query != nullptr && query->IsPlainSelect()) {
-    CO_ASSIGN_OR_RETURN(const runtime::Timestamp at, time.Choose(catalogs.truetime()));
-    CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await catalogs.At(at));
-    frame->UseCatalog(std::move(catalog));
-  } else {
-    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs.Newest());
-    frame->UseCatalog(std::move(lease.catalog));
+  const SqlTransactionOptions options = session.ReadOptions();
+  if (options.time.is_past() && query != nullptr && query->IsPlainSelect()) {
+    SqlTransaction snapshot(&session.database.schema(), options);
+    snapshot.ExpectTables({});
+    co_return co_await TakeCatalogFrom(&snapshot, frame);
   }
+  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await session.database.catalogs().Newest());
+  frame->UseCatalog(std::move(lease.catalog));
   co_return absl::OkStatus();
 }
 

@@ -17,11 +17,19 @@ using runtime::Task;
 Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(txn::Gateway* gateway,
                                                         const txn::Transaction* transaction,
                                                         absl::Status unknown) {
-  constexpr int kTriesMax = 3;  // Each try can last a full call timeout.
   const std::optional<storage::GroupId> coordinator = transaction->coordinator();
-  for (int tries = 0; coordinator.has_value() && tries < kTriesMax; ++tries) {
+  if (!coordinator.has_value()) co_return unknown;
+  const txn::Delegation attempt{transaction->id(), *coordinator};
+  co_return co_await ConcludeCommit(gateway, attempt, std::move(unknown));
+}
+
+Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(txn::Gateway* gateway,
+                                                        txn::Delegation attempt,
+                                                        absl::Status unknown) {
+  constexpr int kTriesMax = 3;  // Each try can last a full call timeout.
+  for (int tries = 0; tries < kTriesMax; ++tries) {
     const absl::StatusOr<txn::Outcome> outcome =
-        co_await gateway->Conclude(transaction->id(), *coordinator);
+        co_await gateway->Conclude(attempt.id, attempt.coordinator);
     if (absl::IsOutOfRange(outcome.status())) break;
     if (!outcome.ok()) continue;
     if (outcome->committed.has_value()) co_return *outcome->committed;

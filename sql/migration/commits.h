@@ -20,6 +20,10 @@ class VersionedCatalog;
 // ABORTED, or `unknown` if the coordinator stays unreachable.
 runtime::Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(
     txn::Gateway* gateway, const txn::Transaction* transaction, absl::Status unknown);
+// The same for an attempt that another gateway may be running.
+runtime::Task<absl::StatusOr<runtime::Timestamp>> ConcludeCommit(txn::Gateway* gateway,
+                                                                 txn::Delegation attempt,
+                                                                 absl::Status unknown);
 
 // Runs an internal transaction of a schema change, with retries. After OK, exactly one attempt has
 // committed. After an error, the schema change must be abandoned, because one may still commit.

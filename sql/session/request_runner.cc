@@ -82,7 +82,7 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
   for (const ParsedStatementPtr& parsed : *statements) {
     const syntax::Statement::Node& node = parsed->statement().node;
     if (const auto* const set = std::get_if<syntax::Set>(&node)) {
-      reads_past |= set->name.starts_with("isochron.read_");
+      reads_past |= IsReadTimeSetting(set->name);
     } else {
       waits |= !std::holds_alternative<syntax::Show>(node);
     }

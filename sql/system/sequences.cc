@@ -163,9 +163,9 @@ Task<absl::StatusOr<Datum>> StoredSequenceValue(const Function* self, Row argume
 // The functions that take a sequence record their own calls. A gap in a sequence does no harm, so
 // nextval() has no lasting effect.
 constexpr FunctionEntry kSequenceFunctions[] = {
-    {"nextval(regclass) int8", NextValue},
-    {"currval(regclass) int8", CurrentSequenceValue},
-    {"lastval() int8", LastDrawnValue, kRecorded},
+    {"nextval(regclass) int8", NextValue, kOnAnyNode},
+    {"currval(regclass) int8", CurrentSequenceValue, kOnAnyNode},
+    {"lastval() int8", LastDrawnValue, kRecorded | kOnAnyNode},
     {"setval(regclass, int8) int8", SetSequenceValue, kLastingEffect},
     {"setval(regclass, int8, bool) int8", SetSequenceValue, kLastingEffect},
     {"pg_sequence_last_value(regclass) int8", StoredSequenceValue},

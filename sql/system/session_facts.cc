@@ -76,10 +76,10 @@ Task<absl::StatusOr<Datum>> ChannelsOfSession(const Function*, Row, Frame* frame
 }
 
 constexpr FunctionEntry kSessionFactFunctions[] = {
-    {"txid_current() int8", NumberOfTransaction, kInTransaction},
-    {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction},
-    {"pg_current_xact_id() int8", NumberOfTransaction, kInTransaction},
-    {"pg_current_xact_id_if_assigned() int8", NumberIfAssigned, kInTransaction},
+    {"txid_current() int8", NumberOfTransaction, kInTransaction | kOnAnyNode},
+    {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction | kOnAnyNode},
+    {"pg_current_xact_id() int8", NumberOfTransaction, kInTransaction | kOnAnyNode},
+    {"pg_current_xact_id_if_assigned() int8", NumberIfAssigned, kInTransaction | kOnAnyNode},
     {"pg_export_snapshot() text", NameOfSnapshot, kInTransaction | kReadsRows},
     {"current_query() text", TextOfClient},
     {"inet_client_addr() inet", HostOfClient},

@@ -77,6 +77,8 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.replay = Known(values, "isochron.replay") == "on";
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
+  effects.forward = Known(values, "isochron.forward") == "on";
+  effects.max_staleness = ParseDuration(Known(values, "isochron.max_staleness"));
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
   const std::string& timestamp = Known(values, "isochron.read_timestamp");
   if (!timestamp.empty()) {
@@ -92,6 +94,10 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
 absl::Status UnknownSetting(absl::string_view name) {
   return SqlError(sqlstate::kUndefinedObject,
                   absl::StrCat("unrecognized configuration parameter \"", name, "\""));
+}
+
+bool IsReadTimeSetting(absl::string_view name) {
+  return absl::StartsWith(name, "isochron.read_") || name == "isochron.max_staleness";
 }
 
 Settings::Settings() {
@@ -233,6 +239,33 @@ std::vector<Settings::Line> Settings::All() const {
                      SourceOf(*current_, setting.name)});
   }
   return lines;
+}
+
+Settings::Exported Settings::Export() const {
+  Exported exported(current_->made_up.begin(), current_->made_up.end());
+  for (size_t i = 0; i < current_->known.size(); ++i) {
+    const SettingDefinition& setting = SettingDefinitions()[i];
+    if (current_->known[i] != setting.initial)
+      exported.emplace_back(setting.name, current_->known[i]);
+  }
+  return exported;
+}
+
+absl::Status Settings::Import(const Exported& exported) {
+  if (exported == Export()) return absl::OkStatus();
+  auto values = std::make_shared<Values>();
+  for (const SettingDefinition& setting : SettingDefinitions())
+    values->known.emplace_back(setting.initial);
+  for (const auto& [name, value] : exported) {
+    if (const std::optional<size_t> index = FindSetting(name)) {
+      values->known[*index] = value;
+    } else {
+      RETURN_IF_ERROR(Change(values.get(), name, {{value}}, *founding_));
+    }
+  }
+  values->effects = EffectsOf(values->known);
+  founding_ = session_ = current_ = std::move(values);
+  return absl::OkStatus();
 }
 
 Settings::Mark Settings::Save() const {

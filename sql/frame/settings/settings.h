@@ -45,6 +45,7 @@ struct SettingEffects {
   bool keep_timeline = false;
   bool replay = true;
   bool learn_locks = true;
+  bool forward = true;
   size_t work_mem = 0;  // In bytes.
   // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};
@@ -52,11 +53,15 @@ struct SettingEffects {
   std::optional<runtime::Duration> idle_session_timeout = {};
   std::optional<runtime::Duration> idle_in_transaction_timeout = {};
   std::optional<runtime::Duration> read_staleness = {};
+  std::optional<runtime::Duration> max_staleness = {};
   std::optional<runtime::Timestamp> read_timestamp = {};
 };
 
 // Returns the error 42704.
 absl::Status UnknownSetting(absl::string_view name);
+
+// Whether the setting says at which time snapshots read. `name` is in lower case.
+bool IsReadTimeSetting(absl::string_view name);
 
 // Where a value comes from, in rising order of precedence.
 enum class SettingSource : uint8_t {
@@ -106,6 +111,12 @@ class Settings {
     SettingSource source;
   };
   std::vector<Line> All() const;
+
+  // The values in effect that differ from the built-in ones, for a session on another node.
+  using Exported = std::vector<std::pair<std::string, std::string>>;
+  Exported Export() const;
+  // Replaces all values by a result of Export(). Fails with 42704 for a setting of another release.
+  absl::Status Import(const Exported& exported);
 
   // The settings as of a savepoint or the start of a transaction.
   class Mark {

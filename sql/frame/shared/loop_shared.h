@@ -21,6 +21,7 @@
 #include "sql/expression/functions/row_ids.h"
 #include "sql/frame/shared/counted_tables.h"
 #include "sql/frame/shared/database_options.h"
+#include "sql/frame/shared/forwarder.h"
 #include "sql/frame/shared/long_texts.h"
 #include "sql/frame/shared/node_shared.h"
 #include "sql/frame/shared/statement_cache.h"
@@ -93,6 +94,7 @@ class LoopShared {
     return own_coordination_ ? *own_coordination_ : primary_->coordination();
   }
   TemporarySchemas& temporary_schemas() { return temporary_schemas_; }
+  Forwarder& forwarder() { return forwarder_; }
   NodeShared& shared() { return *shared_; }
   LongTexts& long_texts() { return long_texts_; }
   RowIds& row_ids() { return shared_->row_ids(); }
@@ -167,6 +169,7 @@ class LoopShared {
   CountedTables sizes_;
   std::optional<Coordination> own_coordination_;
   TemporarySchemas temporary_schemas_;
+  Forwarder forwarder_{&world_, &gateway_};
   runtime::Counter& internal_errors_;
   runtime::MonotonicTime lookups_renewed_ = runtime::Now();
   int64_t lookups_ = 0;

@@ -3,10 +3,13 @@
 #define SQL_FRAME_TRANSACTION_READ_TIME_H_
 
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "runtime/status_macros.h"
+#include "runtime/task.h"
 #include "runtime/time.h"
+#include "sql/migration/schema_service.h"
 #include "truetime/truetime.h"
 
 namespace sql {
@@ -14,6 +17,7 @@ namespace sql {
 struct ReadTime {
   std::optional<runtime::Timestamp> at = {};
   std::optional<runtime::Duration> staleness = {};  // Takes precedence over `at`.
+  bool bounded = false;  // `staleness` is only a limit, and NewestNearby() has the timestamp.
 
   bool operator==(const ReadTime&) const = default;
   bool is_past() const { return at.has_value() || staleness.has_value(); }
@@ -27,6 +31,12 @@ struct ReadTime {
     return now - *staleness;
   }
 };
+
+// Returns the newest timestamp, at most `staleness` old, at which this node or its `neighbours` can
+// read the tables with their partitions, and the catalog. Without `tables`, all count.
+runtime::Task<absl::StatusOr<runtime::Timestamp>> NewestNearby(
+    SchemaService* schema, runtime::Duration staleness, std::optional<std::vector<TableId>> tables,
+    const std::vector<runtime::NodeId>* neighbours);
 
 }  // namespace sql
 

@@ -79,7 +79,8 @@ RowAccess& SqlTransaction::Rows() {
     snapshot_ = schema_.gateway().BeginReadOnly(bound);
     rows_ = std::make_unique<SnapshotRows>(snapshot_.get());
   } else {
-    transaction_ = schema_.gateway().Begin(age_);
+    transaction_ = options_.delegation ? schema_.gateway().BeginFor(*options_.delegation, age_)
+                                       : schema_.gateway().Begin(age_);
     age_ = transaction_->age();
     transaction_->WaitPatiently([session = options_.session, node = transaction_->id().gateway] {
       return session == nullptr ? std::string() : DescribeSession(*session, node);
@@ -174,6 +175,10 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
   // A snapshot has one catalog from beginning to end.
   if (lease_.catalog != nullptr && (begun() || past_.has_value())) co_return lease_.catalog;
   VersionedCatalog& catalogs = schema_.catalogs();
+  if (chooses_time()) {
+    past_ = co_await NewestNearby(&schema_, *options_.time.staleness, expected_tables_,
+                                  options_.neighbours);
+  }
   if (past_.has_value()) {
     CO_RETURN_IF_ERROR(past_->status());
     CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(**past_));

@@ -37,12 +37,14 @@
 namespace sql {
 
 class HeldLocks;
+class Route;
 struct SessionRecord;
 struct StatementTally;
 
 struct SqlTransactionOptions {
   bool read_only = false;
   ReadTime time = {};  // Applies only to a read-only transaction.
+  const std::vector<runtime::NodeId>* neighbours = nullptr;  // Must be set if `time` is bounded.
   Isolation isolation = Isolation::kSerializable;
   bool one_query = false;  // If read-only, the transaction needs just one snapshot at any level.
   // A read-only transaction may write temporary tables. In place of SERIALIZABLE it then runs at
@@ -66,6 +68,9 @@ struct SqlTransactionOptions {
   // If not null, the time that the statement's aborted attempts have waited for locks. It counts
   // against lock_timeout, which would otherwise start anew with each attempt.
   runtime::Duration* lock_waited = nullptr;
+  // If not null, sees the keys that plans use. The transaction is the statement's own.
+  Route* route = nullptr;
+  std::optional<txn::Delegation> delegation = {};  // Set if the statement was forwarded.
 };
 
 // Returns the error 25006 (read-only transaction) for a command such as "INSERT".
@@ -112,8 +117,14 @@ class SqlTransaction final : public RowAccess {
   int64_t number() const { return number_; }
   void set_number(int64_t number) { number_ = number; }
 
+  Route* route() const { return options_.route; }
+
   // --- Queries ---
 
+  // Whether a lone query with bounded staleness has yet to get its timestamp. ExpectTables() then
+  // says which tables must be readable at it.
+  bool wants_tables() const { return options_.one_query && !several_ && chooses_time(); }
+  void ExpectTables(std::vector<TableId> tables) { expected_tables_ = std::move(tables); }
   // Takes the snapshot of the next query, if the level has one, and returns the catalog for it.
   runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> BeginQuery();
   // Call with the query's plan before it runs. Fails with 40001 if a definition that it uses is too
@@ -164,6 +175,7 @@ class SqlTransaction final : public RowAccess {
 
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
   void ExpectOneRead() { one_read_ = !several_; }
+  bool expects_one_read() const { return one_read_; }
   void ExpectSeveral() {
     several_ = true;
     one_read_ = false;
@@ -258,6 +270,7 @@ class SqlTransaction final : public RowAccess {
 
  private:
   RowAccess& Rows();
+  bool chooses_time() const { return options_.time.bounded && !lease_.catalog && !begun(); }
   // Whether a read of `key` with this lock goes to the query's snapshot.
   bool ReadsSnapshot(const txn::Key& key, RowLock lock) const;
   // Runs `call`, which makes one read of the RowAccess that it gets, on that snapshot.
@@ -297,6 +310,7 @@ class SqlTransaction final : public RowAccess {
   // The state of a read-only transaction.
   // The timestamp of a read of the past, or the reason why this node could not choose it.
   std::optional<absl::StatusOr<runtime::Timestamp>> past_;
+  std::optional<std::vector<TableId>> expected_tables_;
   CatalogLease lease_;
   bool assumes_catalog_ = false;
   std::unique_ptr<txn::ReadOnly> snapshot_;

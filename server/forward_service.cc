@@ -1,0 +1,110 @@
+#include "server/forward_service.h"
+
+#include <chrono>
+#include <utility>
+
+#include "runtime/deadline.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
+#include "sql/session/guests.h"
+
+namespace server {
+
+using runtime::NodeId;
+using runtime::RunOn;
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kForwardedStatementsMax = 1000;
+constexpr runtime::Duration kRegionsLookEvery = std::chrono::milliseconds(500);
+
+Task<bool> ShowRegions(sql::Database* database, sql::Forwarder::RegionsOfNodes regions) {
+  database->core().forwarder().SetRegions(std::move(regions));
+  co_return true;
+}
+
+Task<absl::Status> AwaitCallEnd(runtime::Event* ended) {
+  ended->Reset();
+  co_return co_await ended->Wait();
+}
+
+}  // namespace
+
+ForwardService::ForwardService(runtime::World* world, const Regions* regions)
+    : world_(*world), regions_(*regions) {}
+
+ForwardService::~ForwardService() = default;
+
+Task<void> ForwardService::Open(std::vector<sql::Database*> databases) {
+  if (regions_.own().empty()) co_return;
+  for (sql::Database* const database : databases) loops_.push_back({database, nullptr});
+  for (uint32_t i = 0; i < loops_.size(); ++i)
+    co_await RunOn(loops_[i].database->loop(), OpenLoop(&loops_[i], i));
+  answering_ = runtime::Serve<sql::forward::Request, sql::forward::Reply>(
+      &world_.network(), sql::forward::kForward, &runtime::Executor::Current(),
+      [this](NodeId sender, sql::forward::Request request) {
+        return Answer(sender, std::move(request));
+      });
+  scope_.Spawn(FollowRegions());
+}
+
+Task<bool> ForwardService::OpenLoop(Loop* loop, uint32_t number) {
+  loop->database->core().forwarder().Open(number);
+  loop->guests = std::make_unique<sql::Guests>(&loop->database->core());
+  co_return true;
+}
+
+Task<void> ForwardService::Close() {
+  co_await scope_.Close();
+  for (const auto& [call, scope] : running_) scope->Cancel();
+  while (!running_.empty()) (co_await runtime::Shielded(AwaitCallEnd(&call_ended_))).IgnoreError();
+  answering_ = {};
+  for (Loop& loop : loops_) co_await RunOn(loop.database->loop(), CloseLoop(&loop));
+  loops_.clear();
+}
+
+Task<bool> ForwardService::CloseLoop(Loop* loop) {
+  loop->database->core().forwarder().Close();
+  co_await loop->guests->Close();
+  loop->guests.reset();
+  co_return true;
+}
+
+Task<void> ForwardService::FollowRegions() {
+  sql::Forwarder::RegionsOfNodes shown;
+  do {
+    sql::Forwarder::RegionsOfNodes regions;
+    for (const auto& [region, nodes] : regions_.Members()) {
+      if (!regions_.Reaches(region)) continue;
+      for (const NodeId node : nodes) regions.emplace(node, region);
+    }
+    if (regions == shown) continue;
+    shown = std::move(regions);
+    for (const Loop& loop : loops_)
+      co_await RunOn(loop.database->loop(), ShowRegions(loop.database, shown));
+  } while ((co_await runtime::SleepFor(kRegionsLookEvery)).ok());
+}
+
+Task<absl::StatusOr<sql::forward::Reply>> ForwardService::Answer(NodeId sender,
+                                                                 sql::forward::Request request) {
+  // The request names a role, so only a node may make it.
+  if (sender == NodeId()) co_return absl::PermissionDeniedError("only nodes forward statements");
+  sql::forward::Reply reply;
+  if (scope_.closed() || running_.size() == kForwardedStatementsMax) {
+    reply.set_declined(true);
+    co_return reply;
+  }
+  const uint64_t call = ++calls_;
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  running_.emplace(call, &scope);
+  // A session's statements go to one loop, which then has their plans and knows their leaders.
+  const Loop& loop = loops_[static_cast<uint32_t>(request.session().process_id()) % loops_.size()];
+  reply = co_await runtime::Under(
+      &scope, RunOn(loop.database->loop(), loop.guests->Run(sender, std::move(request))));
+  running_.erase(call);
+  call_ended_.Set();
+  co_return reply;
+}
+
+}  // namespace server

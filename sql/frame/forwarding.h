@@ -1,0 +1,25 @@
+// Sends a statement whole to the region that leads its rows (TX-FORWARD, docs/forwarding.md).
+//
+// The statement begins here, and its Route ends that attempt at the first row of another region.
+// The leader's node then runs it as a guest (sql/session/guests.h), under transaction ids and a
+// coordinator that this node has chosen. If no reply comes, or the client cancels, this node forces
+// the outcome of these ids. It runs the statement itself only if none of them can commit.
+#ifndef SQL_FRAME_FORWARDING_H_
+#define SQL_FRAME_FORWARDING_H_
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+// Whether the frame's statement could run on another node.
+bool MayForward(const Frame& frame);
+
+// Requires MayForward(). `run_here` runs the frame's statement on this node.
+using RunHere = runtime::Task<absl::Status> (*)(Frame*, ResultSink*);
+runtime::Task<absl::Status> RunOrForward(RunHere run_here, Frame* frame, ResultSink* sink);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_FORWARDING_H_

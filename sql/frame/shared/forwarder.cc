@@ -1,0 +1,101 @@
+#include "sql/frame/shared/forwarder.h"
+
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/executor.h"
+#include "runtime/random.h"
+#include "storage/coding.h"
+#include "txn/calls/shard_map.h"
+
+namespace sql {
+
+using runtime::NodeId;
+
+namespace {
+
+constexpr int kMissesTolerated = 1;
+constexpr size_t kMissedKindsMax = 1000;
+constexpr runtime::Duration kPauseAfterMisses = std::chrono::seconds(10);
+constexpr runtime::Duration kPauseAfterSilence = std::chrono::seconds(5);
+
+}  // namespace
+
+void Forwarder::Open(uint32_t loop) {
+  loop_ = loop;
+  last_ticket_ = world_.random().Next() >> 1;  // News for an earlier process must find no listener.
+  listening_ = world_.network().Serve(
+      ProgressMethod(loop), &runtime::Executor::Current(),
+      [this](NodeId, std::string payload) { return Hear(std::move(payload)); });
+}
+
+void Forwarder::SetRegions(RegionsOfNodes regions) {
+  regions_ = std::move(regions);
+  neighbours_.clear();
+  for (const auto& [node, region] : regions_) {
+    if (node != self() && region == RegionOf(self())) neighbours_.push_back(node);
+  }
+}
+
+bool Forwarder::active() const {
+  return regions_.size() > neighbours_.size() + 1 && world_.level().Allows(runtime::Level::k2);
+}
+
+absl::string_view Forwarder::RegionOf(NodeId node) const {
+  const auto found = regions_.find(node);
+  return found != regions_.end() ? absl::string_view(found->second) : absl::string_view();
+}
+
+std::optional<Forwarder::Leader> Forwarder::LeaderOf(const storage::Key& key) const {
+  const std::optional<txn::ShardLocation> shard = gateway_.map().Find(key);
+  if (!shard) return std::nullopt;
+  const std::optional<NodeId> node = gateway_.KnownLeader(shard->group);
+  if (!node) return std::nullopt;
+  return Leader{shard->group, *node};
+}
+
+void Forwarder::NoteResult(int64_t fingerprint, bool missed) {
+  if (!missed) {
+    misses_.erase(fingerprint);
+    return;
+  }
+  if (misses_.size() == kMissedKindsMax) misses_.clear();
+  Misses& misses = misses_[fingerprint];
+  misses = {misses.in_a_row + 1, runtime::Now()};
+}
+
+bool Forwarder::KeepsHome(int64_t fingerprint) const {
+  const auto found = misses_.find(fingerprint);
+  return found != misses_.end() && found->second.in_a_row > kMissesTolerated &&
+         runtime::Now() < found->second.last + kPauseAfterMisses;
+}
+
+void Forwarder::NoteSilence(NodeId node) { silent_at_[node] = runtime::Now(); }
+
+bool Forwarder::Avoids(NodeId node) const {
+  const auto found = silent_at_.find(node);
+  return found != silent_at_.end() && runtime::Now() < found->second + kPauseAfterSilence;
+}
+
+std::string Forwarder::ProgressMethod(uint32_t loop) {
+  return absl::StrCat("/isochron.sql.Forwarding/Progress", loop);
+}
+
+uint64_t Forwarder::Expect(std::function<void(absl::string_view)> listener) {
+  listeners_.emplace(++last_ticket_, std::move(listener));
+  return last_ticket_;
+}
+
+runtime::Task<absl::StatusOr<std::string>> Forwarder::Hear(std::string payload) {
+  storage::Decoder in(payload);
+  const auto listener = listeners_.find(in.TakeVarint());
+  const absl::string_view news = in.TakeBytes();
+  if (in.failed() || listener == listeners_.end())
+    co_return absl::NotFoundError("nobody waits for this statement");
+  listener->second(news);
+  co_return std::string();
+}
+
+}  // namespace sql
