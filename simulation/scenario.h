@@ -31,6 +31,8 @@ struct Scenario {
   std::function<void(simulated::Universe*)> run;
   // The probes that a campaign must reach, or the scenario has not tested what it is for.
   std::vector<std::string> required_probes = {};
+  // The regions of its nodes, unless the user names others.
+  std::vector<std::string> regions = {};
 };
 
 // All scenarios, ordered from the lowest layer to the highest.

@@ -41,6 +41,7 @@ void RunSqlAppendScenario(simulated::Universe* universe);
 Scenario SqlConstraintsScenario();
 Scenario SqlLevelsScenario();
 Scenario SqlLoadScenario();
+Scenario SqlForwardScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlHistoryScenario(simulated::Universe* universe);
 void RunSqlJobsScenario(simulated::Universe* universe);

@@ -131,6 +131,7 @@ std::vector<Scenario> SqlScenarios() {
        "a job moves between nodes and commits no step twice",
        RunSqlJobsScenario,
        {"sql.job_taken_over"}},
+      SqlForwardScenario(),
       {"sql-coordinate",
        "sequences and advisory locks: no value twice, one holder at a time",
        RunSqlCoordinateScenario,
@@ -171,6 +172,8 @@ SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::
   options.nodes = shape.nodes;
   options.delay = shape.delay;
   options.geography = shape.geography;
+  if (options.geography.empty() && !scenario.regions.empty())
+    options.geography = *runtime::Geography::Of(scenario.regions);
   simulated::Universe universe(seed, std::move(options));
   universe.SetTrace(trace);
   scenario.run(&universe);

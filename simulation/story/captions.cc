@@ -210,6 +210,7 @@ const char* MeaningOfCall(absl::string_view name) {
        {"Vote", "The coordinator asks for a missing vote. An unprepared participant aborts."},
        {"Resolve", "Phase 2 of two-phase commit: the coordinator tells the outcome."},
        {"Conclude", "The gateway asks for an outcome that it has not heard."},
+       {"Forward", "A node has a statement run in the region that leads its rows."},
        {"Release", "The gateway gives locks back. A shard that has prepared keeps them."},
        {"Reclaim", "A transaction confirms its locks after they have moved or were lost."},
        {"Probe", "A leader follows the waits of a transaction, to find a cycle."},

@@ -7,6 +7,7 @@ add_isochron_test(
   SOURCES
     campaign_test.cc
     clock_exchange_test.cc
+    forwarding_test.cc
     group_truth_test.cc
     leaders_test.cc
     replica_contents_test.cc
@@ -45,7 +46,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
         sql-constraints sql-levels sql-load
-        sql-history sql-jobs
+        sql-history sql-jobs sql-forward
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
@@ -67,7 +68,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
-  elseif(scenario MATCHES "^sql-(constraints|levels|load|replay|audit|rights)$")
+  elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
