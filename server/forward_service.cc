@@ -24,6 +24,20 @@ Task<bool> ShowRegions(sql::Database* database, sql::Forwarder::RegionsOfNodes r
   co_return true;
 }
 
+Task<bool> ShowProgress(sql::Database* database, sql::forward::Progress progress) {
+  co_return database->core().forwarder().Hear(progress.ticket(), progress.news());
+}
+
+// `database` is null if the call names no loop of this node.
+Task<absl::StatusOr<sql::forward::ProgressReply>> AnswerProgress(sql::Database* database,
+                                                                 sql::forward::Progress progress) {
+  if (database != nullptr) {
+    if (co_await RunOn(database->loop(), ShowProgress(database, std::move(progress))))
+      co_return sql::forward::ProgressReply();
+  }
+  co_return absl::NotFoundError("nobody waits for this statement");
+}
+
 Task<absl::Status> AwaitCallEnd(runtime::Event* ended) {
   ended->Reset();
   co_return co_await ended->Wait();
@@ -41,11 +55,19 @@ Task<void> ForwardService::Open(std::vector<sql::Database*> databases) {
   for (sql::Database* const database : databases) loops_.push_back({database, nullptr});
   for (uint32_t i = 0; i < loops_.size(); ++i)
     co_await RunOn(loops_[i].database->loop(), OpenLoop(&loops_[i], i));
-  answering_ = runtime::Serve<sql::forward::Request, sql::forward::Reply>(
-      &world_.network(), sql::forward::kForward, &runtime::Executor::Current(),
+  runtime::Executor* const here = &runtime::Executor::Current();
+  answering_.push_back(runtime::Serve<sql::forward::Request, sql::forward::Reply>(
+      &world_.network(), sql::forward::kForward, here,
       [this](NodeId sender, sql::forward::Request request) {
         return Answer(sender, std::move(request));
-      });
+      }));
+  answering_.push_back(runtime::Serve<sql::forward::Progress, sql::forward::ProgressReply>(
+      &world_.network(), sql::forward::kProgress, here,
+      [this](NodeId sender, sql::forward::Progress progress) {
+        const bool known = sender != NodeId() && progress.loop() < loops_.size();
+        sql::Database* const database = known ? loops_[progress.loop()].database : nullptr;
+        return AnswerProgress(database, std::move(progress));
+      }));
   scope_.Spawn(FollowRegions());
 }
 
@@ -59,13 +81,12 @@ Task<void> ForwardService::Close() {
   co_await scope_.Close();
   for (const auto& [call, scope] : running_) scope->Cancel();
   while (!running_.empty()) (co_await runtime::Shielded(AwaitCallEnd(&call_ended_))).IgnoreError();
-  answering_ = {};
+  answering_.clear();
   for (Loop& loop : loops_) co_await RunOn(loop.database->loop(), CloseLoop(&loop));
   loops_.clear();
 }
 
 Task<bool> ForwardService::CloseLoop(Loop* loop) {
-  loop->database->core().forwarder().Close();
   co_await loop->guests->Close();
   loop->guests.reset();
   co_return true;

@@ -1,5 +1,6 @@
 // ForwardService: a node's part in forwarding (TX-FORWARD). It tells the session loops which nodes
-// are in which region, and hands them the statements that other nodes send.
+// are in which region. It hands them the statements that other nodes send, and the progress of
+// their own, because a session loop serves no calls.
 //
 // Place:       one per node, on loop 0. The constructor's arguments outlive it. It does nothing on
 //              a node without a region.
@@ -62,7 +63,7 @@ class ForwardService {
   uint64_t calls_ = 0;
   std::map<uint64_t, runtime::CancelScope*> running_;  // By the number of the call.
   runtime::Event call_ended_;
-  runtime::Network::Registration answering_;
+  std::vector<runtime::Network::Registration> answering_;
   runtime::TaskScope scope_{runtime::Executor::Current()};
 };
 

@@ -19,8 +19,12 @@ namespace sql::forward {
 
 using Request = isochron::sql::ForwardRequest;
 using Reply = isochron::sql::ForwardReply;
+using Progress = isochron::sql::ForwardProgress;
+using ProgressReply = isochron::sql::ForwardProgressReply;
 
 inline constexpr runtime::Method<Request, Reply> kForward{"/isochron.sql.Forwarding/Forward"};
+inline constexpr runtime::Method<Progress, ProgressReply> kProgress{
+    "/isochron.sql.Forwarding/Progress"};
 // A statement with a larger request or reply runs at home, where it can stream its results.
 inline constexpr size_t kBytesMax = 1 << 20;
 inline constexpr int kAttemptsMax = 4;

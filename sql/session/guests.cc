@@ -13,7 +13,6 @@
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
-#include "storage/coding.h"
 
 namespace sql {
 
@@ -37,16 +36,16 @@ struct SenderAddress {
 
 // Fails if the sender waits no longer, or stays silent.
 Task<absl::Status> TellSender(SenderAddress to, std::string news) {
-  std::string payload;
-  storage::AppendVarint(to.ticket, &payload);
-  storage::AppendBytes(news, &payload);
+  forward::Progress progress;
+  progress.set_loop(to.loop);
+  progress.set_ticket(to.ticket);
+  progress.set_news(std::move(news));
   const runtime::MonotonicTime end = runtime::Now() + kSenderSilenceMax;
   const runtime::Duration timeout = 2 * (forward::kProgressEvery + to.network->round_trip());
   while (true) {
-    const absl::Status told =
-        (co_await to.network->Call(to.node, Forwarder::ProgressMethod(to.loop), payload, timeout,
-                                   runtime::Lane::kShared))
-            .status();
+    const absl::Status told = (co_await runtime::Call(to.network, forward::kProgress, to.node,
+                                                      progress, timeout, runtime::Lane::kShared))
+                                  .status();
     if (told.ok() || absl::IsNotFound(told) || runtime::Now() > end) co_return told;
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(forward::kProgressEvery / 4));
   }

@@ -3,11 +3,9 @@
 #include <chrono>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/random.h"
-#include "storage/coding.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql {
@@ -26,9 +24,6 @@ constexpr runtime::Duration kPauseAfterSilence = std::chrono::seconds(5);
 void Forwarder::Open(uint32_t loop) {
   loop_ = loop;
   last_ticket_ = world_.random().Next() >> 1;  // News for an earlier process must find no listener.
-  listening_ = world_.network().Serve(
-      ProgressMethod(loop), &runtime::Executor::Current(),
-      [this](NodeId, std::string payload) { return Hear(std::move(payload)); });
 }
 
 void Forwarder::SetRegions(RegionsOfNodes regions) {
@@ -79,23 +74,16 @@ bool Forwarder::Avoids(NodeId node) const {
   return found != silent_at_.end() && runtime::Now() < found->second + kPauseAfterSilence;
 }
 
-std::string Forwarder::ProgressMethod(uint32_t loop) {
-  return absl::StrCat("/isochron.sql.Forwarding/Progress", loop);
-}
-
 uint64_t Forwarder::Expect(std::function<void(absl::string_view)> listener) {
   listeners_.emplace(++last_ticket_, std::move(listener));
   return last_ticket_;
 }
 
-runtime::Task<absl::StatusOr<std::string>> Forwarder::Hear(std::string payload) {
-  storage::Decoder in(payload);
-  const auto listener = listeners_.find(in.TakeVarint());
-  const absl::string_view news = in.TakeBytes();
-  if (in.failed() || listener == listeners_.end())
-    co_return absl::NotFoundError("nobody waits for this statement");
+bool Forwarder::Hear(uint64_t ticket, absl::string_view news) {
+  const auto listener = listeners_.find(ticket);
+  if (listener == listeners_.end()) return false;
   listener->second(news);
-  co_return std::string();
+  return true;
 }
 
 }  // namespace sql

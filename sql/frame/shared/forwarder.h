@@ -14,9 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/network.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
 #include "txn/gateway/gateway.h"
@@ -35,7 +33,6 @@ class Forwarder {
 
   // `loop` is the number of this loop in its node.
   void Open(uint32_t loop);
-  void Close() { listening_ = {}; }
 
   // --- Regions ---
 
@@ -62,21 +59,18 @@ class Forwarder {
 
   // --- Progress calls (forward.proto) ---
 
-  // The method at which the loop with this number takes them. A payload is AppendVarint() of a
-  // ticket, and AppendBytes() of the news.
-  static std::string ProgressMethod(uint32_t loop);
   uint32_t loop() const { return loop_; }
   // Returns a ticket. `listener` gets the news that come with it, until Forget().
   uint64_t Expect(std::function<void(absl::string_view)> listener);
   void Forget(uint64_t ticket) { listeners_.erase(ticket); }
+  // Returns false if nobody waits for that statement.
+  bool Hear(uint64_t ticket, absl::string_view news);
 
  private:
   struct Misses {
     int in_a_row = 0;
     runtime::MonotonicTime last;
   };
-
-  runtime::Task<absl::StatusOr<std::string>> Hear(std::string payload);
 
   runtime::World& world_;
   txn::Gateway& gateway_;
@@ -87,7 +81,6 @@ class Forwarder {
   std::map<runtime::NodeId, runtime::MonotonicTime> silent_at_;
   uint64_t last_ticket_ = 0;
   std::map<uint64_t, std::function<void(absl::string_view)>> listeners_;
-  runtime::Network::Registration listening_;
 };
 
 }  // namespace sql
