@@ -28,6 +28,7 @@ add_floor(
     references.cc
     rewrites.cc
     sql_migrations.cc
+    sql_moves.cc
     ranges.cc
     sql_editions.cc
     sql_coordination.cc

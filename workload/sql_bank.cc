@@ -1,6 +1,7 @@
 #include "workload/sql_bank.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -42,6 +43,38 @@ int64_t Number(const std::optional<std::string>& text) {
 checker::EventOperation ReadOfTag(const std::string& account,
                                   const std::optional<std::string>& tag) {
   return Number(tag) == 0 ? checker::Read(account) : checker::Read(account, Number(tag));
+}
+
+// Returns the statements that create the accounts' table. An account's region is its last column.
+std::string CreateAccounts(const SqlBankOptions& options, bool may_split) {
+  std::string text =
+      "CREATE TABLE bank_accounts (id integer, balance bigint NOT NULL CHECK (balance >= 0), "
+      "tag bigint NOT NULL, ";
+  if (!options.regions.empty()) {
+    text += "region text, PRIMARY KEY (region, id)) PARTITION BY LIST (region);";
+    for (const auto& [region, storage] : options.regions) {
+      absl::StrAppend(&text, "CREATE TABLE \"bank_accounts_", region,
+                      "\" PARTITION OF bank_accounts FOR VALUES IN ('", region, "') WITH (",
+                      storage, ");");
+    }
+    return text + "CREATE INDEX ON bank_accounts (id)";
+  }
+  text += "PRIMARY KEY (id))";
+  std::vector<std::string> points;
+  const int64_t shards = std::min(options.shards, options.accounts);
+  for (int64_t shard = 1; shard < shards && may_split; ++shard) {
+    points.push_back(absl::StrCat("(", 1 + options.accounts * shard / shards, ")"));
+  }
+  if (points.empty()) return text;
+  return absl::StrCat(text, " WITH (split_at = '", absl::StrJoin(points, ", "), "')");
+}
+
+// The accounts are dealt out to the regions in turn.
+std::string InitialAccount(const SqlBankOptions& options, int id) {
+  const std::string values = absl::StrCat(id, ", ", options.balance, ", 0");
+  if (options.regions.empty()) return absl::StrCat("(", values, ")");
+  const auto region = std::next(options.regions.begin(), id % std::ssize(options.regions));
+  return absl::StrCat("(", values, ", '", region->first, "')");
 }
 
 }  // namespace
@@ -288,17 +321,7 @@ Task<absl::Status> SqlBank::MakeTables(SqlConnection* connection) {
   is_isochron_ = absl::StrContains(*version.back().rows.at(0).at(0), "Isochron");
   CO_RETURN_IF_ERROR(
       (co_await connection->Run("DROP TABLE IF EXISTS bank_accounts, bank_transfers")).status());
-  std::vector<std::string> points;
-  const int64_t shards = std::min(options_.shards, options_.accounts);
-  for (int64_t shard = 1; shard < shards && is_isochron_; ++shard) {
-    points.push_back(absl::StrCat("(", 1 + options_.accounts * shard / shards, ")"));
-  }
-  const std::string accounts =
-      "CREATE TABLE bank_accounts (id integer PRIMARY KEY, balance bigint NOT NULL "
-      "CHECK (balance >= 0), tag bigint NOT NULL)";
-  const std::string split = absl::StrCat(" WITH (split_at = '", absl::StrJoin(points, ", "), "')");
-  CO_RETURN_IF_ERROR(
-      (co_await connection->Run(absl::StrCat(accounts, points.empty() ? "" : split))).status());
+  CO_RETURN_IF_ERROR((co_await connection->Run(CreateAccounts(options_, is_isochron_))).status());
   CO_RETURN_IF_ERROR(
       (co_await connection->Run("CREATE TABLE bank_transfers (number bigint PRIMARY KEY, "
                                 "from_account integer, to_account integer, amount bigint)"))
@@ -307,7 +330,7 @@ Task<absl::Status> SqlBank::MakeTables(SqlConnection* connection) {
   for (int first = 1; first <= options_.accounts; first += kRowsEach) {
     std::string insert = "INSERT INTO bank_accounts VALUES ";
     for (int id = first; id < std::min(first + kRowsEach, options_.accounts + 1); ++id) {
-      absl::StrAppend(&insert, id == first ? "" : ", ", "(", id, ", ", options_.balance, ", 0)");
+      absl::StrAppend(&insert, id == first ? "" : ", ", InitialAccount(options_, id));
     }
     CO_RETURN_IF_ERROR((co_await connection->Run(std::move(insert))).status());
   }

@@ -18,6 +18,7 @@
 #define WORKLOAD_SQL_BANK_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -45,6 +46,9 @@ struct SqlBankOptions {
   checker::HistoryRecorder* history = nullptr;
   // If set, an audit of the past fails if its snapshot is this much older than it asked for.
   std::optional<runtime::Duration> clock_error_max = {};
+  // If set, the accounts have a column `region`, and a partition for each of these regions in place
+  // of `shards`. The values are the partitions' storage parameters.
+  std::map<std::string, std::string> regions = {};
 };
 
 struct SqlBankFigures {

@@ -62,6 +62,7 @@ Task<absl::Status> AmendSizes(sql::Frame* frame, const sql::Table* table, sql::V
   const auto reads = database.gateway().BeginReadOnly(txn::ReadBound::Strong());
   int64_t index_bytes = 0;
   for (const sql::Index& index : table->indexes) {
+    if (index.interleave_depth > 0) continue;  // Its entries count among the rows.
     CO_ASSIGN_OR_RETURN(
         const sql::RangeSize size,
         co_await sql::SizeOfRange(reads.get(), database.options().row_counter,

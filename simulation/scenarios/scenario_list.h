@@ -34,6 +34,7 @@ void RunBrokenLinkScenario(simulated::Universe* universe);
 void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
 void RunSqlLoopsScenario(simulated::Universe* universe);
+Scenario SqlRegionsScenario();
 void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlPassingFaultsScenario(simulated::Universe* universe);

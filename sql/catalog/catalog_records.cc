@@ -153,6 +153,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_oid(index.oid);
   out->set_parent(index.parent);
   out->set_invalid(index.invalid);
+  out->set_interleave_depth(index.interleave_depth);
 }
 
 void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
@@ -368,6 +369,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
   if (index.inverted && index.method == IndexMethod::kBtree) index.method = IndexMethod::kGin;
   index.parent = in.parent();
   index.invalid = in.invalid();
+  index.interleave_depth = in.interleave_depth();
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));

@@ -101,6 +101,9 @@ struct Index {
   std::string parent = {};  // In a partition, the index of the parent to which it is attached.
   bool invalid = false;     // In a partitioned table: some partition has no valid index attached.
   bool replica_identity = false;  // Read it through ReplicaIdentityIndex() (publication.h).
+  // If not 0, each entry is stored after a row of the table's parent (1), of that table's parent
+  // (2), and so on. `columns` then starts with the columns that hold that row's primary key.
+  uint32_t interleave_depth = 0;
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -233,7 +236,7 @@ struct TableStorage {
   IndexId next_index = IndexId(1);
   std::vector<ForeignKey> foreign_keys = {};
   // The parent table. This table's primary key starts with the parent's, and each row is stored
-  // after its parent row.
+  // after its parent row. If the parent is partitioned, so is this table, in the same way.
   std::optional<TableId> interleave_in = {};
   // The split points of the table's dedicated shards, as written in WITH (split_at = ...).
   std::string split_at = {};
@@ -272,6 +275,10 @@ struct Table : Object, TableStorage {
 
   // Only stored tables have indexes.
   const Index& primary() const { return indexes.front(); }
+  // Whether the entries of one of the table's indexes lie among the rows of another table.
+  bool SharesRange(const Index& index) const {
+    return index.interleave_depth > 0 || (interleave_in && index.id == primary().id);
+  }
   // These return nullopt or null if there is no such column or index.
   std::optional<size_t> FindColumn(std::string_view column) const;
   const Index* FindIndex(IndexId index) const;

@@ -21,6 +21,7 @@ add_floor(
     index_methods.cc
     indexes.cc
     inherited_parts.cc
+    interleaving.cc
     partitions.cc
     grant_targets.cc
     grants.cc

@@ -126,6 +126,10 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
   return absl::OkStatus();
 }
 
+bool NamesInterleaving(const std::vector<syntax::StorageParameter>& parameters) {
+  return std::ranges::count(parameters, "interleave_in", &syntax::StorageParameter::name) > 0;
+}
+
 absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
   if (const auto* const attach = std::get_if<AlterTable::AttachPartition>(&written.actions.front()))
     return AttachIndex(written.table.back(), attach->partition, table, editor);
@@ -135,7 +139,12 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
   }
   for (const AlterTable::Action& action : written.actions) {
     const auto* const hint = std::get_if<AlterTable::Hint>(&action);
-    if (const auto* const set = std::get_if<AlterTable::SetStorage>(&action)) {
+    const auto* const set = std::get_if<AlterTable::SetStorage>(&action);
+    if ((set != nullptr && NamesInterleaving(set->storage)) ||
+        (hint != nullptr && NamesInterleaving(hint->parameters))) {
+      return NotSupported("changing interleave_in");
+    }
+    if (set != nullptr) {
       RETURN_IF_ERROR(
           CheckIndexHints(set->storage, table->FindIndex(written.table.back())->method));
     } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&

@@ -15,6 +15,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/inherited_parts.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
 #include "sql/define/sequences.h"
@@ -58,40 +59,14 @@ absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StoragePara
   return options;
 }
 
-absl::Status Interleave(const Editor& editor, const StorageOptions& options, Table* table) {
-  // The parent is looked up in the table's own schema first.
-  syntax::Name name = {options.interleave_in};
-  if (editor.original().FindTable(table->schema, name[0]) != nullptr) {
-    name.insert(name.begin(), table->schema);
-  }
-  ASSIGN_OR_RETURN(const Table* const parent, Require(editor, ObjectKind::kTable, name));
-  if (table->partition || parent->partition || parent->partitioning)
-    return NotSupported("interleaving a partition");
-  RETURN_IF_ERROR(editor.rights().RequireOwner(*parent));
-  const std::vector<IndexColumn>& own = table->primary().columns;
-  const std::vector<IndexColumn>& theirs = parent->primary().columns;
-  bool fits = parent != table && parent->temporary() == table->temporary() &&
-              own.size() >= theirs.size() && HasPrimaryKey(*parent);
-  for (size_t i = 0; fits && i < theirs.size(); ++i) {
-    fits = table->columns[own[i].column].type == parent->columns[theirs[i].column].type;
-  }
-  if (!fits) {
-    return SqlError(
-        {.sqlstate = sqlstate::kInvalidTableDefinition,
-         .message = absl::StrCat("table ", Quoted(table->name), " cannot be interleaved in ",
-                                 Quoted(parent->name)),
-         .hint = "Its primary key has to begin with columns of the same types as the other's."});
-  }
+absl::Status FinishInterleaved(const StorageOptions& options, Table* table, Editor* editor) {
   if (!options.split_at.empty()) return NotSupported("interleave_in with split_at");
-  if (!options.placement.empty()) {
-    return SqlError(
-        {.sqlstate = sqlstate::kInvalidTableDefinition,
-         .message =
-             absl::StrCat("cannot set the placement of interleaved table ", Quoted(table->name)),
-         .hint = absl::StrCat("Set it on the parent table ", Quoted(parent->name), ".")});
-  }
-  table->interleave_in = parent->id;
-  return absl::OkStatus();
+  if (options.placement.empty()) return FollowParent(table, editor);
+  return SqlError(
+      {.sqlstate = sqlstate::kInvalidTableDefinition,
+       .message =
+           absl::StrCat("cannot set the placement of interleaved table ", Quoted(table->name)),
+       .hint = absl::StrCat("Set it on the parent table ", Quoted(options.interleave_in), ".")});
 }
 
 // Creates a table without columns. Returns null if IF NOT EXISTS skips the statement.
@@ -122,7 +97,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
   if (!options.split_at.empty() && !HasPrimaryKey(*table)) {
     return Error(sqlstate::kInvalidTableDefinition, "only a table with a primary key can be split");
   }
-  if (!options.interleave_in.empty()) RETURN_IF_ERROR(Interleave(*editor, options, table));
+  if (table->interleave_in) RETURN_IF_ERROR(FinishInterleaved(options, table, editor));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) PlaceCounter(owned->id, editor);
   table->split_at = options.split_at;
   ASSIGN_OR_RETURN(editor->result().new_shards, SplitRanges(editor->catalog(), *table));
@@ -262,6 +237,15 @@ bool RepeatsKey(const Constraint& written, const Table& table) {
   });
 }
 
+// This needs the primary key, and the other keys may be interleaved too.
+absl::Status SetInterleaveParent(const syntax::CreateTable& written, Table* table, Editor* editor) {
+  std::string parent;
+  for (const syntax::StorageParameter& parameter : written.storage) {
+    if (parameter.name == "interleave_in") parent = parameter.value;
+  }
+  return parent.empty() ? absl::OkStatus() : InterleaveTable(*editor, parent, table);
+}
+
 absl::Status DefineConstraints(const syntax::CreateTable& written,
                                const std::vector<TableCopier>& copiers, Table* table,
                                Editor* editor) {
@@ -277,6 +261,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
   RETURN_IF_ERROR(add_all(Constraint::Kind::kPrimaryKey));
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyPrimaryKey());
   if (table->indexes.empty()) RETURN_IF_ERROR(UseRowIds(table, editor));
+  RETURN_IF_ERROR(SetInterleaveParent(written, table, editor));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kUnique));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kExclusion));
   for (const TableCopier& copier : copiers) RETURN_IF_ERROR(copier.CopyIndexesAndChecks());
@@ -300,7 +285,8 @@ absl::Status Apply(const syntax::CreateTable& written, Editor* editor) {
   if (written.partition_by)
     RETURN_IF_ERROR(DefinePartitionKey(*written.partition_by, table, editor));
   RETURN_IF_ERROR(DefineConstraints(written, copiers, table, editor));
-  return FinishTable(written, table, editor);
+  RETURN_IF_ERROR(FinishTable(written, table, editor));
+  return table->partition ? AddFollowingPartitions(*table, editor) : absl::OkStatus();
 }
 
 absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
@@ -312,6 +298,7 @@ absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
     RETURN_IF_ERROR(AppendColumn(std::move(column), table));
   }
   RETURN_IF_ERROR(UseRowIds(table, editor));
+  RETURN_IF_ERROR(SetInterleaveParent(written.table, table, editor));
   if (written.with_data)
     RETURN_IF_ERROR(Populate(*table, query.view.query, /*reports_rows=*/true, editor));
   if (written.materialized_view) {

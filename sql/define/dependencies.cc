@@ -11,6 +11,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/define/indexes.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
 #include "sql/expression/functions/identifier.h"
@@ -175,8 +176,10 @@ std::vector<Dependent> CopiesOf(const Editor& editor, const Table& table, const 
 void AddKeysToAncestors(const Editor& editor, const Table& table, std::vector<Dependent>* found) {
   const Table* const parent = ParentOf(editor, table);
   if (parent == nullptr) return;
-  for (const auto& [user, key] : editor.original().ReferencesToRowsOf(*parent))
+  for (const auto& [user, key] : editor.original().ReferencesToRowsOf(*parent)) {
+    if (ReferencesFollowedTable(editor, *user, *key)) continue;
     found->push_back({{Part::Kind::kForeignKey, user->id, key->name}});
+  }
 }
 
 std::vector<Dependent> SchemaDependents(const Editor& editor, const Object& schema) {

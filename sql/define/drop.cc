@@ -13,6 +13,7 @@
 #include "sql/define/dependencies.h"
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
 #include "sql/define/owners.h"
@@ -172,6 +173,7 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<
                                   Editor* editor) {
   std::vector<const Table*> children = InterleavedIn(*editor, table.id);
   for (const Catalog::Reference& reference : editor->original().ReferencesToRowsOf(table)) {
+    if (ReferencesFollowedTable(*editor, *reference.table, *reference.key)) continue;
     children.push_back(reference.table);
   }
   for (const Table* child : children) {

@@ -16,6 +16,7 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/grants.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/partitions.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
@@ -76,6 +77,7 @@ void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
     if (index.method > IndexMethod::kGin)
       feature = absl::StrCat("the index method ", AccessMethodOf(index.method).name);
     if (index.nulls_not_distinct) feature = "NULLS NOT DISTINCT";
+    if (index.interleave_depth > 0) feature = "an interleaved index";
     if (index.excludes()) feature = "EXCLUDE";
   }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
@@ -126,6 +128,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
+  RETURN_IF_ERROR(define::CheckFollowers(&editor));
   RETURN_IF_ERROR(define::CheckUsageOfTypes(&editor));
   define::ApplyDefaultPrivileges(&editor);
   RETURN_IF_ERROR(define::PropagateTypes(&editor));

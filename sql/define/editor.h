@@ -58,6 +58,7 @@ class Editor {
   std::vector<const Object*> ObjectsIn(const std::string& schema) const;
   // The relations and types that were created or edited, and not removed.
   std::vector<Table*> Changed();
+  const std::set<TableId>& removed() const { return removed_; }
   // Copies all changes so far.
   CatalogChanges Changes() const;
 

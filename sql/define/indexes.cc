@@ -16,6 +16,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/index_methods.h"
 #include "sql/define/inherited_parts.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
 #include "sql/define/storage_hints.h"
@@ -151,6 +152,18 @@ absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& wri
   return absl::OkStatus();
 }
 
+// Applies WITH (...) to a secondary index that has its columns.
+absl::Status ReadIndexStorage(const Editor& editor, std::vector<syntax::StorageParameter> storage,
+                              const Table& table, Index* index) {
+  const auto ancestor =
+      std::ranges::find(storage, "interleave_in", &syntax::StorageParameter::name);
+  if (ancestor != storage.end()) {
+    RETURN_IF_ERROR(InterleaveIndex(editor, ancestor->value, table, index));
+    storage.erase(ancestor);
+  }
+  return CheckIndexHints(storage, index->method);
+}
+
 // Builds the index of CREATE INDEX or EXCLUDE. `index` has what the two do not share.
 template <typename Written>
 absl::Status AddWrittenIndex(Index index, const Written& written,
@@ -158,9 +171,9 @@ absl::Status AddWrittenIndex(Index index, const Written& written,
                              Editor* editor) {
   index.name = written.name;
   ASSIGN_OR_RETURN(index.method, RequireMethod(written.method));
-  RETURN_IF_ERROR(CheckIndexHints(written.storage, index.method));
   for (const syntax::ColumnOrder& column : columns)
     RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
+  RETURN_IF_ERROR(ReadIndexStorage(*editor, written.storage, *table, &index));
   RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
   return AddIndex(std::move(index), /*primary=*/false, table, editor);
@@ -279,10 +292,11 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
   if (written.timing.deferrable && (primary || !written.using_index.empty())) {
     return NotSupported(primary ? "a deferrable primary key" : "DEFERRABLE with USING INDEX");
   }
-  RETURN_IF_ERROR(CheckIndexHints(written.storage, IndexMethod::kBtree));
   ASSIGN_OR_RETURN(Index index, written.using_index.empty()
                                     ? KeyOnColumns(written, primary, *table)
                                     : TakeIndexForKey(written.using_index, table));
+  RETURN_IF_ERROR(primary ? CheckIndexHints(written.storage, IndexMethod::kBtree)
+                          : ReadIndexStorage(*editor, written.storage, *table, &index));
   if (!written.name.empty()) index.name = written.name;
   index.constraint = true;
   index.deferral = DeferralOf(written.timing);
@@ -332,6 +346,8 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.oid = 0;
   copy.parent.clear();
   copy.invalid = false;
+  // The copy of LIKE is not interleaved.
+  if (!table->partition || table->partition->parent != source.id) copy.interleave_depth = 0;
   ASSIGN_OR_RETURN(std::string predicate, ExpressionText(*editor, source, index.predicate));
   copy.predicate = {.text = std::move(predicate)};
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &copy));
@@ -362,6 +378,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {
+    if (hint.name == "interleave_in") continue;
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
 
@@ -386,12 +403,6 @@ RowWork& RewriteRows(Table* table, Editor* editor) {
     RewriteRows(editor->Edit(child->id), editor);
   }
   return work;
-}
-
-std::vector<const Table*> InterleavedIn(const Editor& editor, TableId table) {
-  std::vector<const Table*> objects = editor.UsersOf(table);
-  std::erase_if(objects, [table](const Table* object) { return object->interleave_in != table; });
-  return objects;
 }
 
 absl::Status CheckKeyMayChange(const Editor& editor, const Table& table) {

@@ -37,7 +37,6 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
 void RenewIndexes(Table* table);
 // Has all rows copied to new indexes. The tables that are interleaved in this one move with it.
 RowWork& RewriteRows(Table* table, Editor* editor);
-std::vector<const Table*> InterleavedIn(const Editor& editor, TableId table);
 // Fails with 0A000 if the table shares its primary key with a parent or a child.
 absl::Status CheckKeyMayChange(const Editor& editor, const Table& table);
 

@@ -113,6 +113,7 @@ bool AreEqualIndexes(const Editor& editor, const Table& parent, const Index& ori
                      const Table& table, const Index& index) {
   return !IsHiddenIndex(table, index) && index.unique == original.unique &&
          index.deferral == original.deferral &&
+         index.interleave_depth == original.interleave_depth &&
          (&original != &parent.primary() || &index == &table.primary()) &&
          ShapeOf(editor, parent, original) == ShapeOf(editor, table, index);
 }

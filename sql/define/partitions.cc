@@ -14,6 +14,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/indexes.h"
 #include "sql/define/inherited_parts.h"
+#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/triggers.h"
 #include "sql/expression/evaluate.h"
@@ -247,11 +248,9 @@ void ValidateBounds(const Table& table, RowWork::Bound reason, Editor* editor) {
 
 absl::Status SetBound(const syntax::PartitionValues& written, const Table& parent, Table* table,
                       Editor* editor) {
+  RETURN_IF_ERROR(CheckPartitionsMayChange(*editor, parent));
   ASSIGN_OR_RETURN(PartitionBound bound, BoundReader(editor, &parent, table).Read(written));
-  for (const Table* sibling : PartitionsOf(*editor, parent)) {
-    if (sibling->partition->is_default) ValidateBounds(*sibling, RowWork::Bound::kNarrowed, editor);
-  }
-  table->partition = std::move(bound);
+  JoinPartitions(parent, std::move(bound), table, editor);
   return absl::OkStatus();
 }
 
@@ -281,7 +280,7 @@ absl::Status CheckMayBeAttached(const Editor& editor, const Table& parent, const
                                             Quoted(table.name), ".")});
   }
   if (table.interleave_in || !InterleavedIn(editor, table.id).empty())
-    return NotSupported("interleaving a partition");
+    return NotSupported("attaching an interleaved table or its parent");
   RETURN_IF_ERROR(CheckSamePersistence("attach", parent, table));
   return CheckFitsParent(editor, parent, table);
 }
@@ -292,6 +291,7 @@ void ValidateReferencesAfterDetach(const Table& parent, const Table& removed, Ed
     for (const Table* user : editor->UsersOf(above->id)) {
       for (const ForeignKey& key : user->foreign_keys) {
         if (key.referenced_table != above->id || !key.validated) continue;
+        if (ReferencesFollowedTable(*editor, *user, key)) continue;
         RowWork& work = editor->WorkOn(user->id);
         work.foreign_keys.push_back(key.name);
         work.detached = removed.name;
@@ -425,7 +425,8 @@ absl::Status Apply(const AlterTable::AttachPartition& action, Table* table, Edit
   Table* const partition = editor->Edit(found->id);
   RETURN_IF_ERROR(SetBound(*action.bound, *table, partition, editor));
   ValidateBounds(*partition, RowWork::Bound::kAttached, editor);
-  return InheritConstraints(*table, partition, editor);
+  RETURN_IF_ERROR(InheritConstraints(*table, partition, editor));
+  return AddFollowingPartitions(*partition, editor);
 }
 
 absl::Status Apply(const AlterTable::DetachPartition& action, Table* table, Editor* editor) {
@@ -441,15 +442,28 @@ absl::Status Apply(const AlterTable::DetachPartition& action, Table* table, Edit
                      .message = "cannot complete detaching partition " + Quoted(found->name),
                      .detail = "There's no pending concurrent detach."});
   }
-  Table* const partition = editor->Edit(found->id);
+  RETURN_IF_ERROR(CheckPartitionsMayChange(*editor, *table));
+  LeavePartitions(*table, editor->Edit(found->id), editor);
+  return absl::OkStatus();
+}
+
+void JoinPartitions(const Table& parent, PartitionBound bound, Table* table, Editor* editor) {
+  for (const Table* sibling : PartitionsOf(*editor, parent)) {
+    if (sibling->partition->is_default) ValidateBounds(*sibling, RowWork::Bound::kNarrowed, editor);
+  }
+  bound.parent = parent.id;
+  table->partition = std::move(bound);
+}
+
+void LeavePartitions(const Table& parent, Table* partition, Editor* editor) {
+  DetachFollowingPartitions(parent, *partition, editor);
   partition->partition.reset();
   for (Index& index : partition->indexes) index.parent.clear();
   for (ForeignKey& key : partition->foreign_keys) key.parent.clear();
-  DropInheritedTriggers(*table, *partition, editor);
+  DropInheritedTriggers(parent, *partition, editor);
   // Their writers must no longer act on the foreign keys to the former ancestors.
   for (const Table* below : TreeOf(*editor, *partition)) editor->Edit(below->id);
-  ValidateReferencesAfterDetach(*table, *partition, editor);
-  return absl::OkStatus();
+  ValidateReferencesAfterDetach(parent, *partition, editor);
 }
 
 absl::Status UpdateBounds(Editor* editor) {

@@ -27,6 +27,10 @@ absl::Status CheckCoversPartitionKey(const Table& table, const Index& index, boo
 absl::Status DefinePartitionKey(const syntax::PartitionKey& written, Table* table, Editor* editor);
 // Makes the new table a partition, with its parent's columns.
 absl::Status BeginPartition(const syntax::CreateTable& written, Table* table, Editor* editor);
+// Gives a table a bound that no partition of `parent` has, and has the default partition checked.
+void JoinPartitions(const Table& parent, PartitionBound bound, Table* table, Editor* editor);
+// The work of DETACH PARTITION.
+void LeavePartitions(const Table& parent, Table* partition, Editor* editor);
 
 // Gives the bounds the present definitions of their types, such as the new name of an enum's label.
 absl::Status UpdateBounds(Editor* editor);

@@ -32,6 +32,17 @@ bool CanStillReference(const ForeignKey& key, const Table& old, const Table* pre
          present->FindUniqueKey(key.referenced_columns) != nullptr;
 }
 
+// A dropped table that was interleaved in a partitioned table needs a partition for each of its.
+absl::Status CheckStillFollows(const Catalog& then, const Catalog& now, const Table& old) {
+  const Table* const parent = old.interleave_in ? now.FindTable(*old.interleave_in) : nullptr;
+  if (parent == nullptr ||
+      std::ranges::equal(then.PartitionsOf(*then.FindTable(parent->id)), now.PartitionsOf(*parent),
+                         {}, &Table::id, &Table::id)) {
+    return absl::OkStatus();
+  }
+  return NotInPlace(old, absl::StrCat("the partitions of \"", parent->name, "\" have changed"));
+}
+
 }  // namespace
 
 absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
@@ -42,6 +53,8 @@ absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
   for (const TableId id : tables_) {
     const Table& old = *then_.FindTable(id);
     const Table* const present = into_schema_.empty() ? now_.FindTable(id) : nullptr;
+    if (present == nullptr && into_schema_.empty())
+      RETURN_IF_ERROR(CheckStillFollows(then_, now_, old));
     RETURN_IF_ERROR(present != nullptr ? Keep(old, *present) : Create(old));
     for (const Column& column : old.columns) {
       const Table* const sequence = then_.FindOwnedSequence(id, column.id);
@@ -127,6 +140,13 @@ void RecoveryPlan::CutTies(Table* table) {
   }
   if (table->interleave_in && !tables_.contains(*table->interleave_in) && !into_schema_.empty())
     table->interleave_in.reset();
+  for (Index& index : table->indexes) {
+    const Table* ancestor = then_.FindTable(table->id);
+    for (uint32_t depth = index.interleave_depth; depth > 0 && !into_schema_.empty(); --depth) {
+      ancestor = then_.FindTable(*ancestor->interleave_in);
+      if (!tables_.contains(ancestor->id)) index.interleave_depth = 0;
+    }
+  }
   for (const std::string& key : backup::CutTies(reachable, table)) {
     omissions_.push_back(absl::StrCat("foreign key \"", key, "\" is not recovered"));
   }

@@ -132,7 +132,8 @@ Task<absl::Status> Build::Load(Supply supply) {
 }
 
 // A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
-// each key. The last entries go in small steps, which hold up other commits only briefly.
+// each key. The last entries go in small steps, which hold up other commits only briefly. So do
+// all entries of an interleaved index, because a staged step locks whole ranges.
 Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
                                    std::vector<RowJob::Entries>* steps) {
   const txn::GatewayOptions& options = gateway_.options();
@@ -142,7 +143,8 @@ Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
       CO_RETURN_IF_ERROR(co_await ReportProgress());
     }
     if (backlog->entries.empty()) break;
-    const bool staged = options.scratch != nullptr && backlog->bytes > options.write_bytes_max;
+    const bool staged = options.scratch != nullptr && !job_->SharesRange() &&
+                        backlog->bytes > options.write_bytes_max;
     steps->push_back(backlog->Take(staged ? options.write_bytes_max : kSmallStepBytes));
   }
   co_return absl::OkStatus();
@@ -150,6 +152,7 @@ Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
 
 Task<absl::Status> Build::Write(std::vector<txn::Key> deleted, RowJob::Entries added) {
   if (deleted.empty() && added.empty()) co_return absl::OkStatus();
+  if (target_ != nullptr) co_return co_await WriteTo(target_, &deleted, &added);
   co_return co_await RunExactlyOnce(&gateway_,
                                     std::bind_front(&Build::TryWrite, this, &deleted, &added));
 }
@@ -168,12 +171,18 @@ Task<absl::Status> Build::TryWrite(const std::vector<txn::Key>* deleted,
     co_return absl::AbortedError(
         "another node ended the schema change because this node stopped responding");
   }
-  for (const txn::Key& key : *deleted) CO_RETURN_IF_ERROR(transaction->Delete(key));
   TransactionRows target(transaction);
-  co_return co_await job_->Store(&target, added);
+  co_return co_await WriteTo(&target, deleted, added);
 }
 
-Task<absl::Status> Build::CatchUp(std::shared_ptr<txn::ReadOnly> later) {
+Task<absl::Status> Build::WriteTo(RowAccess* target, const std::vector<txn::Key>* deleted,
+                                  const RowJob::Entries* added) {
+  for (const txn::Key& key : *deleted) CO_RETURN_IF_ERROR(target->Delete(key));
+  co_return co_await job_->Store(target, added);
+}
+
+Task<absl::Status> Build::CatchUp(std::shared_ptr<txn::ReadOnly> later, RowAccess* target) {
+  target_ = target;
   // All old entries go first, because a unique value may have moved from one row to another.
   for (const Pass pass : {Pass::kRetract, Pass::kAdd}) {
     for (const TableId root : roots_) CO_RETURN_IF_ERROR(co_await Replay(root, pass, later.get()));

@@ -37,7 +37,8 @@ class Build {
   // order are written during the scan, and the others are sorted and written after it.
   runtime::Task<absl::Status> Copy(AttachedJob* listed);
   // Moves to a later snapshot, whose change logs must have all rows that were written in between.
-  runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later);
+  // If `target` is set, it gets the writes in place of transactions of their own.
+  runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later, RowAccess* target);
 
  private:
   // The entries that are checked and wait for a step.
@@ -61,6 +62,9 @@ class Build {
   runtime::Task<absl::Status> TryWrite(const std::vector<txn::Key>* deleted,
                                        const RowJob::Entries* added, txn::Transaction* transaction);
 
+  runtime::Task<absl::Status> WriteTo(RowAccess* target, const std::vector<txn::Key>* deleted,
+                                      const RowJob::Entries* added);
+
   enum class Pass : uint8_t { kRetract, kAdd };
   runtime::Task<absl::Status> Replay(TableId root, Pass pass, txn::ReadOnly* later);
   runtime::Task<absl::Status> ReplayRows(std::vector<txn::Key> keys, Pass pass,
@@ -71,6 +75,7 @@ class Build {
   std::unique_ptr<RowJob> job_;
   std::set<TableId> roots_;
   AttachedJob* listed_ = nullptr;  // Shows the progress of Copy(), and may pause or cancel it.
+  RowAccess* target_ = nullptr;    // That of the last CatchUp().
   std::shared_ptr<txn::ReadOnly> snapshot_;
 };
 

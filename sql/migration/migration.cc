@@ -236,6 +236,7 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
     }
     CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
   }
+  if (builds_.MustFinishWithStatement()) co_return co_await builds_.Finish();
   co_return absl::OkStatus();
 }
 
@@ -258,8 +259,9 @@ Task<absl::StatusOr<bool>> Migration::SuitsOnlineBuild(const RowJob* job, size_t
   for (const Table* input : job->inputs()) {
     if (HasWritten(*input) || !catalog_.Use(input->id).revision) co_return false;
   }
-  // The new rows would lie among those of other tables, where the transaction may hold locks.
-  if (Rewrites(*job) && job->inputs().front()->interleave_in) co_return false;
+  // The build's steps would wait for the locks that the transaction may hold among those rows.
+  const TableId root = RootOf(*catalog_.current(), *job->inputs().front()).id;
+  if (job->SharesRange() && (Rewrites(*job) || catalog_.Use(root).read)) co_return false;
   const std::unique_ptr<txn::ReadOnly> snapshot = service_.gateway().BeginReadOnly({});
   txn::ScanQuery query{.range = job->range(), .rows_max = online_rows};
   while (query.rows_max > 0) {

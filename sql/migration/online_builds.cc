@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/random.h"
@@ -130,6 +131,7 @@ Task<absl::Status> OnlineBuilds::TryClaim(const std::set<TableId>* tables,
 // --- Finishing ---
 
 bool OnlineBuilds::IsUnfinished(TableId table) const {
+  if (finishing_) return false;
   return std::ranges::any_of(unfinished_, [table](const auto& entry) {
     const Build& build = entry.second;
     return build.roots().contains(table) || build.job().inputs().front()->id == table;
@@ -143,8 +145,15 @@ bool OnlineBuilds::IsFilling(TableId table) const {
   });
 }
 
+bool OnlineBuilds::MustFinishWithStatement() const {
+  return std::ranges::any_of(unfinished_,
+                             [](const auto& entry) { return entry.second.job().SharesRange(); });
+}
+
 Task<absl::Status> OnlineBuilds::Finish() {
   if (unfinished_.empty() || !failure_.ok()) co_return failure_;
+  finishing_ = true;
+  const absl::Cleanup finished = [this] { finishing_ = false; };
   failure_ = co_await Complete();
   if (failure_.ok()) {
     unfinished_.clear();
@@ -164,7 +173,12 @@ Task<absl::Status> OnlineBuilds::Complete() {
   for (int round = 1;; ++round) {
     const std::shared_ptr<txn::ReadOnly> snapshot =
         service_.gateway().BeginReadOnly(txn::ReadBound::Strong());
-    for (auto& [number, build] : unfinished_) CO_RETURN_IF_ERROR(co_await build.CatchUp(snapshot));
+    for (auto& [number, build] : unfinished_) {
+      // A writer that waits for the locked log may hold locks where interleaved entries belong. If
+      // the client's transaction waits for it in turn, the deadlock is found (TX-DEADLOCK).
+      const bool in_client = open_logs.empty() && build.job().SharesRange();
+      CO_RETURN_IF_ERROR(co_await build.CatchUp(snapshot, in_client ? &rows_ : nullptr));
+    }
     if (open_logs.empty()) co_return absl::OkStatus();
     size_t changes = 0;
     for (const TableId root : open_logs) {

@@ -45,6 +45,9 @@ class OnlineBuilds {
   bool IsUnfinished(TableId table) const;
   // Whether an index of the table is incomplete until Finish().
   bool IsFilling(TableId table) const;
+  // Whether Finish() will write entries in the client's transaction. After a later savepoint, a
+  // rollback could undo those writes and keep the index.
+  bool MustFinishWithStatement() const;
   // Completes all builds. An error is repeated until these builds are rolled back.
   runtime::Task<absl::Status> Finish();
   // Ends the jobs under which the builds are listed, from the build with number `first` on.
@@ -77,6 +80,7 @@ class OnlineBuilds {
   size_t started_ = 0;
   std::map<size_t, Build> unfinished_;                   // By the number of earlier builds.
   std::map<size_t, std::shared_ptr<AttachedJob>> jobs_;  // Likewise.
+  bool finishing_ = false;
   absl::Status failure_;
 };
 

@@ -96,9 +96,9 @@ Task<absl::Status> RemoveEntries(txn::Gateway* gateway, RemovedIndex removed) {
   }
   const Catalog catalog(0, removed.tables);
   const Table& table = *catalog.FindTable(removed.table);
-  const IndexCodec codec(catalog, table, *table.FindIndex(removed.index));
-  const bool shares_range = table.interleave_in && removed.index == table.primary().id;
-  co_return co_await RemoveRange(gateway, codec.All(), shares_range ? &codec : nullptr);
+  const Index& index = *table.FindIndex(removed.index);
+  const IndexCodec codec(catalog, table, index);
+  co_return co_await RemoveRange(gateway, codec.All(), table.SharesRange(index) ? &codec : nullptr);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "sql/migration/row_job.h"
 
+#include <algorithm>
 #include <numeric>
 #include <utility>
 
@@ -8,6 +9,12 @@
 #include "sql/types/internal_error.h"
 
 namespace sql {
+
+bool RowJob::SharesRange() const {
+  const Table& table = *inputs().front();
+  return std::ranges::any_of(
+      outputs(), [&table](IndexId index) { return table.SharesRange(*table.FindIndex(index)); });
+}
 
 absl::Status RowJob::Duplicate(const Entry&) const {
   return InternalError("a duplicated entry belongs to no unique index");

@@ -49,6 +49,8 @@ class RowJob {
   virtual txn::KeyRange range() const = 0;
   // The indexes that the job fills.
   virtual std::vector<IndexId> outputs() const { return {}; }
+  // Whether one of them lies among the rows of other tables, where transactions hold locks.
+  bool SharesRange() const;
   // Must precede Add() if Retract() will be called.
   virtual void RunOnline(uint64_t /*claim*/) {}
 

@@ -357,7 +357,7 @@ ErrorReport TableJob::Violation(const char* sqlstate, std::string message) const
 
 absl::Status TableJob::Duplicate(const Entry& entry) const {
   const auto output = std::ranges::find_if(
-      outputs_, [&entry](const Output& one) { return one.codec.All().Contains(entry.stored.key); });
+      outputs_, [&entry](const Output& one) { return one.codec.Has(entry.stored.key); });
   if (output == outputs_.end()) return RowJob::Duplicate(entry);
   const Index& index = *output->index;
   const IndexCodec& codec = output->codec;

@@ -53,6 +53,7 @@ class TransactionCatalog {
     std::optional<uint64_t> revision = {};  // Nullopt for an object that this transaction created.
     uint64_t build_claim = 0;  // The claim that another transaction has on the table, or 0.
     bool written = false;      // The transaction has written keys that start with this id.
+    bool read = false;         // It has read such keys, and may hold their locks.
   };
   // The result is valid until the next call.
   Usage& Use(TableId id);

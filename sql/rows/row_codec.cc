@@ -43,25 +43,30 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
   const Index& rows = table.primary();
   if (rows.id == index.id) {
     held_.assign(held_.size(), true);
-    if (table.interleave_in) Interleave(catalog);
+    if (table.interleave_in) Interleave(catalog, 1);
     return;
   }
   std::for_each(rows.columns.begin(), rows.columns.end(), add);
   if (!index.unique) unique_columns_ = key_.size();
   for (const size_t column : index.include) held_[column] = true;
+  if (index.interleave_depth > 0) Interleave(catalog, index.interleave_depth);
   rows_ = std::make_shared<const IndexCodec>(catalog, table, rows);
 }
 
-// The outermost ancestor supplies the key prefix, and each table below it adds a mark.
-void IndexCodec::Interleave(const Catalog& catalog) {
-  for (const Table* table = &table_; table->interleave_in;) {
-    const Table* const parent = catalog.FindTable(*table->interleave_in);
+// The outermost ancestor supplies the key prefix. The index adds a mark, and so does each table
+// between the outermost ancestor and it.
+void IndexCodec::Interleave(const Catalog& catalog, uint32_t depth) {
+  const auto parent_of = [&catalog](const Table* table) {
+    const Table* const parent = catalog.FindTable(table->interleave_in.value_or(TableId()));
     CHECK(parent != nullptr) << "table " << table->id << " is interleaved in none";
-    const IndexId index = table == &table_ ? index_.id : table->primary().id;
-    marks_.insert(marks_.begin(),
-                  {parent->primary().columns.size(), IndexPrefix(table->id, index)});
-    table = parent;
-    prefix_ = IndexPrefix(table->id, table->primary().id);
+    return parent;
+  };
+  const Table* ancestor = &table_;
+  for (; depth > 0; --depth) ancestor = parent_of(ancestor);
+  for (;; ancestor = parent_of(ancestor)) {
+    marks_.insert(marks_.begin(), {ancestor->primary().columns.size(), prefix_});
+    prefix_ = IndexPrefix(ancestor->id, ancestor->primary().id);
+    if (!ancestor->interleave_in) return;
   }
 }
 
@@ -179,6 +184,14 @@ absl::StatusOr<std::optional<Row>> IndexCodec::Decode(absl::string_view key,
   return std::optional<Row>(std::move(row));
 }
 
+bool IndexCodec::Has(absl::string_view key) const {
+  if (!absl::StartsWith(key, prefix_)) return false;
+  if (rows_ != nullptr && marks_.empty()) return true;
+  const absl::InlinedVector<size_t, 32> no_slots(table_.columns.size(), kNone);
+  // Decoding a malformed key reports it.
+  return DecodeKey(key, no_slots, nullptr).value_or(true);
+}
+
 absl::Status IndexCodec::ReadKeyColumn(absl::string_view key, size_t column, Row* row) const {
   absl::InlinedVector<size_t, 32> slots(table_.columns.size(), kNone);
   slots[column] = column;
@@ -233,7 +246,7 @@ absl::StatusOr<Key> IndexCodec::RowKey(absl::string_view key, absl::string_view 
   std::vector<size_t> wanted;
   for (const KeyColumn& column : rows_->key_) wanted.push_back(column.column);
   ASSIGN_OR_RETURN(const std::optional<Row> row, Decode(key, value, wanted));
-  CHECK(row) << "nothing is interleaved in a secondary index";
+  CHECK(row) << "the key belongs to another index";
   return rows_->MakeKey(row->size(), [&row](size_t i) -> const Datum& { return (*row)[i]; });
 }
 

@@ -4,9 +4,10 @@
 //   entry:  key [table, index, index columns, primary key]   value: the included columns
 //
 // A unique index moves the primary key into the value, unless a null makes the key distinct. The
-// rows of an interleaved table follow their parent row:
+// rows of an interleaved table follow their parent row, and so do the entries of an interleaved
+// index:
 //
-//   [parent, index, parent's primary key, table, index, rest of the primary key]
+//   [parent, index, parent's primary key, table, index, rest of the key]
 //
 // If the key encoding loses information (key_datum.h), the column is stored in the value too. An
 // entry can therefore change while its key stays the same.
@@ -16,6 +17,7 @@
 #define SQL_ROWS_ROW_CODEC_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,18 +56,20 @@ class IndexCodec {
   storage::Key KeyOf(const Row& row) const;
 
   // Returns the columns in `wanted` (distinct positions in Table::columns), in that order. Columns
-  // that the index lacks are null. Returns nullopt if the key belongs to another table that shares
+  // that the index lacks are null. Returns nullopt if the key belongs to another index that shares
   // the range through interleaving. Fails with DATA_LOSS for malformed bytes.
   absl::StatusOr<std::optional<Row>> Decode(absl::string_view key, absl::string_view value,
                                             const std::vector<size_t>& wanted) const;
+  // Whether the key is one of the index, and not of another that shares the range.
+  bool Has(absl::string_view key) const;
   // Sets this column of a whole row to its value in `key`, which must belong to the index.
   absl::Status ReadKeyColumn(absl::string_view key, size_t column, Row* row) const;
   // Whether the index's entries contain all columns in `wanted`.
   bool Covers(const std::vector<size_t>& wanted) const;
-  // Returns the key of the table row that a secondary index entry points to.
+  // Returns the key of the table row that a secondary index entry points to. Has() must hold.
   absl::StatusOr<storage::Key> RowKey(absl::string_view key, absl::string_view value) const;
 
-  // The range of all entries.
+  // The range of all entries. It may also hold those of other indexes, like the ranges below.
   storage::KeyRange All() const;
   // Returns the range of entries whose leading columns equal `prefix`. Null matches null. If at
   // most one entry can match, the range contains only its key.
@@ -91,14 +95,15 @@ class IndexCodec {
     SortOrder order;
     bool by_extent = false;
   };
-  // The point in a key where the prefix of an interleaved table is inserted.
+  // The point in a key where the prefix of an interleaved table or index is inserted.
   struct Mark {
     size_t columns = 0;  // The number of key columns before the mark.
     storage::Key bytes;
   };
   using Values = absl::FunctionRef<const Datum&(size_t)>;
 
-  void Interleave(const Catalog& catalog);
+  // `depth` is as Index::interleave_depth.
+  void Interleave(const Catalog& catalog, uint32_t depth);
   // The key of the first `count` columns.
   storage::Key MakeKey(size_t count, Values values) const;
   // Returns the number of columns in a key that starts with the `given` values.

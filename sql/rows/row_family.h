@@ -1,5 +1,5 @@
-// A row family is a row together with all rows interleaved in it. No shard boundary splits a
-// family.
+// A row family is a row together with all rows and index entries interleaved in it. No shard
+// boundary splits a family.
 #ifndef SQL_ROWS_ROW_FAMILY_H_
 #define SQL_ROWS_ROW_FAMILY_H_
 

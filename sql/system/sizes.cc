@@ -39,7 +39,8 @@ namespace {
 
 using MeasuredRanges = std::optional<std::vector<txn::KeyRange>>;
 
-// The primary index holds the rows. Its bytes count for the table, and the index has size 0.
+// The primary index holds the rows. Its bytes count for the table, and the index has size 0. So has
+// an interleaved index, whose entries lie among those rows.
 // `own` counts the relation itself, and `secondary` the other indexes of a table.
 MeasuredRanges RangesOfRelation(const Catalog& catalog, int64_t oid, bool own, bool secondary) {
   const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
@@ -49,7 +50,8 @@ MeasuredRanges RangesOfRelation(const Catalog& catalog, int64_t oid, bool own, b
     const bool is_primary = &index == &object.table->primary();
     const bool counts = object.index != nullptr ? own && !is_primary && &index == object.index
                                                 : (is_primary ? own : secondary);
-    if (counts) ranges.push_back(IndexCodec(catalog, *object.table, index).All());
+    if (counts && index.interleave_depth == 0)
+      ranges.push_back(IndexCodec(catalog, *object.table, index).All());
   }
   return ranges;
 }
@@ -60,7 +62,7 @@ MeasuredRanges RangesOfDatabase(const Catalog& catalog, std::optional<TableId> d
   for (const auto* table : catalog.tables()) {
     if (database && table->database != *database) continue;
     for (const Index& index : table->indexes) {
-      if (table->interleave_in && &index == &table->primary()) continue;  // The parent covers it.
+      if (table->SharesRange(index)) continue;  // The parent covers it.
       ranges.push_back(IndexCodec(catalog, *table, index).All());
     }
   }

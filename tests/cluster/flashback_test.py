@@ -104,6 +104,7 @@ class Flashback(unittest.TestCase):
         columns = "CREATE TABLE x (id int, n int, a int[], PRIMARY KEY (id, n))"
         for layout in (
             "WITH (interleave_in = 't')",
+            "WITH (interleave_in = 't'); CREATE INDEX ON x (id, a) WITH (interleave_in = 't')",
             "WITH (split_at = '(2)')",
             "PARTITION BY LIST (id); CREATE TABLE x1 PARTITION OF x FOR VALUES IN (1);"
             "CREATE TABLE x2 PARTITION OF x DEFAULT",
@@ -115,6 +116,22 @@ class Flashback(unittest.TestCase):
                     self.assertEqual(["1200"], self.undo(self.commit(mistake), "x"))
                     self.assertEqual(["3"], self.sql("SELECT count(*) FROM x WHERE a @> '{7}'"))
         self.expect_original()
+
+    def test_a_table_that_is_interleaved_in_partitions(self):
+        self.sql("CREATE TABLE p (r int PRIMARY KEY) PARTITION BY LIST (r);"
+                 "CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);"
+                 "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2);"
+                 "CREATE TABLE c (r int, id int, a int, PRIMARY KEY (r, id),"
+                 "  UNIQUE (r, a) WITH (interleave_in = 'p')) WITH (interleave_in = 'p')")
+        self.addCleanup(self.sql, "DROP TABLE p CASCADE")
+        self.sql("INSERT INTO p VALUES (1); INSERT INTO c VALUES (1, 5, 7)")
+        self.undo(self.commit("DROP TABLE c"), "c")
+        self.sql("UPDATE p SET r = 2")
+        self.assertEqual(["5"], self.sql("SELECT id FROM c_p2 WHERE r = 2 AND a = 7"))
+        mistake = self.commit("DROP TABLE c; CREATE TABLE p3 PARTITION OF p DEFAULT")
+        self.assertRaisesRegex(RuntimeError, 'partitions of "p" have', self.undo, mistake, "c")
+        self.undo(mistake, "c", more=", into_schema => 'apart'")
+        self.assertEqual(["5"], self.sql("SELECT id FROM apart.c WHERE r = 2 AND a = 7"))
 
     def test_rights_and_triggers_return(self):
         self.sql(

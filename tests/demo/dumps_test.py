@@ -15,6 +15,7 @@ from node_process import LIMIT, Node
 
 ISOCHRON = sys.argv.pop(1)
 PAGE = (Path(__file__).parents[2] / "docs/dumps.md").read_text(encoding="utf-8")
+INTERLEAVING = (Path(__file__).parents[2] / "docs/interleaving.md").read_text(encoding="utf-8")
 TABLES = """
     CREATE TABLE orders (id serial PRIMARY KEY, note text) WITH (split_at = '(2)');
     CREATE TABLE lines (id int REFERENCES orders, n int, PRIMARY KEY (id, n))
@@ -70,6 +71,22 @@ class Backup(unittest.TestCase):
         flags = re.search(r"`(--data-only.*?)`", PAGE)[1].split()
         self.run_on(new, "pg_restore", *flags, "--dbname", "interleaved", "shop.dump")
         self.assertEqual(["a|", "b|7"], self.sql(new, "interleaved", JOINED))
+
+    def test_restored_rows_still_move_with_their_parent(self):
+        tables = re.search(r"(?s)```sql\n(.*?)```", INTERLEAVING.partition("## Rows by region")[2])
+        self.sql(self.node, "shop", "DROP TABLE lines, orders;" + tables[1])
+        self.sql(self.node, "shop", "INSERT INTO customers VALUES ('eu', 1, 'Ada');"
+                 "INSERT INTO orders VALUES ('eu', 1, 7, 'A-7')")
+        self.run_on(self.node, "pg_dump", "--format=custom", "--file=shop.dump", "shop")
+        self.node.sql("CREATE DATABASE plain")
+        self.run_on(self.node, "pg_restore", "--dbname", "plain", "shop.dump")
+        self.node.sql("CREATE DATABASE interleaved")
+        self.sql(self.node, "interleaved", tables[1])
+        self.run_on(self.node, "pg_restore", "--data-only", "--disable-triggers", "--dbname",
+                    "interleaved", "shop.dump")
+        move = "UPDATE customers SET region = 'us'; SELECT code FROM orders_us"
+        for database in ("plain", "interleaved"):
+            self.assertEqual(["A-7"], self.sql(self.node, database, move))
 
     def test_a_dropped_table_is_dumped_from_the_past(self):
         # A fixed time stands for the page's ten minutes.

@@ -118,6 +118,8 @@ absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
       if (!holds) return absl::OkStatus();
     }
     if (covers_) found->rows.push_back(*std::move(row));
+  } else if (!codec_.Has(key)) {
+    return absl::OkStatus();
   }
   if (!covers_) {
     ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(key, value));

@@ -262,7 +262,8 @@ Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
 void SqlTransaction::NoteRead(const txn::Key& key) {
   if (is_snapshot()) return;
   const TableId table = TableOfKey(key);
-  Use(table);
+  if (catalog_.committed() != nullptr && table.value() >= kFirstTableId)
+    catalog_.Use(table).read = true;
   if (migration_ != nullptr && migration_->builds().IsUnfinished(table) &&
       !key.starts_with(IndexPrefix(table, IndexId(0)))) {
     reads_unfinished_build_ = true;

@@ -114,6 +114,9 @@ class Objects(Case):
         self.assertCountEqual(dump, self.dump(database))
         answers = {
             "SELECT part, nextval('parts_part_seq') > 1 FROM parts WHERE name = 'bolt'": "1|t",
+            "SELECT n FROM parts WHERE id = 2 AND name > 'a' ORDER BY name": "7",
+            "SELECT id FROM desks WHERE (region, shop, t) = ('eu', 1, 'lines'::regclass)": "4",
+            "UPDATE shops SET region = 'us'; SELECT id FROM desks_us": "4",
             "TABLE summary": "glad|b@x|orders_pkey",
             "SELECT n, later FROM lines WHERE tags @> '{5}'": "7|sad",
             "SELECT id FROM orders WHERE to_tsvector('words', name) @@ 'b'": "2",

@@ -30,6 +30,12 @@ CREATE TABLE pointers (t regclass PRIMARY KEY, c regconfig UNIQUE, r regrole, ts
 CREATE TABLE moods (m mood PRIMARY KEY) PARTITION BY LIST (m);
 CREATE TABLE glad PARTITION OF moods FOR VALUES IN ('glad');
 CREATE TABLE others PARTITION OF moods DEFAULT;
+CREATE INDEX ON parts (id, name) WITH (interleave_in = 'orders');
+CREATE TABLE shops (region text, id int, PRIMARY KEY (region, id)) PARTITION BY LIST (region);
+CREATE TABLE shops_eu PARTITION OF shops FOR VALUES IN ('eu');
+CREATE TABLE shops_us PARTITION OF shops FOR VALUES IN ('us');
+CREATE TABLE desks (region text, shop int, id int, t regclass, PRIMARY KEY (region, shop, id),
+  UNIQUE (region, shop, t) WITH (interleave_in = 'shops')) WITH (interleave_in = 'shops');
 CREATE FUNCTION shout() RETURNS trigger LANGUAGE plpgsql
   AS 'BEGIN NEW.name = upper(NEW.name); RETURN NEW; END';
 CREATE TRIGGER shout BEFORE INSERT ON orders FOR EACH ROW WHEN (NEW.m = 'glad')
@@ -45,6 +51,8 @@ INSERT INTO app.notes (about) VALUES (1);
 INSERT INTO pointers VALUES ('lines', 'words', 'ada', '{mood,pair[]}');
 INSERT INTO parts (id, n, name) VALUES (2, 7, 'bolt');
 INSERT INTO moods VALUES ('sad'), ('glad');
+INSERT INTO shops VALUES ('eu', 1);
+INSERT INTO desks VALUES ('eu', 1, 4, 'lines');
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
 CREATE MATERIALIZED VIEW kept AS SELECT id, m FROM orders;
 CREATE PUBLICATION news FOR TABLE orders WHERE (id > 1);

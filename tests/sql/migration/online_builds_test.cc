@@ -23,12 +23,11 @@ constexpr size_t kRows = 30;
 // A table and its mirror, which two nodes keep changing in the same way.
 class OnlineBuildsTest : public testing::TestWithParam<const char*> {
  protected:
-  OnlineBuildsTest() {
-    EXPECT_EQ(sql_.Run(1,
-                       "create table t (id int primary key, a int, b int);"
-                       "create table mirror (id int primary key, a int, b int);"
-                       "insert into t select i, i, i from generate_series(1, 30) i;"
-                       "insert into mirror select * from t"),
+  explicit OnlineBuildsTest(
+      const std::string& create = "create table t (id int primary key, a int, b int);") {
+    EXPECT_EQ(sql_.Run(1, create + "create table mirror (id int primary key, a int, b int);"
+                                   "insert into t select i, i, i from generate_series(1, 30) i;"
+                                   "insert into mirror select id, a, b from t"),
               "(30)");
     for (int node = 1; node <= 2; ++node) sql_.cluster().Begin(node, KeepWriting(node));
   }
@@ -121,6 +120,38 @@ TEST_P(OnlineBuildsTest, LeavesNothingWhenCancelledAtAnyStep) {
   EXPECT_EQ(result, "ROLLBACK");
   Check();
   EXPECT_EQ(sql_.StoredRows(), 2 * kRows);
+}
+
+// The entries go among the rows that the writers lock. The parent has no rows.
+class InterleavedBuildTest : public OnlineBuildsTest {
+ protected:
+  InterleavedBuildTest()
+      : OnlineBuildsTest(
+            "create table parent (p int primary key);"
+            "create table t (id int unique, a int, b int, p int default 1, primary key (p, id))"
+            "with (interleave_in = 'parent');") {}
+
+  static constexpr char kCreate[] = "create index i on t (p, b) with (interleave_in = 'parent')";
+};
+
+TEST_F(InterleavedBuildTest, MissesNoConcurrentWrite) {
+  EXPECT_EQ(Migrate(absl::StrCat(kCreate, "; savepoint s; rollback to s")), "COMMIT");
+  EXPECT_GT(writes_, 3);
+  Check();
+  EXPECT_EQ(sql_.Run(3, "select id, b from t where p = 1 and b >= 0 order by b"),
+            sql_.Run(3, "select id, b from mirror order by b"));
+}
+
+TEST_F(InterleavedBuildTest, DoesNotWaitForItsOwnTransaction) {
+  EXPECT_EQ(Migrate(absl::StrCat("select * from t;", kCreate)), "COMMIT");
+  Check();
+}
+
+TEST_F(InterleavedBuildTest, RemovesOnlyItsOwnEntries) {
+  EXPECT_EQ(sql_.Run(4, absl::StrCat("begin;", kOnline, kCreate, "; rollback")), "ROLLBACK");
+  EXPECT_EQ(Migrate(kCreate), "COMMIT");
+  EXPECT_EQ(Migrate("drop index i"), "COMMIT");
+  Check();
 }
 
 class ChangeDuringBuildTest : public OnlineBuildsTest {};
