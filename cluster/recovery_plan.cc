@@ -93,6 +93,7 @@ void RecoveryPlanner::ChoosePieces() {
     piece.replica = source.first;
     if (piece.replica == nullptr) continue;
     piece.through = source.second->through;
+    piece.voters_left = piece.replica->witnesses;
     for (const paxos::Member& member : piece.replica->members.members()) {
       if (member.voter && holders_[piece.replica->group].contains(member.node)) ++piece.voters_left;
     }
@@ -172,8 +173,10 @@ Task<absl::Status> RecoveryPlanner::FindPartial(const SurvivingReplica* replica)
     }
     return true;
   };
+  const storage::Slot own_last(replica->last.value() - replica->borrowed.size());
   CO_RETURN_IF_ERROR(
-      co_await replica->node->ReadLog(replica->group, replica->first, replica->last, visit));
+      co_await replica->node->ReadLog(replica->group, replica->first, own_last, visit));
+  for (const paxos::AcceptedEntry& one : replica->borrowed) CO_RETURN_IF_ERROR(visit(one).status());
   plan_.checked_from = std::max(plan_.checked_from, logged_from);
   co_return absl::OkStatus();
 }
@@ -204,6 +207,11 @@ Timestamp RecoveryPlanner::CompleteThrough(GroupId group) const {
 }  // namespace
 
 Task<absl::StatusOr<RecoveryPlan>> PlanRecovery(const Survivors* survivors) {
+  for (const auto& survivor : *survivors) {
+    for (const auto& other : *survivors) {
+      CO_RETURN_IF_ERROR(co_await survivor->ContinueFrom(other.get()));
+    }
+  }
   RecoveryPlanner planner(*survivors);
   co_return co_await planner.Plan();
 }

@@ -35,8 +35,8 @@ struct RecoveryPlan {
   runtime::Timestamp checked_from = runtime::Timestamp::Min();
 };
 
-// Also adds the writes of prepared transactions that did commit to the survivors. The plan points
-// into the survivors.
+// Also adds to the survivors the entries that only witnesses have, and the writes of prepared
+// transactions that did commit. The plan points into the survivors.
 runtime::Task<absl::StatusOr<RecoveryPlan>> PlanRecovery(const Survivors* survivors);
 
 }  // namespace cluster

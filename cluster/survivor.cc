@@ -53,6 +53,13 @@ absl::StatusOr<bool> OutcomesFit(const txn::ShardCommand& command, txn::ShardSta
   return true;
 }
 
+// A merged shard still has its rows, but the neighbour that took them must rank higher.
+SurvivingReplica::Extent OwnExtent(const SurvivingReplica& replica) {
+  const txn::ShardDescriptor& shard = replica.state->descriptor();
+  const uint64_t generation = shard.generation - (shard.range.empty() ? 1 : 0);
+  return {{replica.state->rows(), generation}, replica.through};
+}
+
 }  // namespace
 
 std::vector<txn::Resolve> OutcomesIn(const txn::ShardCommand& command) {
@@ -96,11 +103,16 @@ Task<void> Survivor::Close() {
 Task<absl::Status> Survivor::AddReplica(storage::RecoveredGroup log,
                                         const storage::StoredGroup* stored) {
   CO_ASSIGN_OR_RETURN(const paxos::GroupMeta meta, paxos::DecodeGroupMeta(log.meta));
+  if (meta.hard_state.witness) {
+    witnessed_[log.group] = log.last;
+    co_return absl::OkStatus();
+  }
   if (meta.ended || (stored != nullptr && stored->install)) co_return absl::OkStatus();
   paxos::AppliedState applied;
   txn::ShardDescriptor founding;
   if (stored != nullptr && !stored->applied.empty()) {
     CO_ASSIGN_OR_RETURN(applied, paxos::DecodeAppliedState(stored->applied));
+    if (applied.witness) co_return absl::OkStatus();  // An earlier replica has left it.
   } else if (meta.founding != nullptr && data_->founded().contains(log.group) &&
              log.truncated_before <= Slot(1)) {
     founding = data_->founded().at(log.group).shard.descriptor;
@@ -122,11 +134,33 @@ Task<absl::Status> Survivor::AddReplica(storage::RecoveredGroup log,
   CO_RETURN_IF_ERROR(co_await ReadLog(
       log.group, SlotAfter(applied.slot), log.last,
       [this, &replica](const paxos::AcceptedEntry& entry) { return Replay(entry, &replica); }));
-  // A merged shard still has its rows, but the neighbour that took them must rank higher.
-  const txn::ShardDescriptor& shard = replica.state->descriptor();
-  const uint64_t generation = shard.generation - (shard.range.empty() ? 1 : 0);
-  replica.extents.push_back({{replica.state->rows(), generation}, replica.through});
+  replica.extents.push_back(OwnExtent(replica));
   replicas_.push_back(std::move(replica));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Survivor::ContinueFrom(Survivor* other) {
+  for (SurvivingReplica& replica : replicas_) {
+    if (!other->witnessed_.contains(replica.group)) continue;
+    replica.extents.pop_back();
+    CO_RETURN_IF_ERROR(co_await Borrow(other, &replica));
+    replica.extents.push_back(OwnExtent(replica));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Survivor::Borrow(Survivor* witness, SurvivingReplica* replica) {
+  const Slot last = witness->witnessed_.at(replica->group);
+  const auto visit = [this, replica](const paxos::AcceptedEntry& one) -> absl::StatusOr<bool> {
+    // If the logs differ in the replica's last slot, they do not continue each other.
+    if (one.slot == replica->last) return one.entry.timestamp == replica->through;
+    ASSIGN_OR_RETURN(const bool continues, Replay(one, replica));
+    if (continues) replica->borrowed.push_back(one);
+    return continues;
+  };
+  CO_RETURN_IF_ERROR(
+      co_await witness->ReadLog(replica->group, std::max(replica->last, Slot(1)), last, visit));
+  if (replica->last >= last) ++replica->witnesses;
   co_return absl::OkStatus();
 }
 

@@ -53,6 +53,9 @@ struct SurvivingReplica {
   // Transactions without an outcome here, including their writes in ranges that were split off.
   std::map<txn::TransactionId, txn::PreparedTable::Entry> prepared;
   std::unique_ptr<txn::ShardState> state;
+  // The entries up to `last` that came from witnesses, and the witnesses that have no newer ones.
+  std::vector<paxos::AcceptedEntry> borrowed = {};
+  size_t witnesses = 0;
 };
 
 class Survivor {
@@ -64,9 +67,11 @@ class Survivor {
   runtime::Task<absl::Status> Open(runtime::World* world, std::shared_ptr<const DataDirectory> data,
                                    int loop);
   runtime::Task<void> Close();
+  // Continues the replay with the logs of the witnesses that `other` has.
+  runtime::Task<absl::Status> ContinueFrom(Survivor* other);
 
   const DataDirectory& data() const { return *data_; }
-  // Replicas that were waiting for a snapshot are left out.
+  // Witnesses, and replicas that were waiting for a snapshot, are left out.
   const std::vector<SurvivingReplica>& replicas() const { return replicas_; }
   // The groups that Open() took back, each with its generation.
   const std::map<storage::GroupId, std::string>& taken_back() const { return taken_back_; }
@@ -89,6 +94,7 @@ class Survivor {
  private:
   runtime::Task<absl::Status> AddReplica(storage::RecoveredGroup log,
                                          const storage::StoredGroup* stored);
+  runtime::Task<absl::Status> Borrow(Survivor* witness, SurvivingReplica* replica);
   // Returns false if the entry does not continue the replica's history.
   absl::StatusOr<bool> Replay(const paxos::AcceptedEntry& accepted, SurvivingReplica* replica);
   void NoteChange(const txn::ShardChange& change, SurvivingReplica* replica);
@@ -97,6 +103,7 @@ class Survivor {
   std::unique_ptr<storage::LogStore> log_;
   std::unique_ptr<storage::Store> store_;
   std::vector<SurvivingReplica> replicas_;
+  std::map<storage::GroupId, storage::Slot> witnessed_;  // The last slot of each witness's log.
   std::map<storage::GroupId, std::string> taken_back_;
   std::vector<std::string> set_aside_;
   storage::GroupId last_group_;

@@ -1,5 +1,6 @@
 #include "paxos/catch_up.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -73,6 +74,19 @@ Task<absl::Status> LearnFrom(Group* group, NodeId node) {
 
 // --- By a snapshot ---
 
+// The oldest state that the replica accepts. If no other member can lead, nobody will bring the
+// source up to date. The replica then takes any state that its own log continues.
+Slot OldestUseful(const Group& group) {
+  const Replica& replica = group.replica();
+  const auto other_may_lead = [&replica](const Member& member) {
+    return member.may_lead() && member.replica != replica.self();
+  };
+  if (std::ranges::any_of(replica.configuration().members(), other_may_lead)) {
+    return replica.applied();
+  }
+  return std::min(replica.applied(), Previous(group.truncated_before()));
+}
+
 Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId node,
                                                           uint64_t snapshot, std::string token) {
   GroupHome& home = group->home();
@@ -81,7 +95,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> FetchChunk(Group* group, NodeId n
   request.set_snapshot(snapshot);
   request.set_resume_token(std::move(token));
   request.set_witness(group->witness());
-  request.set_not_before(group->replica().applied().value());
+  request.set_not_before(OldestUseful(*group).value());
   co_return co_await CallReplica(&home.world().network(), kFetchSnapshot, node, std::move(request),
                                  home.options().chunk_timeout());
 }
@@ -165,7 +179,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
   CO_ASSIGN_OR_RETURN(const Permits::Permit permit, co_await home.installs().Take());
   CO_ASSIGN_OR_RETURN(wire::FetchSnapshotReply reply, co_await FetchFirst(group, node));
   CO_ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(reply.applied()));
-  if (state.slot < group->replica().applied()) {
+  if (state.slot < OldestUseful(*group)) {
     // Release the snapshot: the next attempt asks for a new one.
     co_await ReleaseSnapshot(group, node, reply.snapshot());
     co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");

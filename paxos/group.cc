@@ -314,14 +314,20 @@ runtime::Task<absl::Status> Group::BeginInstall(uint64_t snapshot) {
 }
 
 void Group::Installed(const AppliedState& state) {
+  AppliedState reached = state;
+  if (const LogWindow& window = replica_.window(); state.slot < window.base()) {
+    // The kernel cannot go back. The applier finds the older state, and replays the log up to here.
+    reached.slot = window.base();
+    reached.timestamp = window.base_timestamp();
+  }
   begun_snapshot_ = 0;
   home_.instruments().snapshots_installed.Add();
   home_.world().log().Write(runtime::Severity::kInfo, "paxos.snapshot_installed",
-                            {{"group", id_.value()}, {"slot", state.slot.value()}});
-  AbandonOutcomes(state.slot, "a snapshot went past it");
-  replica_.Installed(state.slot, state.timestamp, state.configuration, state.configuration_slot,
+                            {{"group", id_.value()}, {"slot", reached.slot.value()}});
+  AbandonOutcomes(reached.slot, "a snapshot went past it");
+  replica_.Installed(reached.slot, reached.timestamp, state.configuration, state.configuration_slot,
                      home_.Now());
-  applier_.Installed(state);
+  applier_.Installed(reached);
   garbage_collector_.Resume();
   Changed();
 }

@@ -544,7 +544,7 @@ std::vector<runtime::NodeId> Group::outrun() const {
     const Peer* const peer = replica_.FindPeer(member.replica);
     // Nothing is known of a member that has not reported to this leader.
     if (!member.may_lead() || peer == nullptr || peer->durable_through == Slot()) continue;
-    const bool silent = peer->heard_at + home_.options().replica.lease < In(Duration(0));
+    const bool silent = peer->heard_at + home_.options().replica.lease < home_.Now().monotonic;
     if (silent && peer->durable_through < *discarded) nodes.push_back(member.node);
   }
   return nodes;

@@ -15,7 +15,7 @@
 // Joining:     a replica is created by CreateGroup() or a split, once per group; by recovery from
 //              the log; or as a learner. On a message for an unknown group, the node asks the
 //              sender whether to join. The sender agrees only if it leads and that replica is a
-//              learner on this node. A voter that lost its disk is therefore never recreated under
+//              member without a vote. A voter that lost its disk is therefore never recreated under
 //              its old id (PX-DURABLE).
 // Removal:     a replica that learns of its removal is ended and erased.
 // Damage:      a damaged store is set aside and replaced (store_rescue.h), while the replicas keep
@@ -80,8 +80,8 @@ class Host {
   // Stops all groups and background work. All acknowledged writes are durable.
   runtime::Task<void> Close();
 
-  // Durably creates and starts this node's voter of a new group. Call it once at each member, with
-  // the same `configuration`. Never call it to replace a lost replica.
+  // Durably creates and starts this node's replica of a new group. Call it once at each member,
+  // with the same `configuration`. Never call it to replace a lost replica.
   runtime::Task<absl::StatusOr<std::shared_ptr<Group>>> CreateGroup(storage::GroupId group,
                                                                     Configuration configuration);
 

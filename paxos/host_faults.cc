@@ -50,15 +50,9 @@ Task<absl::Status> HandOver(std::shared_ptr<Group> group, ReplicaId successor) {
 void Reinstate(Group* group, const std::vector<storage::StoredGroup>& stored) {
   const auto there = std::ranges::find(stored, group->id(), &storage::StoredGroup::group);
   if (group->ended() || group->installed() || there == stored.end() || there->install) return;
-  absl::StatusOr<AppliedState> state = DecodeAppliedState(there->applied);
+  const absl::StatusOr<AppliedState> state = DecodeAppliedState(there->applied);
   if (!state.ok() || Next(state->slot) < group->truncated_before()) return;
   if (state->witness != group->witness()) return;
-  const LogWindow& window = group->replica().window();
-  if (state->slot < window.base()) {
-    // The kernel cannot go back. The applier finds the older state, and replays the log up to here.
-    state->slot = window.base();
-    state->timestamp = window.base_timestamp();
-  }
   group->Installed(*state);
 }
 

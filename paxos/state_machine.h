@@ -9,7 +9,7 @@
 // Checkpoints: after a crash, the entries since the last checkpoint are applied again. A machine
 //              that reads no rows in Apply() may defer its other writes to the checkpoint, because
 //              replay rewrites the same rows.
-// Witnesses:   a witness runs the machine too, but the rows of its batches are dropped. So a machine
+// Witnesses:   a witness runs the machine too, but the rows of its batches are dropped. A machine
 //              that splits or merges must not let that depend on rows.
 // Determinism: the same commands at the same slots make the same changes on every replica.
 #ifndef PAXOS_STATE_MACHINE_H_

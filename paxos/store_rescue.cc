@@ -135,7 +135,8 @@ class Rescue {
 }  // namespace
 
 bool IsLone(const HardState& state) {
-  return state.configuration.voters() == 1 && state.configuration.IsVoter(state.self);
+  const Configuration staying = state.configuration.WithoutLearners();
+  return staying.members().size() == 1 && staying.IsVoter(state.self);
 }
 
 absl::Status ReplicaCensus::Add(const storage::RecoveredGroup& found) {

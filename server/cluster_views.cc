@@ -75,7 +75,7 @@ constexpr ClusterView kClusterViews[] = {
      &ShardViews::ClusterLevel},
     {{15002, "isochron", "shards",
       "shard int8, start_key text, end_key text, tables text, nodes int8[], leader int8, "
-      "bytes int8, requests float8, not_split text",
+      "bytes int8, requests float8, not_split text, witnesses int8[], read_only int8[]",
       FillFromCluster},
      &ShardViews::Shards},
     {{15011, "isochron", "placements",

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
+#include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/random.h"
@@ -33,6 +34,9 @@ Task<absl::StatusOr<uint64_t>> CountPart(runtime::World* world, cluster::ShardLo
                                          wire::CountRowsRequest::Part part) {
   storage::Store* const store = loop->host() == nullptr ? nullptr : loop->host()->store();
   if (store == nullptr) co_return absl::UnavailableError("the node has no store now");
+  const std::shared_ptr<paxos::Group> group = loop->FindGroup(GroupId(part.group()));
+  if (group != nullptr && group->witness())
+    co_return absl::UnavailableError("a witness has no rows");
   CO_ASSIGN_OR_RETURN(storage::View view, store->NewView(GroupId(part.group())));
   const auto shared = std::make_shared<storage::View>(std::move(view));
   co_return co_await runtime::RunBlocking(&world->blocking(),

@@ -150,8 +150,10 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* ca
     const storage::KeyRange& range = shard.descriptor.range;
     if (range.empty()) continue;  // The shard was merged into its neighbour.
     sql::Array nodes;
+    std::map<paxos::MemberRole, sql::Array> by_role;
     for (const paxos::Member& member : shard.configuration.members()) {
       nodes.elements.push_back(ToNumber(member.node.value()));
+      by_role[member.role].elements.push_back(nodes.elements.back());
     }
     const Picture::Shard* const now = led[group];
     rows.push_back(
@@ -159,7 +161,9 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* ca
          Datum(Boundary(*catalog, range.end, "the last key")), Datum(TablesIn(*catalog, range)),
          Datum(std::move(nodes)), now == nullptr ? Datum() : ToNumber(now->leader.value()),
          now == nullptr ? Datum() : ToNumber(now->load.bytes),
-         now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group])});
+         now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
+         Datum(std::move(by_role[paxos::MemberRole::kWitness])),
+         Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
   }
   co_return rows;
 }

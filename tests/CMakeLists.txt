@@ -28,6 +28,7 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
               $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
               runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
               bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
+              paxos-witness,witnesses:1-3
               reference,large,huge,hand-over,cycles,wound-wait,truetime-leap:1
               reshape,reshape-faults,forget,clocks,sql-clocks,sql-lease,sql-master:1
               sql-bank,sql-append,sql-schema,sql-migrate,sql-coordinate,sql-rebalance:1

@@ -126,7 +126,7 @@ bool Acceptor::Take(ReplicaId from, const Accept& accept, const Moment& moment) 
   TakeEntries(accept);
   MarkChosen(accept);
   if (accept.safe_time) NoteSafeTime(*accept.safe_time);
-  if (accept.vote) truncated_by_all_ = accept.truncated_by_all;
+  truncated_by_all_ = accept.truncated_by_all;
   return true;
 }
 

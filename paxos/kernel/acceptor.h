@@ -34,7 +34,7 @@ class Acceptor {
   // The last promise for a lower slot. It holds while the newest one's slot is not yet applied.
   const SafeTimePromise& earlier_safe_time() const { return earlier_safe_time_; }
 
-  // As in the last Accept that renewed the vote; 0 until there is one.
+  // As in the last Accept; 0 until there is one.
   Slot truncated_by_all() const { return truncated_by_all_; }
   // Notes that the local log has been truncated through `slot`, to report that in replies.
   void Truncated(Slot slot) { truncated_through_ = slot; }

@@ -90,7 +90,7 @@ struct Accept {
   Slot chosen_through;
   std::optional<VoteRequest> vote;
   std::optional<SafeTimePromise> safe_time;
-  // Set with `vote`, for witnesses: no full member needs the log through here (PX-WITNESS-LOG).
+  // For witnesses: no full member needs the log through here (PX-WITNESS-LOG).
   Slot truncated_by_all = {};
 };
 

@@ -71,9 +71,6 @@ void Replica::Renew(const Moment& moment) {
   if (!leader.second_wave.entries.empty()) TellChosen(moment);
   Accept accept = NewAccept();
   accept.vote = VoteRequest{moment.now.earliest + options_.lease, options_.lease};
-  if (configuration().HasWitness()) {
-    accept.truncated_by_all = TruncatedByAll(configuration(), leader.peers);
-  }
   leader.MarkAnnounced(chosen_through());
   SendToOthers(accept);
   if (!AcceptOwn(accept, moment)) LoseLead();
@@ -193,6 +190,10 @@ Accept Replica::NewAccept() const {
                 .chosen_through = chosen_through(),
                 .vote = std::nullopt,
                 .safe_time = std::nullopt};
+  // Renewals would not suffice: a group that is quiet between its writes sends none of its own.
+  if (configuration().HasWitness()) {
+    accept.truncated_by_all = TruncatedByAll(configuration(), leadership_->peers);
+  }
   // A recovering leader may not promise a safe time yet.
   if (role_ != Role::kRecovering) {
     accept.safe_time = SafeTimePromise{Previous(accept.first), leadership_->last_timestamp};

@@ -84,7 +84,7 @@ struct Monitor::Gauges {
                                                 "Shards that no node within reach leads", {});
   runtime::Gauge& missing_replicas =
       metrics.GetGauge("isochron_shards_missing_replicas",
-                       "Shards with a voting replica that is lost or on a silent node", {});
+                       "Shards with a replica that is lost or on a silent node", {});
 };
 
 Monitor::Monitor(runtime::World* world, cluster::ShardDirectory* directory,
@@ -197,7 +197,7 @@ Task<Heat> Monitor::MeasureShards() {
   std::map<storage::GroupId, const Picture::Shard*> led;
   for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
   const auto is_missing = [&live](const paxos::Member& member) {
-    return member.voter && !live.contains(member.node);
+    return !member.learner() && !live.contains(member.node);
   };
   Heat heat;
   int leaderless = 0;

@@ -1,5 +1,8 @@
 #include "simulation/frame/drawn_options.h"
 
+#include <utility>
+#include <vector>
+
 namespace simulation {
 
 using runtime::Duration;
@@ -34,6 +37,16 @@ paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   host.call_timeout = OneOf<Duration>(random, {300ms, 1s, 2s});
   host.join_pause = 200ms;
   return host;
+}
+
+paxos::Configuration TwoDataCentres() {
+  using enum paxos::MemberRole;
+  std::vector<paxos::Member> members;
+  for (const paxos::MemberRole role : {kFull, kFull, kWitness, kReadOnly}) {
+    const auto id = static_cast<uint32_t>(members.size()) + 1;
+    members.push_back({paxos::ReplicaId(id), runtime::NodeId(id), role != kReadOnly, role});
+  }
+  return {std::move(members), paxos::ReplicaId(5)};
 }
 
 void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "paxos/host_options.h"
+#include "paxos/kernel/configuration.h"
 #include "runtime/random.h"
 #include "txn/gateway/gateway.h"
 #include "txn/leader/shard_options.h"
@@ -22,6 +23,9 @@ T OneOf(runtime::Random* random, const std::vector<T>& values) {
 
 // Leases last only seconds, so that a run spans many of them.
 paxos::HostOptions DrawHostOptions(runtime::Random* random);
+
+// Two full voters, a witness and a read-only replica, on the nodes 1 to 4.
+paxos::Configuration TwoDataCentres();
 
 // Transaction settings, with timeouts short enough to free a dead gateway's locks within a run.
 void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway);

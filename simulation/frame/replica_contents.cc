@@ -37,6 +37,7 @@ absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage:
   if (!applied.has_value()) return absl::UnavailableError("nothing was applied");
   ASSIGN_OR_RETURN(const paxos::AppliedState state, paxos::DecodeAppliedState(*applied));
   contents.applied = state.slot;
+  contents.witness = state.witness;
   contents.horizon = view->horizon();
   const auto keep = [&contents](absl::string_view key, storage::Version version) {
     contents.versions.push_back({storage::Key(key), std::move(version)});

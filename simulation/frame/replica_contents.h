@@ -20,6 +20,7 @@ struct KeyVersion {
 struct ReplicaContents {
   storage::Slot applied = {};
   runtime::Timestamp horizon = runtime::Timestamp::Min();
+  bool witness = false;
   // All versions, deletions included: by key, and then newest first.
   std::deque<KeyVersion> versions = {};
 };

@@ -179,4 +179,9 @@ bool SentMessages::IsLost(GroupId group, paxos::ReplicaId replica) const {
   return found != said_.end() && found->second.lost;
 }
 
+bool SentMessages::HasAccepted(GroupId group, paxos::ReplicaId replica, Slot slot) const {
+  const auto found = said_.find({group, replica});
+  return found != said_.end() && found->second.accepted.contains(slot);
+}
+
 }  // namespace simulation

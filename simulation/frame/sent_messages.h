@@ -52,6 +52,8 @@ class SentMessages {
   // messages are forgotten instead.
   void Lost(storage::GroupId group, paxos::ReplicaId replica, bool may_return);
   bool IsLost(storage::GroupId group, paxos::ReplicaId replica) const;
+  // Whether the replica has acknowledged `slot` before that was known to be chosen.
+  bool HasAccepted(storage::GroupId group, paxos::ReplicaId replica, storage::Slot slot) const;
 
  private:
   struct Said {

@@ -19,8 +19,8 @@ using paxos::Member;
 using runtime::NodeId;
 using namespace std::chrono_literals;
 
-// Parses a list like "1:3:v 2:4:l" (replica:node:voter or learner).
-std::vector<Member> ParseMembers(const std::string& text) {
+// Parses a list like "1:3:v 2:4:l" (replica:node:with or without a vote).
+std::vector<Member> ParseMembers(const std::string& text, const PaxosTruth& truth) {
   std::vector<Member> members;
   for (const auto word : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
     const std::vector<std::string> parts = absl::StrSplit(word, ':');
@@ -30,7 +30,8 @@ std::vector<Member> ParseMembers(const std::string& text) {
         !absl::SimpleAtoi(parts[1], &node)) {
       return {};
     }
-    members.push_back({paxos::ReplicaId(replica), NodeId(node), parts[2] == "v"});
+    members.push_back(
+        {paxos::ReplicaId(replica), NodeId(node), parts[2] == "v", truth.RoleAt(NodeId(node))});
   }
   return members;
 }
@@ -72,7 +73,7 @@ bool MembershipOperator::Settled(const simulated::Universe& universe, const Paxo
                                  storage::GroupId group, size_t voters) {
   const paxos::Configuration& configuration = truth.groups.at(group)->configuration();
   for (const Member& member : configuration.members()) {
-    if (!member.voter || IsGone(universe, truth, group, member)) return false;
+    if (member.learner() || IsGone(universe, truth, group, member)) return false;
   }
   return configuration.voters() == voters;
 }
@@ -90,8 +91,11 @@ runtime::Task<void> MembershipOperator::LookAfter(storage::GroupId group) {
   const std::optional<RegisterReply> present = co_await client_.Ask(
       {.ask = RegisterAsk::kMembers, .group = group}, /*harmless=*/true, client_.Deadline());
   if (!present.has_value() || !present->ok) co_return;
-  RegisterRequest request = Decide(group, ParseMembers(present->text));
+  RegisterRequest request = Decide(group, ParseMembers(present->text, truth_));
   if (request.ask == RegisterAsk::kMembers) co_return;
+  if (request.ask == RegisterAsk::kAddLearner && truth_.roles.contains(NodeId(request.id))) {
+    request.key = paxos::MemberRoleName(truth_.RoleAt(NodeId(request.id)));
+  }
   if (universe_.tracing()) {
     universe_.Trace(
         absl::StrCat("operator asks '", EncodeRequest(request), "' of members ", present->text));
@@ -118,7 +122,7 @@ RegisterRequest MembershipOperator::Repair(storage::GroupId group,
       request.id = member.replica.value();
       return request;
     }
-    if (!member.voter) learner = &member;
+    if (member.learner()) learner = &member;
   }
   const size_t voters = Voters(members);
   if (learner != nullptr && (voters < options_.voters || calm_)) {

@@ -84,6 +84,12 @@ void PaxosCluster::DrawOptions() {
 
 void PaxosCluster::AddGroups() {
   for (int i = 1; i <= options_.groups; ++i) {
+    if (options_.roles) {
+      using enum paxos::MemberRole;
+      truth_.roles = {{NodeId(3), kWitness}, {NodeId(4), kReadOnly}, {NodeId(6), kWitness}};
+      truth_.AddGroup(GroupId(static_cast<uint64_t>(i)), TwoDataCentres());
+      continue;
+    }
     std::vector<NodeId> members;
     const auto first = universe_.random().Uniform(0, options_.nodes - 1);
     for (int j = 0; j < options_.voters; ++j) {

@@ -30,6 +30,8 @@ struct PaxosClusterOptions {
   bool changes_members = false;
   bool stirs = true;
   bool clocks_lie = false;
+  // Whether the groups begin as TwoDataCentres(). A sixth node is for witnesses too.
+  bool roles = false;
 };
 
 class PaxosCluster {

@@ -82,7 +82,12 @@ runtime::Task<void> PaxosNode::ScrubGroup(GroupId group, Contents* contents) {
       [shared, keys = truth_.group(group).keys()] { return ReadAll(shared.get(), keys); });
   // A read error is no violation, because unreadable data is not served either.
   if (!found.ok()) co_return;
-  truth_.group(group).Holds(absl::StrCat("node ", world().node().value()), *found);
+  const std::string who = absl::StrCat("node ", world().node().value());
+  if (truth_.RoleAt(world().node()) != paxos::MemberRole::kWitness) {
+    truth_.group(group).Holds(who, *found);
+  } else if (!found->rows.empty()) {
+    universe().Fail(absl::StrCat("PX-WITNESS: ", who, " stores rows of group ", group.value()));
+  }
   if (contents != nullptr) (*contents)[{group, world().node()}] = *std::move(found);
 }
 

@@ -35,6 +35,11 @@ class PaxosTruth {
   }
   GroupTruth& group(storage::GroupId group) { return *groups.at(group); }
 
+  paxos::MemberRole RoleAt(runtime::NodeId node) const {
+    const auto found = roles.find(node);
+    return found == roles.end() ? paxos::MemberRole::kFull : found->second;
+  }
+
   // Whether every group has a majority without `node`. A group may briefly have only two voters
   // during a replacement.
   bool CanSpare(runtime::NodeId node) const {
@@ -45,8 +50,8 @@ class PaxosTruth {
     });
   }
 
-  // Records that `node` lost its log. Its voters must never vote again. A learner may return under
-  // the same id, since it never voted.
+  // Records that `node` lost its log. Its voters must never vote again. A learner or a
+  // read-only replica may return under the same id, since it never voted.
   void LostLog(runtime::NodeId node) {
     for (const auto& [id, replica] : sent.ReplicasOf(node)) {
       const paxos::Member* const member = group(id).configuration().Find(replica);
@@ -57,6 +62,7 @@ class PaxosTruth {
   }
 
   std::map<storage::GroupId, std::unique_ptr<GroupTruth>> groups;
+  std::map<runtime::NodeId, paxos::MemberRole> roles;  // The nodes whose replicas are not full.
   Foundings beginning;
   SentMessages sent;
   workload::RegisterHistory history;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 
@@ -47,6 +48,10 @@ void PaxosWatchers::WatchReplica(PaxosNode* node, simulated::NodeWorld* world,
         absl::StrCat("PX-DURABLE: node ", world->node().value(), " takes a promise back"));
   }
   seen.promised = replica.hard_state().promised;
+  if (group.witness() && replica.standing()) {
+    universe_.Fail(absl::StrCat("PX-WITNESS: the witness on node ", world->node().value(),
+                                " stands for election"));
+  }
   WatchChosen(replica, group.id(), &seen);
   WatchLead(replica, group.id(), &seen);
   if (replica.acceptor().cut_short()) cut_short_.emplace_back(group.id(), &replica);
@@ -65,9 +70,24 @@ void PaxosWatchers::WatchChosen(const Replica& replica, GroupId group, Seen* see
   const paxos::LogWindow& window = replica.window();
   for (Slot slot = Next(std::max(seen->chosen_through, window.base()));
        slot <= replica.chosen_through(); slot = Next(slot)) {
+    if (!truth_.roles.empty() && !truth_.group(group).IsChosen(slot)) {
+      CheckMajority(replica, group, slot);
+    }
     truth_.group(group).Chosen(slot, window.Find(slot)->entry);
   }
   seen->chosen_through = replica.chosen_through();
+}
+
+void PaxosWatchers::CheckMajority(const Replica& leader, GroupId group, Slot slot) {
+  // The oracle has not seen `slot` yet, so its configuration is the one that chooses it.
+  const paxos::Configuration& members = truth_.group(group).configuration();
+  std::set<paxos::ReplicaId> accepted = {leader.self()};
+  for (const paxos::Member& member : members.members()) {
+    if (truth_.sent.HasAccepted(group, member.replica, slot)) accepted.insert(member.replica);
+  }
+  if (members.HasMajority(accepted)) return;
+  universe_.Fail(absl::StrCat("PX-READ-ONLY: slot ", slot.value(), " of group ", group.value(),
+                              " counts as chosen without a majority of the voters"));
 }
 
 void PaxosWatchers::WatchLead(const Replica& replica, GroupId group, Seen* seen) {

@@ -54,6 +54,8 @@ class PaxosWatchers {
   void Watch();
   void WatchReplica(PaxosNode* node, simulated::NodeWorld* world, const paxos::Group& group);
   void WatchChosen(const paxos::Replica& replica, storage::GroupId group, Seen* seen);
+  // Checks that the voters alone have chosen `slot`, which `leader` is the first to know of.
+  void CheckMajority(const paxos::Replica& leader, storage::GroupId group, storage::Slot slot);
   void WatchLead(const paxos::Replica& replica, storage::GroupId group, Seen* seen);
   void CheckBegin(storage::GroupId group, paxos::Ballot ballot);
   void CheckCounted(storage::GroupId group, const paxos::Replica& voter);

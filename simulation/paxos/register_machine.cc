@@ -109,7 +109,10 @@ runtime::Task<absl::Status> RegisterMachine::Apply(std::vector<paxos::Command> c
       present = changed.emplace(command.key, newest ? newest->value : RegisterValue()).first;
     }
     RegisterResult result = Perform(command, present->second);
-    truth_.group(group_).Applying(Name(), at, chosen.slot, result);
+    // A witness finds no rows, so its results mean nothing.
+    if (truth_.RoleAt(world_.node()) != paxos::MemberRole::kWitness) {
+      truth_.group(group_).Applying(Name(), at, chosen.slot, result);
+    }
     at = chosen.slot;
     ++count;
     if (result.took_effect) {

@@ -24,8 +24,8 @@ enum class RegisterAsk : uint8_t {
   kRead,        // The newest value, at the leader.
   kReadAt,      // The value `offset` ago, or at the last safe time if 0; at any replica.
   kReadPinned,  // The value as of now, at the leader, which pins that timestamp.
-  kMembers,     // Lists the members as "replica:node:v" (voter) or "replica:node:l" (learner).
-  kAddLearner,  // Adds a learner on node `id`.
+  kMembers,     // Lists the members as "replica:node:v" (voter) or "replica:node:l" (no vote).
+  kAddLearner,  // Adds a learner on node `id`. `key` is the MemberRoleName(), or empty.
   kPromote,     // This and the next two act on replica `id`.
   kRemove,
   kAbdicate,

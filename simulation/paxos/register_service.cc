@@ -41,6 +41,14 @@ absl::StatusOr<std::shared_ptr<storage::View>> ViewOf(paxos::Host* host, storage
   return std::make_shared<storage::View>(std::move(view));
 }
 
+paxos::MemberRole RoleNamed(const std::string& name) {
+  using enum paxos::MemberRole;
+  for (const paxos::MemberRole role : {kWitness, kReadOnly}) {
+    if (name == paxos::MemberRoleName(role)) return role;
+  }
+  return kFull;
+}
+
 }  // namespace
 
 RegisterService::RegisterService(runtime::World* world, truetime::TrueTime* truetime,
@@ -115,6 +123,7 @@ runtime::Task<RegisterReply> RegisterService::Read(GroupPtr group, RegisterReque
 }
 
 runtime::Task<RegisterReply> RegisterService::ReadAt(GroupPtr group, RegisterRequest request) {
+  if (group->witness()) co_return Refusal(Retry::kElsewhere, "a witness has no rows");
   const Timestamp safe = group->PaxosSafeTime();
   Timestamp at = safe;
   if (request.offset.count() > 0) at = truetime_.Now().latest - request.offset;
@@ -162,8 +171,9 @@ runtime::Task<RegisterReply> RegisterService::Change(GroupPtr group, RegisterReq
   absl::Status done;
   switch (request.ask) {
     case RegisterAsk::kAddLearner: {
+      const paxos::MemberRole role = RoleNamed(request.key);
       const absl::StatusOr<paxos::ReplicaId> added = co_await runtime::WithTimeout(
-          kChangeTimeout, group->AddLearner(runtime::NodeId(request.id)));
+          kChangeTimeout, group->AddLearner(runtime::NodeId(request.id), std::nullopt, role));
       done = added.status();
       break;
     }

@@ -3,6 +3,9 @@
 // An operator adds, promotes and removes members during the faults. One machine's disk flips bits
 // or is wiped, and its replicas are repaired from their peers or rejoin as new members. At the end,
 // every group must have its target membership.
+//
+// Scenario paxos-witness: the same with witnesses and a read-only replica, one of which has the bad
+// disk. A witness must store no row and never stand for election, and only voters choose a slot.
 #include <utility>
 
 #include "simulation/frame/nemesis.h"
@@ -29,6 +32,14 @@ std::vector<Harm> HarmsAndChanges(simulated::Universe* universe, PaxosTruth* tru
   return harms;
 }
 
+void RunWithChanges(simulated::Universe* universe, PaxosCluster* cluster) {
+  cluster->Chaos(HarmsAndChanges(universe, &cluster->truth()), kChangingChaos);
+  cluster->Settle();
+  cluster->DemandLife();
+  cluster->DemandEquality();
+  cluster->JudgeHistory();
+}
+
 }  // namespace
 
 void RunPaxosReconfigScenario(simulated::Universe* universe) {
@@ -41,11 +52,17 @@ void RunPaxosReconfigScenario(simulated::Universe* universe) {
     const auto bad = universe->random().Uniform(1, options.nodes);
     cluster.truth().bad_disks.insert(runtime::NodeId(static_cast<uint32_t>(bad)));
   }
-  cluster.Chaos(HarmsAndChanges(universe, &cluster.truth()), kChangingChaos);
-  cluster.Settle();
-  cluster.DemandLife();
-  cluster.DemandEquality();
-  cluster.JudgeHistory();
+  RunWithChanges(universe, &cluster);
+}
+
+void RunPaxosWitnessScenario(simulated::Universe* universe) {
+  runtime::Random& random = universe->random();
+  PaxosCluster cluster(universe, {.nodes = static_cast<int>(random.Uniform(4, 6)),
+                                  .groups = static_cast<int>(random.Uniform(1, 2)),
+                                  .changes_members = true,
+                                  .roles = true});
+  if (random.Chance(0.6)) cluster.truth().bad_disks.emplace(random.Chance(0.5) ? 3U : 4U);
+  RunWithChanges(universe, &cluster);
 }
 
 }  // namespace simulation

@@ -10,6 +10,9 @@
 //
 // rebalance: bank, append or phantom, chosen at random, while shards split, merge and move.
 //
+// witnesses: the same with witnesses and read-only replicas. Before the chaos, the two full voters
+// are lost in turn.
+//
 // reference, large, huge, hot-row: the workloads of these names, also while shards change.
 //
 // hand-over: shards change and leaders hand over, but nothing fails.
@@ -35,8 +38,10 @@ constexpr runtime::Duration kTransactionChaos = 20s;
 
 void Run(simulated::Universe* universe, TransactionClusterOptions options,
          std::vector<Harm> harms) {
+  const bool has_witnesses = options.roles;
   TransactionCluster cluster(universe, std::move(options));
   cluster.Open();
+  if (has_witnesses) cluster.LoseEachDataCentre();
   cluster.Chaos(std::move(harms), kTransactionChaos);
   cluster.Settle();
   cluster.DemandLife();
@@ -81,6 +86,11 @@ void RunRebalanceScenario(simulated::Universe* universe) {
   static constexpr std::array<absl::string_view, 3> kWorkloads = {"bank", "append", "phantom"};
   const auto drawn = universe->random().Uniform(0, static_cast<int64_t>(kWorkloads.size()) - 1);
   RunReshaped(universe, {.workload = kWorkloads[static_cast<size_t>(drawn)]});
+}
+
+void RunWitnessesScenario(simulated::Universe* universe) {
+  const bool bank = universe->random().Chance(0.5);
+  RunReshaped(universe, {.workload = bank ? "bank" : "append", .roles = true});
 }
 
 void RunReferenceScenario(simulated::Universe* universe) {

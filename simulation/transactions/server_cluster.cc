@@ -196,8 +196,8 @@ void ServerCluster::ReplaceDisk(NodeId old) {
 }
 
 bool ServerCluster::AtFullStrength() const {
-  const auto votes = [this](const paxos::Member& member) {
-    return member.voter && std::ranges::count(frame_.nodes(), member.node) > 0;
+  const auto stays = [this](const paxos::Member& member) {
+    return !member.learner() && std::ranges::count(frame_.nodes(), member.node) > 0;
   };
   const ServerNode* const node = FindServerNode(universe_.node(frame_.nodes().front()));
   if (node == nullptr || node->node() == nullptr) return false;
@@ -205,7 +205,7 @@ bool ServerCluster::AtFullStrength() const {
     const paxos::Configuration& configuration = one.second.configuration;
     const std::vector<paxos::Member>& members = configuration.members();
     return one.second.descriptor.range.empty() ||
-           (members.size() == kReplicas && std::ranges::all_of(members, votes) &&
+           (configuration.voters() == kReplicas && std::ranges::all_of(members, stays) &&
             MajorityHasAdopted(&universe_, one.first, configuration));
   });
 }

@@ -7,6 +7,7 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "simulation/frame/drawn_options.h"
 #include "simulation/transactions/transaction_node.h"
 
 namespace simulation {
@@ -145,28 +146,40 @@ Task<absl::Status> ShardOperator::Merge(Group left) {
 
 // --- Replicas ---
 
-Task<absl::Status> ShardOperator::Add(Group group, NodeId node) {
+Task<absl::Status> ShardOperator::Add(Group group, NodeId node, paxos::MemberRole role) {
   const paxos::Member* const there = group->replica().configuration().FindNode(node);
   paxos::ReplicaId replica;
   if (there == nullptr) {
-    CO_ASSIGN_OR_RETURN(replica, co_await group->AddLearner(node));
+    CO_ASSIGN_OR_RETURN(replica, co_await group->AddLearner(node, std::nullopt, role));
+    if (role == paxos::MemberRole::kReadOnly) co_return absl::OkStatus();
   } else {
-    if (there->voter) co_return absl::OkStatus();
+    if (!there->learner()) co_return absl::OkStatus();
     replica = there->replica;
   }
   co_return co_await group->Promote(replica);
 }
 
 Task<absl::Status> ShardOperator::Move(Group group) {
+  using enum paxos::MemberRole;
+  if (truth_.members_stay) co_return absl::OkStatus();
+  Random* const random = &universe_.random();
   const std::vector<paxos::Member> before = group->replica().configuration().members();
   std::vector<NodeId> free;
   for (const NodeId node : options_.nodes) {
     const paxos::Member* const there = group->replica().configuration().FindNode(node);
-    if (there == nullptr || !there->voter) free.push_back(node);
+    if (there == nullptr || there->learner()) free.push_back(node);
   }
-  if (!free.empty()) CO_RETURN_IF_ERROR(co_await Add(group, Drawn(&universe_.random(), free)));
-  if (group->replica().configuration().voters() <= 3) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(co_await group->Remove(Drawn(&universe_.random(), before).replica));
+  if (!free.empty()) {
+    const paxos::MemberRole role =
+        options_.roles ? OneOf<paxos::MemberRole>(random, {kFull, kWitness, kReadOnly}) : kFull;
+    CO_RETURN_IF_ERROR(co_await Add(group, Drawn(random, free), role));
+  }
+  std::vector<paxos::Member> spare = before;
+  if (group->replica().configuration().voters() <= 3) {
+    std::erase_if(spare, [](const paxos::Member& member) { return member.role != kReadOnly; });
+  }
+  if (spare.empty()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await group->Remove(Drawn(random, spare).replica));
   universe_.experiments().Probe("simulation.replica_moved");
   co_return absl::OkStatus();
 }
@@ -177,13 +190,14 @@ bool ShardOperator::IsNowhere(GroupId group, const paxos::Member& member) const 
 }
 
 Task<void> ShardOperator::Repair(Group group) {
-  for (const paxos::Member& member : group->replica().configuration().members()) {
+  const std::vector<paxos::Member> members = group->replica().configuration().members();
+  for (const paxos::Member& member : members) {
     if (!IsNowhere(group->id(), member)) continue;
     // Wait and check again, because the replica may be about to be created.
     if (!(co_await runtime::SleepFor(1s)).ok()) co_return;
     if (!IsNowhere(group->id(), member)) continue;
     (co_await runtime::WithTimeout(kChangeMax, group->Remove(member.replica))).IgnoreError();
-    (co_await runtime::WithTimeout(kChangeMax, Add(group, member.node))).IgnoreError();
+    (co_await runtime::WithTimeout(kChangeMax, Add(group, member.node, member.role))).IgnoreError();
     co_return;
   }
 }

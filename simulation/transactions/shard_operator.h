@@ -26,6 +26,8 @@ struct ShardOperatorOptions {
   runtime::Duration rest{std::chrono::milliseconds(500)};
   // If set, shards change only through Begin(), and a client writes to the moved keys at once.
   bool steered = false;
+  // Whether a new member may be a witness or a read-only replica.
+  bool roles = false;
 };
 
 class ShardOperator {
@@ -52,8 +54,9 @@ class ShardOperator {
   // Merges `left` with its right neighbour, if their replicas are on the same nodes.
   runtime::Task<absl::Status> Merge(std::shared_ptr<paxos::Group> left);
   runtime::Task<absl::Status> Move(std::shared_ptr<paxos::Group> group);
-  // Adds a replica on `node`, if that has none, and makes it a voter.
-  runtime::Task<absl::Status> Add(std::shared_ptr<paxos::Group> group, runtime::NodeId node);
+  // Adds a replica on `node`, if that has none, and makes it a voter unless it is read-only.
+  runtime::Task<absl::Status> Add(std::shared_ptr<paxos::Group> group, runtime::NodeId node,
+                                  paxos::MemberRole role);
   // Repeats the last split order, however stale, to test SH-FENCE.
   runtime::Task<absl::Status> SplitAgain();
   // Whether the member's node is healthy but has no replica of the group.

@@ -42,6 +42,9 @@ void ShardWatcher::Watch() {
   for (size_t i = 0; i < groups.size(); ++i) {
     const Sight sight = Look(node, groups[i].get());
     changed |= std::exchange(sights[i], sight) != sight;
+    if (groups[i]->witness() && groups[i]->replica().leading_ballot()) {
+      universe_.Fail(absl::StrCat("PX-WITNESS: a witness leads group ", sight.group.value()));
+    }
   }
   if (changed || overlap_) CheckCover();
 }

@@ -2,7 +2,7 @@
 //
 // SH-COVER: no two leaders may write the same key at the same time. All replicas agree on a shard's
 // range in each generation, and a split's new shard gets exactly the keys that the old one gives
-// up. PX-DURABLE: a removed replica never returns under the same id.
+// up. PX-DURABLE: a removed replica never returns under the same id. PX-WITNESS: no witness leads.
 #ifndef SIMULATION_TRANSACTIONS_SHARD_WATCHER_H_
 #define SIMULATION_TRANSACTIONS_SHARD_WATCHER_H_
 

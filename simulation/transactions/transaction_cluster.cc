@@ -7,12 +7,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/blocking.h"
+#include "runtime/metrics.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "simulation/frame/drawn_options.h"
 #include "simulation/frame/pending_work.h"
 #include "simulation/story/testimony.h"
 #include "storage/store/store.h"
+#include "txn/leader/replica_reads.h"
 #include "workload/recorded.h"
 
 namespace simulation {
@@ -38,6 +40,7 @@ constexpr int kMessagesInTurn = 20;
 // The largest clock error that LyingHarms() injects.
 constexpr Duration kLargestLie = 3s;
 constexpr int kReadAttempts = 10;
+constexpr Duration kDataCentreDown = 4s;
 constexpr Duration kPause = 200ms;
 constexpr Duration kLookEvery = 50ms;
 
@@ -88,7 +91,8 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
       options_(std::move(options)),
       truth_(universe, options_.clocks_lie),
       locks_(universe, FaultsOf(options_)) {
-  const int nodes = universe_.random().Chance(0.7) ? 3 : 5;
+  const int fewest = options_.roles ? 4 : 3;
+  const int nodes = universe_.random().Chance(0.7) ? fewest : 5;
   const auto groups = static_cast<int>(universe_.random().Uniform(2, 4));
   for (int i = 1; i <= nodes; ++i) nodes_.emplace_back(static_cast<uint32_t>(i));
   DrawOptions();
@@ -118,7 +122,9 @@ void TransactionCluster::DrawOptions() {
   DrawBuffers();
   if (options_.reshapes) {
     node_options_.reshaping =
-        ShardOperatorOptions{.nodes = nodes_, .rest = OneOf<Duration>(&random, {200ms, 500ms, 2s})};
+        ShardOperatorOptions{.nodes = nodes_,
+                             .rest = OneOf<Duration>(&random, {200ms, 500ms, 2s}),
+                             .roles = options_.roles};
   }
 }
 
@@ -150,7 +156,8 @@ void TransactionCluster::AddGroups(int count) {
       members.push_back(nodes_[(static_cast<size_t>(first) + j) % nodes_.size()]);
     }
     const GroupId group(static_cast<uint64_t>(i) + 1);
-    truth_.beginning.groups.emplace(group, paxos::Configuration::Initial(members));
+    truth_.beginning.groups.emplace(
+        group, options_.roles ? TwoDataCentres() : paxos::Configuration::Initial(members));
     truth_.shards.push_back(
         {.group = group, .range = space.RangeOf(i), .generation = 1, .nodes = members});
     truth_.last_group = group;
@@ -187,9 +194,11 @@ std::vector<txn::ShardLocation> TransactionCluster::Shards() const {
     txn::ShardLocation& location = shards.emplace_back();
     location = {
         .group = group, .range = shard.descriptor.range, .generation = shard.descriptor.generation};
-    for (const paxos::Member& member : shard.configuration.members()) {
-      location.nodes.push_back(member.node);
-    }
+    std::vector<paxos::Member> members = shard.configuration.members();
+    std::ranges::sort(members, {}, [](const paxos::Member& member) {
+      return std::pair(!member.has_rows(), member.replica);
+    });
+    for (const paxos::Member& member : members) location.nodes.push_back(member.node);
   }
   std::ranges::sort(shards, {}, [](const txn::ShardLocation& one) { return one.range.start; });
   return shards;
@@ -216,6 +225,7 @@ bool TransactionCluster::OnEveryNode(const std::function<Task<void>(TransactionN
 }
 
 void TransactionCluster::Open() {
+  truth_.members_stay = options_.roles;
   if (!frame_.Open()) return;
   TransactionNode* const first = Programs().front();
   first->Spawn(PrepareRows(&truth_, first));
@@ -225,7 +235,37 @@ void TransactionCluster::Open() {
   if (options_.clocks_lie) universe_.Spawn(LookForContradictions());
 }
 
+void TransactionCluster::LoseEachDataCentre() {
+  if (!universe_.violation().ok()) return;
+  const bool first_lags = universe_.random().Chance(0.5);
+  simulated::NodeWorld& lagging = universe_.node(NodeId(first_lags ? 1 : 2));
+  simulated::NodeWorld& lost = universe_.node(NodeId(first_lags ? 2 : 1));
+  simulated::NodeWorld& witness = universe_.node(NodeId(3));
+  universe_.RunFor(kDataCentreDown);
+  lagging.Crash();
+  universe_.RunFor(kDataCentreDown);
+  lost.Crash();
+  lagging.Restart();
+  const auto leads_all = [&lagging] {
+    TransactionNode* const node = FindTransactionNode(lagging);
+    return node != nullptr && node->host() != nullptr &&
+           std::ranges::all_of(node->host()->groups(),
+                               [](const auto& group) { return group->leading().has_value(); });
+  };
+  // A witness that has fallen behind and taken a snapshot has no entries before that.
+  const auto& snapshots =
+      witness.metrics().GetCounter("isochron_paxos_snapshots_installed_total", "", {});
+  if (universe_.RunUntil(leads_all, kReplicasSettle)) {
+    universe_.experiments().Probe("simulation.caught_up_from_witness");
+    universe_.RunFor(kDataCentreDown);
+  } else if (snapshots.value() == 0) {
+    frame_.FailLiveness("PX-WITNESS-LOG: a full voter does not catch up from the witness");
+  }
+  lost.Restart();
+}
+
 void TransactionCluster::Chaos(std::vector<Harm> harms, Duration length) {
+  truth_.members_stay = false;
   frame_.Chaos(std::move(harms), length);
 }
 
@@ -363,6 +403,10 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
     if (group == nullptr || group->checkpoint() < group->applied()) continue;
     absl::StatusOr<storage::View> view = node->host()->store()->NewView(shard.group);
     if (!view.ok()) co_return;
+    const txn::ReplicaRead read{.group = shard.group, .at = txn::ReplicaRead::At::kAtLeast};
+    if (group->witness() && (co_await node->shards().reads().Read(read)).ok()) {
+      universe_.Fail(absl::StrCat("PX-WITNESS: the witness on node ", id.value(), " serves reads"));
+    }
     auto shared = std::make_shared<storage::View>(*std::move(view));
     absl::StatusOr<ReplicaContents> found = co_await runtime::RunBlocking(
         &universe_.node(id).blocking(),
@@ -421,15 +465,22 @@ void TransactionCluster::DemandEquality() {
   }
   if (options_.reshapes) DemandCover();
   for (const txn::ShardLocation& shard : Shards()) {
-    const NodeId first = shard.nodes.front();
-    for (const NodeId node : shard.nodes) {
-      const std::string difference =
-          Difference(contents.at({shard.group, first}), contents.at({shard.group, node}));
-      if (difference.empty()) continue;
-      universe_.Fail(absl::StrCat("replicas differ: group ", shard.group.value(), " on nodes ",
-                                  first.value(), " and ", node.value(), ": ", difference));
-    }
+    for (const NodeId node : shard.nodes) Compare(contents, shard.group, shard.nodes.front(), node);
   }
+}
+
+void TransactionCluster::Compare(const AllContents& contents, GroupId group, NodeId first,
+                                 NodeId other) {
+  const ReplicaContents& found = contents.at({group, other});
+  if (found.witness) {
+    if (found.versions.empty()) return;
+    return universe_.Fail(
+        absl::StrCat("PX-WITNESS: node ", other.value(), " stores rows of group ", group.value()));
+  }
+  const std::string difference = Difference(contents.at({group, first}), found);
+  if (difference.empty()) return;
+  universe_.Fail(absl::StrCat("replicas differ: group ", group.value(), " on nodes ", first.value(),
+                              " and ", other.value(), ": ", difference));
 }
 
 void TransactionCluster::Judge() {

@@ -31,6 +31,8 @@ struct TransactionClusterOptions {
   bool reshapes = false;
   // Whether nothing fails, so that no change of a shard may cost a lock.
   bool faultless = false;
+  // Whether the shards begin as TwoDataCentres(), and their new members get random roles.
+  bool roles = false;
   enum class Sizes : uint8_t {
     kDrawn,         // Limits, timeouts and distances are random.
     kSmallBuffers,  // The same, but a transaction of a hundred rows is always staged.
@@ -52,6 +54,9 @@ class TransactionCluster {
 
   // Writes the workload's initial data and starts the clients.
   void Open();
+  // With `roles`: crashes one full voter, and later swaps it with the other one. Requires that it
+  // catches up from the witness alone, and serves (PX-WITNESS-LOG).
+  void LoseEachDataCentre();
   // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
   // Waits until every node's clock, log and store are healthy.
@@ -77,7 +82,7 @@ class TransactionCluster {
   void DrawDistances();
   void AddGroups(int count);
   void AddNodes();
-  // Returns the current shards, from the merged directories of all nodes.
+  // Returns the current shards, from the merged directories of all nodes. Witnesses come last.
   std::vector<txn::ShardLocation> Shards() const;
   // Checks SH-COVER on the idle cluster: each key is in exactly one shard.
   void DemandCover();
@@ -90,6 +95,9 @@ class TransactionCluster {
   runtime::Task<void> Conclude(TransactionNode* node);
   runtime::Task<void> ReadAll(TransactionNode* node) const;
   void DemandEquality();
+  // Compares two replicas of `group`, of which the first is full.
+  void Compare(const AllContents& contents, storage::GroupId group, runtime::NodeId first,
+               runtime::NodeId other);
   // Whether all replicas of `shard` have applied the same slot, and have a checkpoint there.
   bool CaughtUp(const txn::ShardLocation& shard) const;
   // Whether all replicas are readable and each shard's replicas are at the same applied slot.

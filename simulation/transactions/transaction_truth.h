@@ -37,6 +37,8 @@ struct TransactionTruth {
   // `calm` stops the random shard changes. `last_group` is the highest shard number allocated.
   bool calm = false;
   storage::GroupId last_group;
+  // While set, shards keep their members.
+  bool members_stay = false;
 };
 
 }  // namespace simulation

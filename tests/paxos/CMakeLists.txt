@@ -10,6 +10,7 @@ add_isochron_test(
     log_meter_test.cc
     renewals_test.cc
     repair_test.cc
+    roles_test.cc
     passing_faults_test.cc
     support_test.cc
   LINK paxos runtime_simulated)

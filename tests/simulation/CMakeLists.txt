@@ -42,6 +42,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
+        paxos-witness witnesses
         ${transactional}
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
@@ -77,7 +78,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")
+  elseif(scenario MATCHES "^(sql-|reference|large|hand-over|witnesses)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)
