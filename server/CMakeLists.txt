@@ -9,10 +9,10 @@ add_floor(
           session_loops.cc probation.cc closed_front.cc backup_builtins.cc
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
-          monitor/statement_views.cc
+          monitor/statement_views.cc placement_builtins.cc
   PROTOS experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
-         sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
+         sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
          sql/backup
          sql/flashback
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)

@@ -80,9 +80,14 @@ constexpr ClusterView kClusterViews[] = {
      &ShardViews::Shards},
     {{15011, "isochron", "placements",
       "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "
-      "unmet text",
-      FillFromCluster},
+      "unmet text, placement text",
+      FillFromCluster, 0, {}, /*columns_since_level_2=*/1},
      &ShardViews::Placements},
+    {{15050, "isochron", "named_placements",
+      "name text, survive text, voters text, witnesses text, read_only text, leaders text, "
+      "used_by text[], shards int8, met bool, unmet text",
+      FillFromCluster, sql::kSinceLevel2},
+     &ShardViews::NamedPlacements},
     {{15012, "isochron", "operations",
       "operation int8, kind text, shard int8, node int8, state text, began timestamptz, "
       "ended timestamptz, what text, reason text",

@@ -12,6 +12,7 @@
 #include "server/crossings.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
+#include "server/placement_builtins.h"
 #include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
 #include "sql/system/session_builtins.h"
@@ -116,6 +117,7 @@ const sql::Builtins& NodeBuiltins() {
       new sql::Builtins(sql::ExtendBuiltins(WithMonitoring(sql::SessionBuiltins()),
                                             {{"Schema isochron", kClusterFunctions, "isochron"},
                                              BackupFunctions(),
+                                             PlacementFunctions(),
                                              sql::FlashbackFunctions()},
                                             ClusterViews::Records()));
   return *builtins;

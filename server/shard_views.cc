@@ -16,6 +16,7 @@
 #include "shardmaster/kernel/placements.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/placement_uses.h"
 #include "sql/rows/key_names.h"
 
 namespace server {
@@ -176,11 +177,39 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Catalog
     const shardmaster::Rules& rules = placements[i].rules;
     sql::Array zones;
     for (const std::string& zone : rules.zones) zones.elements.emplace_back(zone);
-    rows.push_back({ToNumber(placements[i].group.value()),
-                    Datum(TablesIn(*catalog, picture.shards[i].range)), ToNumber(rules.replicas),
-                    rules.zones.empty() ? Datum() : Datum(std::move(zones)),
-                    TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max),
-                    TextOrNull(placements[i].unmet)});
+    rows.push_back(
+        {ToNumber(placements[i].group.value()), Datum(TablesIn(*catalog, picture.shards[i].range)),
+         ToNumber(rules.replicas), rules.zones.empty() ? Datum() : Datum(std::move(zones)),
+         TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max), TextOrNull(placements[i].unmet),
+         rules.placement ? Datum(rules.placement->name) : Datum()});
+  }
+  co_return rows;
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::NamedPlacements(const sql::Catalog* catalog) {
+  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
+  std::map<std::string, shardmaster::Progress> progress = shardmaster::ListProgress(picture);
+  std::map<std::string, std::vector<std::string>> users = sql::UsersOfPlacements(*catalog);
+  const auto used_by = [&users](const std::string& name) {
+    sql::Array names;
+    for (const std::string& user : users[name]) names.elements.emplace_back(user);
+    return Datum(std::move(names));
+  };
+  Rows rows;
+  for (const sql::NamedPlacement& one : sql::AllPlacements(*catalog)) {
+    const shardmaster::Progress& reached = progress[one.name];
+    rows.push_back({Datum(one.name), Datum(std::string(SurviveName(one.survive))),
+                    Datum(CountsText(one.voters)), TextOrNull(CountsText(one.witnesses)),
+                    TextOrNull(CountsText(one.read_only)),
+                    TextOrNull(absl::StrJoin(one.leaders, ", ")), used_by(one.name),
+                    ToNumber(reached.shards), Datum(reached.unmet.empty()),
+                    TextOrNull(reached.unmet)});
+  }
+  for (const auto& [name, unused] : users) {
+    if (sql::FindPlacement(*catalog, name) != nullptr) continue;
+    rows.push_back({Datum(name), Datum(), Datum(), Datum(), Datum(), Datum(), used_by(name),
+                    ToNumber(0), Datum(false),
+                    Datum("restored objects name it, but it does not exist: create it")});
   }
   co_return rows;
 }

@@ -314,6 +314,11 @@ Task<ShardFunctions::Lines> ShardFunctions::SetReplicas(Arguments arguments, con
   co_return Arguments{absl::StrCat("shards get ", count, " replicas")};
 }
 
+Task<absl::Status> ShardFunctions::CheckNodesFor(sql::NamedPlacement placement) {
+  co_return co_await Check(
+      [&placement](const Picture& picture) { return CheckPlacement(picture, placement); });
+}
+
 Task<ShardFunctions::Lines> ShardFunctions::PlanRebalance(Arguments, const sql::Catalog* catalog) {
   CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
   Arguments lines;

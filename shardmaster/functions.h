@@ -39,6 +39,8 @@ class ShardFunctions {
   runtime::Task<Lines> ReplaceAfter(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> SetReplicas(Arguments arguments, const sql::Catalog* catalog);
   runtime::Task<Lines> PlanRebalance(Arguments arguments, const sql::Catalog* catalog);
+  // Fails with 22023 unless the cluster has the nodes for the placement.
+  runtime::Task<absl::Status> CheckNodesFor(sql::NamedPlacement placement);
 
  private:
   struct Planned {

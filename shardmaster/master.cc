@@ -10,6 +10,7 @@
 #include "cluster/shard_numbers.h"
 #include "paxos/group.h"
 #include "runtime/clocks.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
@@ -347,7 +348,8 @@ Task<Picture> ShardMaster::TakePicture() {
         {.node = nodes[i],
          .zone = record->second.zone,
          .standing = answers ? Picture::Standing::kAlive : Picture::Standing::kSilent,
-         .can_lead = answers && !replies[i]->time_unsafe()});
+         .can_lead = answers && !replies[i]->time_unsafe(),
+         .region = record->second.region});
     if (!answers) continue;
     picture.nodes.back().loops =
         std::clamp(static_cast<int>(replies[i]->loops()), 1, runtime::kHostsMax);
@@ -419,6 +421,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
                                                : runtime::Duration(wishes.replace_after());
   for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
   Picture picture = co_await TakePicture();
+  picture.roles = world_.level().Allows(runtime::Level::k2);
   co_await AddNodeLoads(&picture);
   AddWants(wishes, *catalog, world_.clocks().Realtime(), &picture);
   co_return picture;

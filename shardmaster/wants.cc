@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <set>
 #include <vector>
 
 #include "shardmaster/keys_in_use.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/placement_uses.h"
 #include "sql/define/storage_parameters.h"
 #include "sql/rows/row_family.h"
 
@@ -72,6 +74,48 @@ void MarkHeld(const wire::ShardWishes& wishes, runtime::Timestamp now, Picture* 
   for (Picture::Shard& shard : picture->shards) shard.held = held.contains(shard.group.value());
 }
 
+// A named placement overrides all of a table's settings except the sizes. Neighbours with the same
+// rules share their shards, so that their rows can commit together.
+void AddPlaces(const wire::ShardWishes& wishes, const sql::Catalog& catalog, Picture* picture) {
+  std::map<sql::TableId, Rules> own;
+  for (const wire::ShardWishes::Table& wish : wishes.tables()) {
+    const Rules rules = RulesOf(wish, picture->rules);
+    // Skip a table that was dropped or whose rules equal the defaults.
+    if (catalog.FindTable(sql::TableId(wish.table())) != nullptr && rules != picture->rules)
+      own.emplace(wish.table(), rules);
+  }
+  std::vector<Picture::Place>& places = picture->places;
+  for (const sql::PlacedRange& keys : sql::PlacedRanges(catalog)) {
+    const auto found = own.find(keys.object);
+    const Rules& sizes = found == own.end() ? picture->rules : found->second;
+    Rules rules{.replicas = keys.placement->Votes(),
+                .bytes_max = sizes.bytes_max,
+                .bytes_min = sizes.bytes_min,
+                .placement = *keys.placement};
+    if (keys.adjoins && places.back().rules == rules) {
+      places.back().range.end = keys.range.end;
+    } else {
+      places.push_back({keys.range, std::move(rules)});
+    }
+  }
+  const auto by_start = [](const Picture::Place& place) { return place.range.start; };
+  // A table's own settings hold for the keys that no placement of an index has taken.
+  std::vector<Picture::Place> rests;
+  for (const auto& [table, rules] : own) {
+    storage::KeyRange rest = sql::TableRange(table);
+    auto place = std::ranges::partition_point(
+        places, [&rest](const Picture::Place& one) { return one.range.end <= rest.start; });
+    for (; place != places.end() && place->range.start < rest.end; ++place) {
+      if (rest.start < place->range.start)
+        rests.push_back({{rest.start, place->range.start}, rules});
+      rest.start = place->range.end;
+    }
+    if (rest.start < rest.end) rests.push_back({rest, rules});
+  }
+  places.insert(places.end(), rests.begin(), rests.end());
+  std::ranges::sort(places, {}, by_start);
+}
+
 }  // namespace
 
 Rules RulesOf(const wire::ShardWishes::Table& wish, Rules all) {
@@ -130,15 +174,7 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
     CutBetweenFamilies(catalog, &shard);
     MarkUnused(used, &shard);
   }
-  for (const wire::ShardWishes::Table& wish : wishes.tables()) {
-    const Rules rules = RulesOf(wish, picture->rules);
-    // Skip a table that was dropped or whose rules equal the defaults.
-    if (catalog.FindTable(sql::TableId(wish.table())) == nullptr || rules == picture->rules)
-      continue;
-    picture->places.push_back({sql::TableRange(sql::TableId(wish.table())), rules});
-  }
-  std::ranges::sort(picture->places, {},
-                    [](const Picture::Place& place) { return place.range.start; });
+  AddPlaces(wishes, catalog, picture);
   std::vector<storage::Key>& cuts = picture->cuts;
   for (const storage::Key& cut : wishes.cuts()) {
     (used.Contains(cut) ? cuts : picture->obsolete_cuts).push_back(cut);

@@ -34,7 +34,8 @@ absl::StatusOr<ShardTables> AskShardTables(SqlClient* client) {
   ASSIGN_OR_RETURN(tables.shards,
                    AskEscaped(client,
                               "SELECT shard, tables, nodes, leader, bytes, requests, "
-                              "not_split, start_key, end_key FROM isochron.shards"));
+                              "not_split, start_key, end_key, witnesses, read_only "
+                              "FROM isochron.shards"));
   ASSIGN_OR_RETURN(tables.operations,
                    AskEscaped(client,
                               "SELECT state, what, reason FROM "

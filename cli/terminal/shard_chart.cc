@@ -57,17 +57,23 @@ std::string Bound(const char* word, absl::string_view key, const std::string& ta
   return absl::StrCat(" ", word, " ", key);
 }
 
+// Whether an array of nodes, such as "{1,2}", has this one.
+bool ListsNode(const std::string& array, const std::string& node) {
+  const std::vector<std::string> nodes = absl::StrSplit(array, absl::ByAnyChar("{,}"));
+  return std::ranges::count(nodes, node) > 0;
+}
+
+const char* MarkOf(const Cells& shard, const std::string& node) {
+  if (node == Text(shard, 3)) return "●";
+  if (ListsNode(Text(shard, 9), node)) return "w";
+  if (ListsNode(Text(shard, 10), node)) return "r";
+  return ListsNode(Text(shard, 2), node) ? "○" : "·";
+}
+
 std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
   std::string line = absl::StrFormat("shard %-6s", Text(shard, 0));
-  std::string on = Text(shard, 2);
-  on.erase(std::remove_if(on.begin(), on.end(), [](char c) { return c == '{' || c == '}'; }),
-           on.end());
-  const std::vector<std::string> members = absl::StrSplit(on, ',');
   for (const Cells& node : nodes.rows) {
-    const std::string id = Text(node, 0);
-    const bool has = std::find(members.begin(), members.end(), id) != members.end();
-    const char* const mark = id == Text(shard, 3) ? "●" : has ? "○" : "·";
-    absl::StrAppend(&line, Middle(mark, kNodeWidth));
+    absl::StrAppend(&line, Middle(MarkOf(shard, Text(node, 0)), kNodeWidth));
   }
   absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 4)), Number(shard, 5)),
                   NameShardContents(Text(shard, 1), Text(shard, 7), Text(shard, 8)));
@@ -101,6 +107,11 @@ std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
   for (const Cells& shard : tables.shards.rows) lines.push_back(ShardLine(tables.nodes, shard));
   lines.emplace_back();
   lines.emplace_back("● leads   ○ has a replica");
+  if (std::ranges::any_of(tables.shards.rows, [](const Cells& shard) {
+        return Text(shard, 9) != "{}" || Text(shard, 10) != "{}";
+      })) {
+    lines.back() += "   w is a witness   r has a read-only replica";
+  }
   if (!tables.operations.rows.empty()) lines.emplace_back();
   for (const Cells& operation : tables.operations.rows) {
     lines.push_back(absl::StrCat(Text(operation, 0), ": ", Text(operation, 1), ", because ",

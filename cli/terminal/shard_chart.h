@@ -13,7 +13,8 @@ namespace cli {
 // Rows from the views of schema isochron. Each table has the listed columns in that order.
 struct ShardTables {
   ResultTable nodes;  // Columns: node, zone, live, drained, leads, requests.
-  // Columns: shard, tables, nodes, leader, bytes, requests, not_split, start_key, end_key.
+  // Columns: shard, tables, nodes, leader, bytes, requests, not_split, start_key, end_key,
+  // witnesses, read_only.
   ResultTable shards;
   ResultTable operations;  // Running and recent operations. Columns: state, what, reason.
 };

@@ -1,6 +1,7 @@
 #include "shardmaster/kernel/by_hand.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -8,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "shardmaster/kernel/ledger.h"
+#include "shardmaster/kernel/members.h"
 
 namespace shardmaster {
 
@@ -99,6 +102,90 @@ absl::Status CheckZoneCanGo(const Picture& picture, const Picture::Node& last, c
                              rules.replicas, " replicas: add a node there first"));
 }
 
+// Refuses a move that the master would undo.
+absl::Status CheckMoveLasts(const Picture& picture, size_t shard, const Picture::Move& move) {
+  const Ledger ledger(&picture);
+  const Picture::Shard& moved = picture.shards[shard];
+  const size_t from = ledger.FindNode(move.from)->zone;
+  const size_t to = ledger.FindNode(move.to)->zone;
+  const paxos::MemberRole role = moved.configuration.FindNode(move.from)->role;
+  const Ledger::Quota* const quota = ledger.wants(shard).Find(role, from);
+  const bool far = ledger.zone(from).region != ledger.zone(to).region;
+  const std::string in_region =
+      absl::StrCat("take a node of region \"", ledger.zone(from).region, "\"");
+  if (far && quota != nullptr && !quota->region.empty())
+    return Refuse(absl::StrCat(Name(moved), " needs this replica in its region: ", in_region));
+  if (role == paxos::MemberRole::kReadOnly || from == to) return absl::OkStatus();
+  // Counts the other votes in a zone's region, and in the zone itself.
+  const auto others_at = [&](size_t zone) {
+    Ledger::Crowd crowd;
+    for (const Ledger::Seat& seat : ledger.seats(shard)) {
+      if (seat.member->node == move.from || seat.member->role == paxos::MemberRole::kReadOnly)
+        continue;
+      const size_t at = ledger.node(seat.node).zone;
+      crowd.first += ledger.zone(at).region == ledger.zone(zone).region ? 1 : 0;
+      crowd.second += at == zone ? 1 : 0;
+    }
+    return crowd;
+  };
+  if (others_at(to) <= others_at(from)) return absl::OkStatus();
+  const std::string back =
+      absl::StrCat("\" has a replica of ", Name(moved), " already, so it would be moved back: ");
+  if (others_at(to).first > others_at(from).first)
+    return Refuse(absl::StrCat("region \"", ledger.zone(to).region, back, in_region));
+  return Refuse(absl::StrCat("zone \"", ledger.zone(to).name, back, "take a node of zone \"",
+                             ledger.zone(from).name, "\""));
+}
+
+// The number of nodes that are not drained, by region and zone.
+using NodeCounts = std::map<std::string, std::map<std::string, size_t>>;
+
+absl::Status CheckRegion(const NodeCounts& nodes, const sql::NamedPlacement& placement,
+                         const std::string& region) {
+  const auto zones = nodes.find(region);
+  if (zones == nodes.end()) {
+    std::vector<std::string> known;
+    for (const auto& other : nodes) known.push_back(other.first);
+    return Refuse(absl::StrCat(
+        "there is no region \"", region,
+        "\": ", known.empty() ? "start nodes with --region" : "the nodes are in " + List(known)));
+  }
+  size_t all = 0;
+  size_t spread = 0;  // The most votes that leave no zone with a majority.
+  for (const auto& [zone, count] : zones->second) {
+    all += count;
+    spread += std::min(count, placement.Votes() / 2);
+  }
+  if (all < placement.MembersIn(region)) {
+    return Refuse(absl::StrCat("region \"", region, "\" has ", all, all == 1 ? " node" : " nodes",
+                               " for ", placement.MembersIn(region),
+                               " replicas: add nodes there, or put replicas in other regions"));
+  }
+  if (placement.survive < sql::NamedPlacement::Survive::kZone ||
+      spread >= placement.VotesIn(region)) {
+    return absl::OkStatus();
+  }
+  return Refuse(absl::StrCat("one zone of region \"", region, "\" would have a majority of the ",
+                             placement.Votes(),
+                             " votes: add nodes in other zones, or take survive => 'node'"));
+}
+
+// Whether the placements that the cluster can give remain possible without a node.
+absl::Status CheckPlacementsCanSpare(const Picture& picture, NodeId id) {
+  Picture without{.nodes = picture.nodes};
+  std::ranges::find(without.nodes, id, &Picture::Node::node)->drained = true;
+  for (const Picture::Place& place : picture.places) {
+    const std::optional<sql::NamedPlacement>& placement = place.rules.placement;
+    if (!placement || CheckPlacement(without, *placement).ok() ||
+        !CheckPlacement(picture, *placement).ok()) {
+      continue;
+    }
+    return Refuse(absl::StrCat("placement \"", placement->name, "\" needs node ", id.value(),
+                               ": add a node in its zone first, or alter the placement"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Order> SplitAt(const Picture& picture, const Key& key) {
@@ -130,6 +217,10 @@ absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
     return Refuse(absl::StrCat(Name(*left), " is on ", ListNodes(MembersOf(*left)), " and ",
                                Name(*right), " on ", ListNodes(MembersOf(*right)),
                                ": isochron.move_replica() brings them together"));
+  }
+  if (RolesOf(left->configuration) != RolesOf(right->configuration)) {
+    return Refuse(absl::StrCat(Name(*left), " and ", Name(*right),
+                               " have other roles on their nodes: give them the same placement"));
   }
   return Order{.kind = Order::Kind::kMerge,
                .group = left->group,
@@ -170,6 +261,10 @@ absl::StatusOr<Order> TransferLeader(const Picture& picture, GroupId group, Node
     return Refuse(absl::StrCat("node ", to.value(), " has no replica of ", Name(*shard),
                                " that votes: it is on ", ListNodes(MembersOf(*shard))));
   }
+  if (!member->may_lead()) {
+    return Refuse(absl::StrCat("node ", to.value(), " has only a witness of ", Name(*shard),
+                               ", which stores no rows and cannot lead"));
+  }
   if (node->standing != Picture::Standing::kAlive) {
     return Refuse(absl::StrCat("node ", to.value(), " does not answer, and could not lead"));
   }
@@ -188,7 +283,7 @@ absl::StatusOr<Order> TransferLeader(const Picture& picture, GroupId group, Node
 }
 
 absl::Status CheckMove(const Picture& picture, const Picture::Move& move) {
-  ASSIGN_OR_RETURN(const Picture::Node* const from, FindNode(picture, move.from));
+  RETURN_IF_ERROR(FindNode(picture, move.from).status());
   ASSIGN_OR_RETURN(const Picture::Node* const to, FindNode(picture, move.to));
   ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindShard(picture, move.group));
   if (shard->configuration.FindNode(move.from) == nullptr) {
@@ -205,17 +300,8 @@ absl::Status CheckMove(const Picture& picture, const Picture::Move& move) {
                                others.empty() ? "all nodes have, so there is none to move it to"
                                               : ListNodes(others) + " could take it"));
   }
-  const auto in_zone = [&](const std::string& zone) {
-    return std::ranges::count_if(picture.nodes, [&](const Picture::Node& node) {
-      return node.zone == zone && node.node != move.from &&
-             shard->configuration.FindNode(node.node) != nullptr;
-    });
-  };
-  if (in_zone(to->zone) > in_zone(from->zone)) {
-    return Refuse(absl::StrCat("zone \"", to->zone, "\" has a replica of ", Name(*shard),
-                               " already, so it would be moved back: take a node of zone \"",
-                               from->zone, "\""));
-  }
+  RETURN_IF_ERROR(
+      CheckMoveLasts(picture, static_cast<size_t>(shard - picture.shards.data()), move));
   if (to->standing != Picture::Standing::kAlive || to->drained) {
     return Refuse(absl::StrCat("node ", move.to.value(),
                                to->drained ? " is drained" : " does not answer",
@@ -240,10 +326,11 @@ absl::Status CheckDrain(const Picture& picture, NodeId id) {
                                " replicas: add a node first, or lower the number with "
                                "isochron.set_replicas()"));
   }
+  RETURN_IF_ERROR(CheckPlacementsCanSpare(picture, id));
   if (in_zone > 0) return absl::OkStatus();
   RETURN_IF_ERROR(CheckZoneCanGo(picture, *node, picture.rules));
   for (const Picture::Place& place : picture.places) {
-    RETURN_IF_ERROR(CheckZoneCanGo(picture, *node, place.rules));
+    if (!place.rules.placement) RETURN_IF_ERROR(CheckZoneCanGo(picture, *node, place.rules));
   }
   return absl::OkStatus();
 }
@@ -254,6 +341,16 @@ absl::Status CheckRemoveNode(const Picture& picture, NodeId id) {
   return Refuse(absl::StrCat("node ", id.value(),
                              " is running: stop it first, after isochron.drain(", id.value(),
                              ") has given its replicas away"));
+}
+
+absl::Status CheckPlacement(const Picture& picture, const sql::NamedPlacement& placement) {
+  NodeCounts nodes;
+  for (const Picture::Node& node : picture.nodes) {
+    if (!node.region.empty()) nodes[node.region][node.zone] += node.drained ? 0 : 1;
+  }
+  for (const std::string& region : placement.Regions())
+    RETURN_IF_ERROR(CheckRegion(nodes, placement, region));
+  return absl::OkStatus();
 }
 
 absl::Status CheckRules(const Picture& picture, const Rules& rules) {

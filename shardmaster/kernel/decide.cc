@@ -21,23 +21,12 @@ using storage::GroupId;
 
 namespace {
 
-// Returns the shard's nodes after the move, or an empty list if the move is complete.
-std::vector<NodeId> MembersAfter(const Picture::Shard& shard, const Picture::Move& move) {
-  std::vector<NodeId> nodes;
-  bool begun = false;
-  for (const paxos::Member& member : shard.configuration.members()) {
-    if (member.node == move.from) begun = true;
-    if (member.node != move.from && member.node != move.to) nodes.push_back(member.node);
-  }
-  if (!begun) return {};
-  nodes.push_back(move.to);
-  return nodes;
-}
-
 std::optional<Order> MoveByHand(Ledger* ledger, size_t shard, const Picture::Move& move) {
-  const std::vector<NodeId> nodes = MembersAfter(ledger->shard(shard), move);
-  if (nodes.empty()) return std::nullopt;
-  return StepTowards(ledger, shard, nodes,
+  Roles roles = RolesOf(ledger->shard(shard).configuration);
+  const auto moved = roles.extract(move.from);
+  if (moved.empty()) return std::nullopt;  // The move is complete.
+  roles[move.to] = moved.mapped();
+  return StepTowards(ledger, shard, roles,
                      absl::StrCat("it was asked for: from node ", move.from.value(), " to node ",
                                   move.to.value()));
 }
@@ -95,6 +84,7 @@ std::vector<Order> Decide(const Picture& picture) {
       return move == moves.end() ? std::nullopt : MoveByHand(ledger, shard, move->second);
     });
   }
+  round.ForEachIdle(SplitAtPlacement);
   // Merges come before repairs: a shard that is moving to its neighbour's nodes would appear to
   // have a surplus replica.
   round.ForEachIdle(MergeWithNext);
@@ -120,19 +110,22 @@ std::vector<std::vector<NodeId>> PlaceNew(const Picture& picture, size_t count) 
   }
   std::vector<std::vector<NodeId>> places(count);
   for (std::vector<NodeId>& members : places) {
+    std::map<std::string, size_t> in_region;
     std::map<size_t, size_t> in_zone;
-    while (members.size() < std::min(ledger.default_wants().replicas, nodes.size())) {
+    while (members.size() < std::min(ledger.default_wants().votes, nodes.size())) {
       const auto best =
           std::min_element(nodes.begin(), nodes.end(), [&](const auto& a, const auto& b) {
             const auto rank = [&](const auto& node) {
               const bool has = std::find(members.begin(), members.end(), std::get<NodeId>(node)) !=
                                members.end();
-              return std::tuple(has, in_zone[std::get<2>(node)], node);
+              const size_t zone = std::get<2>(node);
+              return std::tuple(has, in_region[ledger.zone(zone).region], in_zone[zone], node);
             };
             return rank(a) < rank(b);
           });
       const auto [weight, node, zone] = *best;
       members.push_back(node);
+      ++in_region[ledger.zone(zone).region];
       ++in_zone[zone];
       nodes.erase(best);
       nodes.emplace(weight + 1, node, zone);

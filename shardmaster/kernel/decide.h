@@ -6,7 +6,8 @@
 // Each shard gets at most one order, for one of these goals:
 //
 // Manual:      move replicas as an operator requested.
-// Members:     keep every shard fully replicated, spread over zones, and off dead or drained nodes.
+// Members:     keep every shard fully replicated, within its placement, spread over regions and
+//              zones, and off dead or drained nodes.
 // Sizes:       split large shards; merge small, idle neighbours.
 // Leaders:     bring leaders to their clients and to each other; spread and split those of a busy
 //              node; balance the idle ones by number.

@@ -16,7 +16,7 @@ constexpr double kUsedMinuteMin = 5;
 // A shard is also in use from this many requests a second at its leader. That covers long
 // transactions, and clients whose node sends no report.
 constexpr double kUsedRequestsMin = 10;
-// The worth of a leader in a client's zone, relative to one at its node.
+// The worth of a leader in a client's region or zone, relative to one at its node.
 constexpr double kZoneWorth = 0.25;
 // A shard joins a team if this share of its transactions use other shards too.
 constexpr double kSharedShare = 0.2;
@@ -66,10 +66,11 @@ Demand::Use Demand::From(size_t shard, runtime::NodeId node) const {
   return Sum(shard, [node](const Picture::Node& one) { return one.node == node ? 1.0 : 0.0; });
 }
 
-Demand::Use Demand::Near(size_t shard, runtime::NodeId node, const std::string& zone) const {
-  return Sum(shard, [node, &zone](const Picture::Node& one) {
+Demand::Use Demand::Near(size_t shard, runtime::NodeId node, const std::string& region,
+                         const std::string& zone) const {
+  return Sum(shard, [&](const Picture::Node& one) {
     if (one.node == node) return 1.0;
-    return one.zone == zone ? kZoneWorth : 0.0;
+    return one.region == region && (one.zone == zone || !region.empty()) ? kZoneWorth : 0.0;
   });
 }
 

@@ -28,8 +28,9 @@ class Demand {
   // The transactions of one node.
   Use From(size_t shard, runtime::NodeId node) const;
   // What a leader at `node` is worth: the transactions of that node, and a part of those of the
-  // other nodes in its zone.
-  Use Near(size_t shard, runtime::NodeId node, const std::string& zone) const;
+  // other nodes in its region. Without a region, its zone counts as one.
+  Use Near(size_t shard, runtime::NodeId node, const std::string& region,
+           const std::string& zone) const;
   // Whether the node runs most of the transactions of a shard that is in use.
   bool IsMainClient(size_t shard, runtime::NodeId node) const;
   // The shard's commits with other shards, in about the last minute.

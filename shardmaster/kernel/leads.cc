@@ -27,14 +27,10 @@ constexpr double kLastingSeconds = 2;
 constexpr double kLeadMarginMin = 0.5;
 constexpr double kLeadMarginShare = 0.05;
 
-bool InPlace(const Ledger& ledger, size_t shard, size_t node) {
-  const std::optional<size_t>& zone = ledger.wants(shard).leader_zone;
-  return !zone || ledger.node(node).zone == *zone;
-}
-
 bool CanTakeOver(const Ledger& ledger, size_t shard, const Seat& seat) {
   const Ledger::Node& node = ledger.node(seat.node);
-  return seat.member->voter && node.takes() && node.can_lead && seat.node != ledger.leader(shard);
+  return seat.member->may_lead() && node.takes() && node.can_lead &&
+         seat.node != ledger.leader(shard);
 }
 
 bool MayHandOverMore(const Ledger& ledger) {
@@ -54,7 +50,8 @@ bool Attracts(const Ledger& ledger, size_t shard, const Seat& seat) {
 
 Demand::Use UseNear(const Ledger& ledger, size_t shard, size_t node) {
   const Ledger::Node& at = ledger.node(node);
-  return ledger.demand().Near(shard, at.id, ledger.zone_name(at.zone));
+  const Ledger::Zone& zone = ledger.zone(at.zone);
+  return ledger.demand().Near(shard, at.id, zone.region, zone.name);
 }
 
 // Returns the member with the highest `rank` among those that `qualifies` accepts, or null.
@@ -110,7 +107,7 @@ void GatherTeam(Ledger* ledger, const std::vector<size_t>& team, std::vector<Ord
 
 bool MayLead(const Ledger& ledger, size_t shard, const Seat& seat) {
   return CanTakeOver(ledger, shard, seat) &&
-         (InPlace(ledger, shard, seat.node) || !InPlace(ledger, shard, ledger.leader(shard)));
+         ledger.LeaderRank(shard, seat.node) <= ledger.LeaderRank(shard, ledger.leader(shard));
 }
 
 Order HandOver(Ledger* ledger, size_t shard, const Seat& to, std::string reason) {
@@ -125,21 +122,24 @@ Order HandOver(Ledger* ledger, size_t shard, const Seat& to, std::string reason)
 
 std::optional<Order> PlaceLead(Ledger* ledger, size_t shard) {
   const Ledger::Node& from = ledger->node(ledger->leader(shard));
-  if (!from.drained && InPlace(*ledger, shard, ledger->leader(shard))) return std::nullopt;
+  const size_t rank = ledger->LeaderRank(shard, ledger->leader(shard));
+  if (!from.drained && rank == 0) return std::nullopt;
   const auto qualifies = [&](const Seat& seat) {
     return CanTakeOver(*ledger, shard, seat) &&
-           (from.drained || InPlace(*ledger, shard, seat.node));
+           (from.drained || ledger->LeaderRank(shard, seat.node) < rank);
   };
   const Seat* const best = FindBest(*ledger, shard, qualifies, [&](const Seat& seat) {
     const Ledger::Node& node = ledger->node(seat.node);
-    return std::tuple(InPlace(*ledger, shard, seat.node), node.has_room(),
+    return std::tuple(-static_cast<double>(ledger->LeaderRank(shard, seat.node)), node.has_room(),
                       UseNear(*ledger, shard, seat.node).recent, -node.leads);
   });
   if (best == nullptr || !MayHandOverMore(*ledger)) return std::nullopt;
+  const Ledger::Zone& zone = ledger->zone(ledger->node(best->node).zone);
+  const std::string place =
+      ledger->wants(shard).rules->placement ? "region " + zone.region : "zone " + zone.name;
   return HandOver(ledger, shard, *best,
                   from.drained ? absl::StrCat("node ", from.id.value(), " is drained")
-                               : absl::StrCat("its leader is wanted in zone ",
-                                              ledger->wants(shard).rules->leader_zone));
+                               : "its leader is wanted in " + place);
 }
 
 std::optional<Order> FollowClients(Ledger* ledger, size_t shard) {

@@ -13,7 +13,7 @@
 
 namespace shardmaster {
 
-// Moves the leader off a drained node, or into the zone that an operator prefers.
+// Moves the leader off a drained node, or into the best zone or region that can lead (SH-PLACE).
 std::optional<Order> PlaceLead(Ledger* ledger, size_t shard);
 // Moves the leader to a node whose clients use the shard far more than those of its leader.
 std::optional<Order> FollowClients(Ledger* ledger, size_t shard);
@@ -22,7 +22,7 @@ std::vector<Order> GatherTeams(Ledger* ledger);
 // Moves the leader of an idle shard to a node that leads fewer shards.
 std::optional<Order> LevelLead(Ledger* ledger, size_t shard);
 
-// Whether the member could take over now, without taking the leader out of its preferred zone.
+// Whether the member could take over now, without taking the leader to a worse zone or region.
 bool MayLead(const Ledger& ledger, size_t shard, const Ledger::Seat& seat);
 // Enters a hand-over in the ledger, and returns its order.
 Order HandOver(Ledger* ledger, size_t shard, const Ledger::Seat& to, std::string reason);

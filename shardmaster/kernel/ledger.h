@@ -42,18 +42,42 @@ class Ledger {
     bool takes() const { return alive() && !drained; }
     bool has_room() const { return strain == NodeLoad::Strain::kRoom; }
   };
+  // Zones of different regions are different, even if they have the same name.
+  struct Zone {
+    std::string region;
+    std::string name;
+
+    friend auto operator<=>(const Zone&, const Zone&) = default;
+  };
+  // How many members of one role a shard needs among some zones.
+  struct Quota {
+    paxos::MemberRole role = paxos::MemberRole::kFull;
+    size_t count = 0;
+    std::vector<bool> zones = {};  // By zone index.
+    std::string region = {};       // Set if the zones are those of one region.
+  };
   // A member of a shard.
   struct Seat {
     const paxos::Member* member;
     size_t node;
+    const Quota* quota = nullptr;  // The one for its role and zone, if any.
+    bool gone = false;             // Its node is dead, or it lags beyond the witnesses' logs.
   };
+  // A number of a shard's votes in a region, and in one of its zones. Fewer is better.
+  using Crowd = std::pair<size_t, size_t>;
   // Placement rules, resolved against the cluster's nodes and zones.
   struct Wants {
     const Rules* rules;
-    // The achievable replica count; always odd.
-    size_t replicas = 1;
-    std::vector<bool> zones = {};  // Whether each zone is allowed, by zone index.
-    std::optional<size_t> leader_zone = {};
+    // Voters come first, then witnesses, then read-only replicas. No two of a role share a zone.
+    // Without a named placement, the first has the achievable number of voters, which is odd.
+    std::vector<Quota> quotas = {};
+    size_t members = 0;  // The sum of their counts.
+    size_t votes = 0;
+    // By zone index: 0 for the best zones for a leader, 1 for the next best, and so on.
+    std::vector<size_t> leader_ranks = {};
+
+    // Returns null if no member of this role may be in the zone.
+    const Quota* Find(paxos::MemberRole role, size_t zone) const;
   };
 
   explicit Ledger(const Picture* picture);
@@ -63,7 +87,8 @@ class Ledger {
   size_t nodes() const { return nodes_.size(); }
   const Node& node(size_t index) const { return nodes_[index]; }
   size_t zones() const { return zones_.size(); }
-  const std::string& zone_name(size_t zone) const { return zones_[zone]; }
+  const Zone& zone(size_t index) const { return zones_[index]; }
+  bool spans_regions() const { return !zones_.back().region.empty(); }
   // The number of nodes that accept replicas, and their mean loads.
   size_t taking() const { return taking_; }
   double mean_replicas() const { return mean_replicas_; }
@@ -82,10 +107,20 @@ class Ledger {
   // A busy shard gets no further order in this round.
   bool busy(size_t shard) const { return busy_[shard]; }
   void SetBusy(size_t shard) { busy_[shard] = true; }
-  // Whether the member must leave because its node is dead, drained or in a disallowed zone.
-  bool Leaving(size_t shard, const Seat& seat) const;
-  // Counts the shard's members in `zone` that are not leaving.
-  size_t CountInZone(size_t shard, size_t zone) const;
+  // Whether the member must leave, because it is gone, its node is drained, or no quota is for it.
+  bool Leaving(const Seat& seat) const {
+    return seat.gone || nodes_[seat.node].drained || seat.quota == nullptr;
+  }
+  // These count only members that are not leaving. Learners count too.
+  size_t CountIn(size_t shard, const Quota& quota) const;
+  Crowd CrowdAt(size_t shard, size_t zone) const;
+  // Whether the shard has exactly the members of its quotas, and no learner.
+  bool IsSettled(size_t shard) const;
+  size_t LeaderRank(size_t shard, size_t node) const {
+    return wants(shard).leader_ranks[nodes_[node].zone];
+  }
+  // The load that a member puts on its node; see shard_load.h.
+  double Weight(size_t shard, paxos::MemberRole role) const;
 
   // Returns the least loaded node in `zone` that accepts replicas and hosts none of `without`.
   std::optional<size_t> LightestIn(size_t zone, absl::Span<const Seat> without) const;
@@ -111,17 +146,23 @@ class Ledger {
   void AddShards();
   void AddLeaders();
   Wants MakeWants(const Rules& rules) const;
+  void WantReplicas(const Rules& rules, Wants* wants) const;
+  void WantPlacement(const sql::NamedPlacement& placement, Wants* wants) const;
+  void WantInRegion(paxos::MemberRole role, const std::string& region, size_t count,
+                    Wants* wants) const;
+  Wants WantsOfFirstShard(const Shard& shard) const;
   void Weigh(size_t node, double change);
 
   const Picture& picture_;
   const Demand demand_;
-  std::vector<std::string> zones_;  // Sorted by name.
-  std::vector<Node> nodes_;         // Sorted by id.
+  std::vector<Zone> zones_;  // Sorted.
+  std::vector<Node> nodes_;  // Sorted by id.
   // For each zone, the nodes that accept replicas, ordered by load.
   std::vector<std::set<std::pair<double, size_t>>> lightest_;
   std::vector<Seat> seats_;  // The members of all shards, in shard order.
   std::vector<size_t> first_seat_;
-  std::vector<Wants> wants_;  // The default rules, then one entry per Picture::Place.
+  // The default rules, then one entry per Picture::Place, then those of the first shard.
+  std::vector<Wants> wants_;
   std::vector<size_t> wants_of_;
   std::vector<bool> busy_;
   std::vector<size_t> leaders_;

@@ -8,7 +8,9 @@
 
 namespace shardmaster {
 
+using paxos::MemberRole;
 using runtime::NodeId;
+using Quota = Ledger::Quota;
 using Seat = Ledger::Seat;
 
 namespace {
@@ -32,44 +34,58 @@ Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& sea
           .group = ledger.shard(shard).group,
           .node = ledger.node(seat.node).id,
           .replica = seat.member->replica,
+          .role = seat.member->role,
           .reason = std::move(reason)};
 }
 
-Order Add(Ledger* ledger, size_t shard, size_t node, std::string reason) {
-  ledger->AddReplica(node, ReplicaWeight(ledger->shard(shard).load));
+Order Add(Ledger* ledger, size_t shard, size_t node, MemberRole role, std::string reason) {
+  ledger->AddReplica(node, ledger->Weight(shard, role));
   return {.kind = Order::Kind::kAddLearner,
           .group = ledger->shard(shard).group,
           .node = ledger->node(node).id,
+          .role = role,
           .reason = std::move(reason)};
 }
 
 std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
-  // A majority of the remaining voters must be alive.
+  // A majority of the remaining voters must be alive, and one of these must have the rows.
   size_t voters = 0;
   size_t alive = 0;
+  bool has_rows = false;
   for (const Seat& other : ledger->seats(shard)) {
     if (!other.member->voter || other.node == seat.node) continue;
     ++voters;
-    alive += ledger->node(other.node).alive() ? 1 : 0;
+    if (!ledger->node(other.node).alive()) continue;
+    ++alive;
+    has_rows |= other.member->has_rows();
   }
-  if (seat.member->voter && alive <= voters / 2) return std::nullopt;
+  if (seat.member->voter && (alive <= voters / 2 || !has_rows)) return std::nullopt;
   if (ledger->spare(shard) != &seat) {
-    ledger->RemoveReplica(seat.node, ReplicaWeight(ledger->shard(shard).load));
+    ledger->RemoveReplica(seat.node, ledger->Weight(shard, seat.member->role));
   }
   return Make(*ledger, shard, Order::Kind::kRemove, seat, std::move(reason));
 }
 
-std::string WhyLeaving(const Ledger& ledger, const Seat& seat) {
+bool IsFull(const Ledger& ledger, size_t shard) {
+  return ledger.seats(shard).size() >= paxos::Configuration::kMembersMax;
+}
+
+std::string WhyLeaving(const Ledger& ledger, size_t shard, const Seat& seat) {
   const Ledger::Node& node = ledger.node(seat.node);
   if (node.gone()) return absl::StrCat("node ", node.id.value(), " is gone");
+  if (seat.gone) return absl::StrCat("node ", node.id.value(), " lags beyond the witnesses' logs");
   if (node.drained) return absl::StrCat("node ", node.id.value(), " is drained");
-  return absl::StrCat("it is not to be in zone ", ledger.zone_name(node.zone));
+  const Ledger::Zone& zone = ledger.zone(node.zone);
+  if (!ledger.wants(shard).rules->placement && seat.member->role == MemberRole::kFull)
+    return absl::StrCat("it is not to be in zone ", zone.name);
+  return absl::StrCat("it needs no ", paxos::MemberRoleName(seat.member->role), " in region ",
+                      zone.region);
 }
 
 // Promotes or removes a learner. It adds no fault tolerance yet, and must not block other copies.
 std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) {
-  if (ledger->Leaving(shard, learner)) {
-    return Remove(ledger, shard, learner, WhyLeaving(*ledger, learner));
+  if (ledger->Leaving(learner)) {
+    return Remove(ledger, shard, learner, WhyLeaving(*ledger, shard, learner));
   }
   if (!ledger->node(learner.node).alive()) {
     return Remove(ledger, shard, learner, "its node stopped answering during the copy");
@@ -77,53 +93,212 @@ std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) 
   return Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
 }
 
-// A candidate node for a new replica, ranked by the shard's replicas in its zone, then by load.
+// A candidate node for a new member, ranked by the votes in its region and zone, then by load.
 struct Spot {
-  size_t in_zone;
+  Ledger::Crowd crowd;
   double weight;
   size_t node;
 
   friend auto operator<=>(const Spot&, const Spot&) = default;
 };
 
-std::optional<Spot> FindSpot(const Ledger& ledger, size_t shard) {
+std::optional<Spot> FindSpot(const Ledger& ledger, size_t shard, const Quota& quota) {
   std::optional<Spot> best;
   for (size_t zone = 0; zone < ledger.zones(); ++zone) {
-    if (!ledger.wants(shard).zones[zone]) continue;
+    if (!quota.zones[zone]) continue;
     const std::optional<size_t> node = ledger.LightestIn(zone, ledger.seats(shard));
     if (!node) continue;
-    const Spot spot{ledger.CountInZone(shard, zone), ledger.node(*node).replicas, *node};
+    const Spot spot{ledger.CrowdAt(shard, zone), ledger.node(*node).replicas, *node};
     if (!best || spot < *best) best = spot;
   }
   return best;
 }
 
-// Picks the voter to remove: a leaving one first, then one in the most crowded zone, then the most
-// loaded that is not at the shard's main client. On a tie the leader stays.
+bool Lacks(const Ledger& ledger, size_t shard, const Quota& quota) {
+  return ledger.CountIn(shard, quota) < quota.count;
+}
+
+// Whether the member's quota, if it has one, is filled without it.
+bool IsExtra(const Ledger& ledger, size_t shard, const Seat& seat) {
+  if (seat.quota == nullptr) return true;
+  return ledger.CountIn(shard, *seat.quota) >= seat.quota->count + (ledger.Leaving(seat) ? 0 : 1);
+}
+
+// Whether the member can be removed without a loss. A vote in the wrong place is better than none,
+// so it stays while any quota of votes is short.
+bool MayGo(const Ledger& ledger, size_t shard, const Seat& seat) {
+  const Ledger::Wants& wants = ledger.wants(shard);
+  if (!seat.member->voter) return ledger.Leaving(seat) || IsExtra(ledger, shard, seat);
+  if (!IsExtra(ledger, shard, seat)) return false;
+  if (seat.quota != nullptr && ledger.Leaving(seat))
+    return ledger.shard(shard).configuration.voters() > wants.votes;
+  return std::ranges::none_of(wants.quotas, [&](const Quota& quota) {
+    return quota.role != MemberRole::kReadOnly && Lacks(ledger, shard, quota);
+  });
+}
+
+// Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
+// then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
+// go before voters, so that they remain a minority.
 const Seat& FindSpare(const Ledger& ledger, size_t shard) {
-  const Seat* spare = nullptr;
-  std::tuple<bool, bool, size_t, bool, double, bool, NodeId> most;
-  for (const Seat& seat : ledger.seats(shard)) {
-    if (!seat.member->voter) continue;
+  const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);
-    const bool leaving = ledger.Leaving(shard, seat);
-    const std::tuple rank(node.gone(), leaving, leaving ? 0 : ledger.CountInZone(shard, node.zone),
-                          !ledger.demand().IsMainClient(shard, node.id), node.replicas,
-                          node.id != ledger.shard(shard).leader, node.id);
-    if (spare == nullptr || rank > most) {
-      spare = &seat;
-      most = rank;
-    }
-  }
-  return *spare;
+    const bool leaving = ledger.Leaving(seat);
+    return std::tuple(!seat.member->learner(), MayGo(ledger, shard, seat), seat.gone, leaving,
+                      !seat.member->has_rows(),
+                      leaving ? Ledger::Crowd() : ledger.CrowdAt(shard, node.zone),
+                      !ledger.demand().IsMainClient(shard, node.id), node.replicas,
+                      node.id != ledger.shard(shard).leader, node.id);
+  };
+  const absl::Span<const Seat> seats = ledger.seats(shard);
+  return *std::ranges::max_element(seats, {}, rank);
 }
 
 std::string WhySpare(const Ledger& ledger, size_t shard, const Seat& spare) {
-  if (ledger.Leaving(shard, spare)) return WhyLeaving(ledger, spare);
-  return absl::StrCat("it has ", ledger.shard(shard).configuration.voters(), " replicas and needs ",
-                      ledger.wants(shard).replicas, "; node ", ledger.node(spare.node).id.value(),
+  if (ledger.Leaving(spare)) return WhyLeaving(ledger, shard, spare);
+  const Quota& quota = *spare.quota;
+  return absl::StrCat("it has ", ledger.CountIn(shard, quota), " replicas",
+                      quota.region.empty() ? "" : " of this kind in region " + quota.region,
+                      " and needs ", quota.count, "; node ", ledger.node(spare.node).id.value(),
                       " can spare one best, with weight ",
                       FormatWeight(ledger.node(spare.node).replicas));
+}
+
+std::string WhyShort(const Ledger& ledger, size_t shard, const Quota& quota) {
+  const Seat* leaving = nullptr;
+  for (const Seat& seat : ledger.seats(shard)) {
+    if (ledger.Leaving(seat) && (seat.quota == &quota || quota.region.empty())) leaving = &seat;
+  }
+  if (leaving != nullptr) return WhyLeaving(ledger, shard, *leaving);
+  return absl::StrCat("it has ", ledger.CountIn(shard, quota), " of ", quota.count, " replicas",
+                      quota.region.empty() ? "" : " of this kind in region " + quota.region);
+}
+
+// Returns a member that must leave before the quota can grow, or null. Either the group is full, or
+// the member has another role on a node that the quota needs.
+const Seat* FindInTheWay(const Ledger& ledger, size_t shard, const Quota& quota, bool has_spot) {
+  if (has_spot && !IsFull(ledger, shard)) return nullptr;
+  for (const Seat& seat : ledger.seats(shard)) {
+    const Ledger::Node& node = ledger.node(seat.node);
+    const bool outranked = !seat.member->voter && quota.role != MemberRole::kReadOnly;
+    if (has_spot ? ledger.Leaving(seat) || IsExtra(ledger, shard, seat)
+                 : node.takes() && quota.zones[node.zone] && seat.quota != &quota &&
+                       (outranked || (seat.member->voter && quota.role != MemberRole::kReadOnly &&
+                                      IsExtra(ledger, shard, seat)))) {
+      return &seat;
+    }
+  }
+  return nullptr;
+}
+
+// A witness waits for its voters, or the shard might depend on a single copy of its rows.
+bool IsTooEarly(const Ledger& ledger, size_t shard, const Quota& quota) {
+  if (quota.role != MemberRole::kWitness) return false;
+  size_t voters = 0;
+  size_t witnesses = 1;
+  for (const Seat& seat : ledger.seats(shard)) {
+    voters += seat.member->may_lead() ? 1 : 0;
+    witnesses += !seat.member->has_rows() && !ledger.Leaving(seat) ? 1 : 0;
+  }
+  return witnesses >= voters;
+}
+
+// Returns the next step for the first quota that is short and can grow. Marks the shard busy if
+// there is such a quota.
+std::optional<Order> FillQuota(Ledger* ledger, size_t shard) {
+  for (const Quota& quota : ledger->wants(shard).quotas) {
+    if (!Lacks(*ledger, shard, quota) || IsTooEarly(*ledger, shard, quota)) continue;
+    const std::optional<Spot> spot = FindSpot(*ledger, shard, quota);
+    if (const Seat* const seat = FindInTheWay(*ledger, shard, quota, spot.has_value())) {
+      std::optional<Order> order =
+          Remove(ledger, shard, *seat, WhyShort(*ledger, shard, quota) + ", and needs the room");
+      if (!order) continue;
+      ledger->SetBusy(shard);
+      return order;
+    }
+    if (!spot || IsFull(*ledger, shard)) continue;
+    ledger->SetBusy(shard);
+    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
+    return Add(ledger, shard, spot->node, quota.role, WhyShort(*ledger, shard, quota));
+  }
+  return std::nullopt;
+}
+
+// Removes a dead voter that no node can replace, if that improves fault tolerance: three live
+// voters of three survive a failure, three of five do not.
+std::optional<Order> RemoveIrreplaceable(Ledger* ledger, size_t shard) {
+  size_t staying = 0;
+  size_t witnesses = 0;
+  const Seat* gone = nullptr;
+  for (const Seat& seat : ledger->seats(shard)) {
+    if (!seat.member->voter) continue;
+    if (seat.gone) gone = &seat;
+    if (ledger->Leaving(seat)) continue;
+    ++staying;
+    witnesses += seat.member->has_rows() ? 0 : 1;
+  }
+  if (gone == nullptr || staying < 3 || staying % 2 == 0 || witnesses > staying / 2)
+    return std::nullopt;
+  ledger->SetBusy(shard);
+  return Remove(ledger, shard, *gone,
+                WhyLeaving(*ledger, shard, *gone) + ", and no node can take its place");
+}
+
+bool HasWitnessIn(const Ledger& ledger, size_t shard, size_t zone) {
+  return std::ranges::any_of(ledger.seats(shard), [&](const Seat& seat) {
+    return !seat.member->has_rows() && ledger.node(seat.node).zone == zone;
+  });
+}
+
+// Whether a voter or witness may move by choice. Its old replica must then be removable.
+bool MayMoveFreely(const Ledger& ledger, size_t shard) {
+  return !IsFull(ledger, shard) &&
+         (!ledger.wants(shard).rules->placement || ledger.IsSettled(shard));
+}
+
+// Returns the best node to move a member to, if the move would spread the votes or ease its node.
+std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Seat& seat) {
+  const Ledger::Node& node = ledger.node(seat.node);
+  const Ledger::Crowd dense = ledger.CrowdAt(shard, node.zone);
+  const std::string& region = ledger.zone(node.zone).region;
+  // Fast path: most replicas are neither in a crowded place nor on an overloaded node.
+  const bool crowded =
+      dense.second > 1 || (dense.first > 1 && ledger.spans_regions() && seat.quota->region.empty());
+  if (!crowded && node.replicas < ledger.mean_replicas()) return std::nullopt;
+  const double margin = std::max(kMarginMin, kMarginShare * ledger.mean_replicas());
+  const double most = node.replicas - ledger.Weight(shard, seat.member->role) - margin;
+  std::optional<Spot> best;
+  for (size_t zone = 0; zone < ledger.zones(); ++zone) {
+    if (!seat.quota->zones[zone]) continue;
+    const std::optional<size_t> other = ledger.LightestIn(zone, ledger.seats(shard));
+    if (!other) continue;
+    Spot spot{ledger.CrowdAt(shard, zone), ledger.node(*other).replicas, *other};
+    spot.crowd.first += ledger.zone(zone).region == region ? 0 : 1;
+    spot.crowd.second += zone == node.zone ? 0 : 1;
+    const bool eases = ledger.shard(shard).load.settled && spot.weight <= most;
+    if (spot.crowd > dense || (spot.crowd == dense && !eases)) continue;
+    if (!best || spot < *best) best = spot;
+  }
+  return best;
+}
+
+std::string WhyBetter(const Ledger& ledger, size_t shard, const Seat& from, const Spot& to) {
+  const Ledger::Node& node = ledger.node(from.node);
+  const Ledger::Node& other = ledger.node(to.node);
+  const Ledger::Crowd here = ledger.CrowdAt(shard, node.zone);
+  const Ledger::Crowd there = ledger.CrowdAt(shard, other.zone);
+  if (to.crowd.first < here.first) {
+    return absl::StrCat("region ", ledger.zone(node.zone).region, " has ", here.first,
+                        " of its replicas, and region ", ledger.zone(other.zone).region, " ",
+                        there.first);
+  }
+  if (to.crowd < here) {
+    return absl::StrCat("zone ", ledger.zone(node.zone).name, " has ", here.second,
+                        " of its replicas, and zone ", ledger.zone(other.zone).name, " ",
+                        there.second);
+  }
+  return absl::StrCat("node ", node.id.value(), " carries weight ", FormatWeight(node.replicas),
+                      ", node ", other.id.value(), " ", FormatWeight(other.replicas));
 }
 
 // Removes a voter whose node lacks the replica (paxos::Group::absent()). It does not vote, so
@@ -147,73 +322,54 @@ std::optional<Order> RemoveAbsent(Ledger* ledger, size_t shard) {
 
 void FindSpares(Ledger* ledger) {
   for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
-    if (ledger->seats(shard).size() <= ledger->wants(shard).replicas) continue;
-    ledger->SetSpare(shard, &FindSpare(*ledger, shard));
+    if (ledger->IsSettled(shard)) continue;
+    const Seat& spare = FindSpare(*ledger, shard);
+    if (ledger->seats(shard).size() > ledger->wants(shard).members || MayGo(*ledger, shard, spare))
+      ledger->SetSpare(shard, &spare);
   }
 }
 
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
-  const absl::Span<const Seat> seats = ledger->seats(shard);
   if (std::optional<Order> order = RemoveAbsent(ledger, shard)) return order;
-  const size_t wanted = ledger->wants(shard).replicas;
-  size_t staying = 0;
-  const Seat* gone = nullptr;
-  const Seat* leaving = nullptr;
-  for (const Seat& seat : seats) {
-    if (!seat.member->voter) {
-      ledger->SetBusy(shard);
-      return EndCopy(ledger, shard, seat);
-    }
-    if (!ledger->Leaving(shard, seat)) {
-      ++staying;
-      continue;
-    }
-    leaving = &seat;
-    if (ledger->node(seat.node).gone()) gone = &seat;
-  }
-  if (seats.size() > wanted && staying >= wanted) {
-    const Seat& spare = *ledger->spare(shard);
+  if (ledger->IsSettled(shard)) return std::nullopt;
+  for (const Seat& seat : ledger->seats(shard)) {
+    if (!seat.member->learner()) continue;
     ledger->SetBusy(shard);
-    return Remove(ledger, shard, spare, WhySpare(*ledger, shard, spare));
+    return EndCopy(ledger, shard, seat);
   }
-  if (staying >= wanted) return std::nullopt;
-  const std::optional<Spot> spot = FindSpot(*ledger, shard);
-  if (spot) {
-    ledger->SetBusy(shard);
-    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
-    return Add(ledger, shard, spot->node,
-               leaving != nullptr ? WhyLeaving(*ledger, *leaving)
-                                  : absl::StrCat("it has ", staying, " of ", wanted, " replicas"));
-  }
-  // No node can replace the dead member. Removing it improves fault tolerance: three live voters of
-  // three survive a failure, three of five do not.
-  if (gone == nullptr || staying < 3 || staying % 2 == 0) return std::nullopt;
+  if (std::optional<Order> order = FillQuota(ledger, shard); ledger->busy(shard)) return order;
+  const Seat* const spare = ledger->spare(shard);
+  if (spare == nullptr || !MayGo(*ledger, shard, *spare)) return RemoveIrreplaceable(ledger, shard);
   ledger->SetBusy(shard);
-  return Remove(ledger, shard, *gone,
-                WhyLeaving(*ledger, *gone) + ", and no node can take its place");
+  return Remove(ledger, shard, *spare, WhySpare(*ledger, shard, *spare));
 }
 
-std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const std::vector<NodeId>& nodes,
+Roles RolesOf(const paxos::Configuration& configuration) {
+  Roles roles;
+  for (const paxos::Member& member : configuration.members()) roles[member.node] = member.role;
+  return roles;
+}
+
+std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& target,
                                  const std::string& reason) {
-  const auto wanted = [&](const Seat& seat) {
-    return std::find(nodes.begin(), nodes.end(), ledger->node(seat.node).id) != nodes.end();
+  const auto wanted = [&target](const Seat& seat) {
+    const auto found = target.find(seat.member->node);
+    return found != target.end() && found->second == seat.member->role;
   };
   ledger->SetBusy(shard);
   const absl::Span<const Seat> seats = ledger->seats(shard);
   for (const Seat& seat : seats) {
-    if (seat.member->voter) continue;
+    if (!seat.member->learner()) continue;
     if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
     return EndCopy(ledger, shard, seat);
   }
-  for (const NodeId id : nodes) {
+  for (const auto& [id, role] : target) {
+    if (ledger->shard(shard).configuration.FindNode(id) != nullptr) continue;
     const Ledger::Node* const node = ledger->FindNode(id);
-    const bool there = std::any_of(seats.begin(), seats.end(), [&](const Seat& seat) {
-      return ledger->node(seat.node).id == id;
-    });
-    if (there) continue;
     if (node == nullptr || !node->takes()) return std::nullopt;
+    if (IsFull(*ledger, shard)) break;
     if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
-    return Add(ledger, shard, ledger->IndexOf(id), reason);
+    return Add(ledger, shard, ledger->IndexOf(id), role, reason);
   }
   for (const Seat& seat : seats) {
     if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
@@ -227,7 +383,7 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
   const Ledger::Wants& wants = ledger->wants(shard);
   const Demand::Use total = demand.Total(shard);
   if (!demand.complete() || used.held || !used.load.settled || total.minute < kCopyMinuteMin ||
-      ledger->copies() >= ledger->picture().copies_max) {
+      !MayMoveFreely(*ledger, shard) || ledger->copies() >= ledger->picture().copies_max) {
     return std::nullopt;
   }
   for (size_t index = 0; index < ledger->nodes(); ++index) {
@@ -237,14 +393,15 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
         use.seconds < kCopySeconds || used.configuration.FindNode(node.id) != nullptr) {
       continue;
     }
-    if (!node.takes() || !node.can_lead || !node.has_room() || !wants.zones[node.zone] ||
-        wants.leader_zone.value_or(node.zone) != node.zone ||
+    if (!node.takes() || !node.can_lead || !node.has_room() ||
+        wants.Find(MemberRole::kFull, node.zone) == nullptr ||
+        ledger->LeaderRank(shard, index) > 0 || HasWitnessIn(*ledger, shard, node.zone) ||
         node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * ledger->mean_replicas()) {
       continue;
     }
     ledger->SetBusy(shard);
     return Add(
-        ledger, shard, index,
+        ledger, shard, index, MemberRole::kFull,
         absl::StrCat("the clients of node ", node.id.value(), " run ",
                      std::lround(100 * use.minute / total.minute), " % of its transactions"));
   }
@@ -254,50 +411,26 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   // Skip balancing while there are too few nodes for full replication; more will probably join.
   const Ledger::Wants& wants = ledger->wants(shard);
-  if (wants.replicas + 1 < wants.rules->replicas ||
+  if (wants.votes + 1 < wants.rules->replicas || !MayMoveFreely(*ledger, shard) ||
       ledger->copies() >= ledger->picture().copies_max)
     return std::nullopt;
-  const ShardLoad& load = ledger->shard(shard).load;
-  const double weight = ReplicaWeight(load);
-  const double margin = std::max(kMarginMin, kMarginShare * ledger->mean_replicas());
-  const auto eases = [&](const Ledger::Node& node, double target) {
-    return load.settled && target + weight + margin <= node.replicas;
-  };
   std::optional<Spot> best;
   const Seat* from = nullptr;
   for (const Seat& seat : ledger->seats(shard)) {
-    const Ledger::Node& node = ledger->node(seat.node);
-    const size_t dense = ledger->CountInZone(shard, node.zone);
-    // Fast path: most replicas are neither in a crowded zone nor on an overloaded node.
-    if (dense < 2 && node.replicas < ledger->mean_replicas()) continue;
-    if (ledger->demand().IsMainClient(shard, node.id)) continue;
-    for (size_t zone = 0; zone < ledger->zones(); ++zone) {
-      if (!wants.zones[zone]) continue;
-      const std::optional<size_t> other = ledger->LightestIn(zone, ledger->seats(shard));
-      if (!other) continue;
-      const size_t there = ledger->CountInZone(shard, zone) + (zone == node.zone ? 0 : 1);
-      const double target = ledger->node(*other).replicas;
-      const bool spreads = there < dense;
-      if (!spreads && (there > dense || !eases(node, target))) continue;
-      const Spot spot{there, target, *other};
-      if (best && !(spot < *best)) continue;
-      best = spot;
-      from = &seat;
+    if (!seat.member->voter || seat.quota == nullptr ||
+        ledger->demand().IsMainClient(shard, seat.member->node)) {
+      continue;
     }
+    const std::optional<Spot> spot = FindBetterSpot(*ledger, shard, seat);
+    if (!spot || (best && !(*spot < *best))) continue;
+    best = spot;
+    from = &seat;
   }
   if (!best) return std::nullopt;
-  const Ledger::Node& node = ledger->node(from->node);
-  const Ledger::Node& other = ledger->node(best->node);
-  std::string reason =
-      best->in_zone < ledger->CountInZone(shard, node.zone)
-          ? absl::StrCat("zone ", ledger->zone_name(node.zone), " has ",
-                         ledger->CountInZone(shard, node.zone), " of its replicas, and zone ",
-                         ledger->zone_name(other.zone), " ", ledger->CountInZone(shard, other.zone))
-          : absl::StrCat("node ", node.id.value(), " carries weight ", FormatWeight(node.replicas),
-                         ", node ", other.id.value(), " ", FormatWeight(other.replicas));
+  std::string reason = WhyBetter(*ledger, shard, *from, *best);
   ledger->SetBusy(shard);
   ledger->SetSpare(shard, from);
-  return Add(ledger, shard, best->node, std::move(reason));
+  return Add(ledger, shard, best->node, from->member->role, std::move(reason));
 }
 
 }  // namespace shardmaster

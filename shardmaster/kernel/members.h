@@ -1,13 +1,15 @@
 // Decides a shard's membership: adds missing replicas, removes surplus ones and balances load.
 //
 // Every step preserves a majority: a new replica catches up and votes before an old one is removed
-// (SH-MOVE). No state is kept between steps; the next picture shows any unfinished move.
+// (SH-MOVE). Only a node that must change its role is removed first, because a replica keeps its
+// role for life. No state is kept between steps; the next picture shows any unfinished move.
 #ifndef SHARDMASTER_KERNEL_MEMBERS_H_
 #define SHARDMASTER_KERNEL_MEMBERS_H_
 
 #include <cstddef>
+#include <map>
 #include <optional>
-#include <vector>
+#include <string>
 
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/order.h"
@@ -18,22 +20,26 @@ namespace shardmaster {
 // copy. Call this first.
 void FindSpares(Ledger* ledger);
 
-// Returns the next step towards full replication in the allowed zones. Marks the shard busy if it
-// must get no other order.
+// Returns the next step towards the members that the rules ask for (SH-PLACE).
+// Marks the shard busy if it must get no other order.
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard);
 
-// Returns the next step that moves the shard's replicas to `nodes`, whose count may differ by one.
-// Returns nullopt if the move is complete or must wait.
-std::optional<Order> StepTowards(Ledger* ledger, size_t shard,
-                                 const std::vector<runtime::NodeId>& nodes,
+// The nodes of a shard's members, with their roles.
+using Roles = std::map<runtime::NodeId, paxos::MemberRole>;
+Roles RolesOf(const paxos::Configuration& configuration);
+
+// Returns the next step that gives the shard these members. Returns nullopt if the move is complete
+// or must wait.
+std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& target,
                                  const std::string& reason);
 
 // Adds a replica on the node that has run nearly all of the shard's transactions for a while, so
 // that the leader can follow. RepairMembers() later removes the surplus one.
 std::optional<Order> CopyToClients(Ledger* ledger, size_t shard);
 
-// Adds a replica on a less loaded node or in a zone that the shard lacks. RepairMembers() later
-// removes the surplus one. Returns nullopt if the gain would be within the margin.
+// Adds a voter or witness on a less loaded node, or in a region or zone where the shard has fewer.
+// RepairMembers() later removes the surplus one. Returns nullopt if the gain would be within the
+// margin. Read-only replicas stay where they are, because nothing tells when their copies end.
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard);
 
 }  // namespace shardmaster

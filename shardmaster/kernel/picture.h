@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "runtime/strong_id.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"
+#include "sql/catalog/named_placement.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
 
@@ -31,6 +33,8 @@ struct Rules {
   // A shard above `bytes_max` is split. Neighbours that total less than `bytes_min` are merged.
   uint64_t bytes_max = uint64_t{256} << 20;
   uint64_t bytes_min = uint64_t{32} << 20;
+  // If set, it alone decides the members and the leader. `replicas` is then its number of votes.
+  std::optional<sql::NamedPlacement> placement = {};
 
   friend bool operator==(const Rules&, const Rules&) = default;
 };
@@ -51,6 +55,7 @@ struct Picture {
     bool can_lead = true;
     NodeLoad load = {};
     int loops = 1;  // Its event loops for shards.
+    std::string region = {};
   };
   struct Shard {
     storage::GroupId group;
@@ -100,6 +105,8 @@ struct Picture {
   // Limits on concurrent replica copies and on leader hand-overs per round.
   size_t copies_max = 4;
   size_t leads_max = 16;
+  // Whether the cluster's level allows witnesses and read-only replicas.
+  bool roles = true;
   // Whether merges are enabled (SH-MERGE).
   bool merges = true;
   // The rate (requests per second) of a hot shard. Lower limits for splits and merges are

@@ -1,5 +1,7 @@
 #include "shardmaster/kernel/placements.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/sizes.h"
@@ -7,29 +9,79 @@
 namespace shardmaster {
 namespace {
 
-std::string FindUnmet(const Ledger& ledger, size_t shard) {
+std::string FindShortQuota(const Ledger& ledger, size_t shard) {
   const Ledger::Wants& wants = ledger.wants(shard);
-  size_t staying = 0;
-  size_t silent = 0;
-  for (const Ledger::Seat& seat : ledger.seats(shard)) {
-    if (!seat.member->voter || ledger.Leaving(shard, seat)) continue;
-    ++staying;
-    silent += ledger.node(seat.node).alive() ? 0 : 1;
-  }
   const std::string wanted = absl::StrCat(wants.rules->replicas, " replicas are wanted");
-  if (wants.replicas + 1 < wants.rules->replicas) {
-    return absl::StrCat(wanted, ", and there are nodes for ", wants.replicas);
+  if (wants.votes + 1 < wants.rules->replicas) {
+    return absl::StrCat(wanted, ", and there are nodes for ", wants.votes);
   }
-  if (staying < wants.replicas) {
-    return absl::StrCat(wanted, ", and ", staying, " are where they may stay");
-  }
-  if (silent > 0) return absl::StrCat(silent, " of its replicas are on nodes that do not answer");
-  const Ledger::Node* const leader = ledger.FindNode(ledger.shard(shard).leader);
-  if (wants.leader_zone && leader != nullptr && leader->zone != *wants.leader_zone) {
-    return absl::StrCat("its leader is in zone ", ledger.zone_name(leader->zone),
-                        ", and wanted in zone ", wants.rules->leader_zone);
+  for (const Ledger::Quota& quota : wants.quotas) {
+    const auto staying = static_cast<size_t>(
+        std::ranges::count_if(ledger.seats(shard), [&](const Ledger::Seat& seat) {
+          return seat.quota == &quota && !seat.member->learner() && !ledger.Leaving(seat);
+        }));
+    if (staying >= quota.count) continue;
+    if (quota.region.empty())
+      return absl::StrCat(wanted, ", and ", staying, " are where they may stay");
+    static constexpr const char* kMembers[] = {"voters", "witnesses", "read-only replicas"};
+    return absl::StrCat("it has ", staying, " of ", quota.count, " ",
+                        kMembers[static_cast<size_t>(quota.role)], " in region ", quota.region);
   }
   return "";
+}
+
+// The conditions that only a named placement has.
+std::string FindUnmetOfPlacement(const Ledger& ledger, size_t shard) {
+  const sql::NamedPlacement& placement = *ledger.wants(shard).rules->placement;
+  if (!ledger.IsSettled(shard)) return "it still has a replica that the placement does not ask for";
+  for (const Ledger::Seat& seat : ledger.seats(shard)) {
+    const size_t zone = ledger.node(seat.node).zone;
+    if (placement.survive >= sql::NamedPlacement::Survive::kZone &&
+        ledger.CrowdAt(shard, zone).second > placement.Votes() / 2) {
+      return absl::StrCat("zone ", ledger.zone(zone).name, " has a majority of its votes");
+    }
+  }
+  return "";
+}
+
+std::string FindUnmet(const Ledger& ledger, size_t shard) {
+  if (std::string unmet = FindShortQuota(ledger, shard); !unmet.empty()) return unmet;
+  const auto silent = std::ranges::count_if(ledger.seats(shard), [&](const Ledger::Seat& seat) {
+    return !seat.member->learner() && !ledger.Leaving(seat) && !ledger.node(seat.node).alive();
+  });
+  if (silent > 0) return absl::StrCat(silent, " of its replicas are on nodes that do not answer");
+  const Rules& rules = *ledger.wants(shard).rules;
+  if (rules.placement) {
+    if (std::string unmet = FindUnmetOfPlacement(ledger, shard); !unmet.empty()) return unmet;
+  }
+  if (ledger.LeaderRank(shard, ledger.leader(shard)) == 0) return "";
+  const Ledger::Zone& zone = ledger.zone(ledger.node(ledger.leader(shard)).zone);
+  if (!rules.placement)
+    return absl::StrCat("its leader is in zone ", zone.name, ", and wanted in zone ",
+                        rules.leader_zone);
+  // The shard is settled, so only a list of leaders can rank its leader low.
+  return absl::StrCat("its leader is in region ", zone.region, ", and wanted in region ",
+                      rules.placement->leaders.front());
+}
+
+void AddProgress(const Ledger& ledger, const Picture::Place& place, Progress* progress) {
+  const std::vector<Picture::Shard>& shards = ledger.picture().shards;
+  const auto note = [progress](std::string unmet) {
+    if (progress->unmet.empty()) progress->unmet = std::move(unmet);
+  };
+  auto shard = std::ranges::partition_point(shards, [&place](const Picture::Shard& one) {
+    return !one.range.end.empty() && one.range.end <= place.range.start;
+  });
+  for (storage::Key next = place.range.start; next < place.range.end; next = shard++->range.end) {
+    if (shard == shards.end() || !shard->range.Contains(next))
+      return note("one of its shards has no leader");
+    ++progress->shards;
+    const std::string unmet = place.range.Contains(shard->range)
+                                  ? FindUnmet(ledger, static_cast<size_t>(shard - shards.begin()))
+                                  : "it is not yet split from keys with other rules";
+    if (!unmet.empty()) note(absl::StrCat("shard ", shard->group.value(), ": ", unmet));
+    if (shard->range.end.empty()) return;
+  }
 }
 
 }  // namespace
@@ -45,6 +97,15 @@ std::vector<Placement> ListPlacements(const Picture& picture) {
                           .whole = WhyNotSplit(picture, rules, picture.shards[shard].load)});
   }
   return placements;
+}
+
+std::map<std::string, Progress> ListProgress(const Picture& picture) {
+  const Ledger ledger(&picture);
+  std::map<std::string, Progress> progress;
+  for (const Picture::Place& place : picture.places) {
+    if (place.rules.placement) AddProgress(ledger, place, &progress[place.rules.placement->name]);
+  }
+  return progress;
 }
 
 }  // namespace shardmaster

@@ -2,6 +2,8 @@
 #ifndef SHARDMASTER_KERNEL_PLACEMENTS_H_
 #define SHARDMASTER_KERNEL_PLACEMENTS_H_
 
+#include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,14 @@ struct Placement {
 
 // Returns one entry per shard, in the picture's order.
 std::vector<Placement> ListPlacements(const Picture& picture);
+
+// How far the shards of a named placement have come.
+struct Progress {
+  size_t shards = 0;
+  std::string unmet = {};  // The first reason why it is not met. Empty if it is.
+};
+// Has an entry for each named placement that has keys.
+std::map<std::string, Progress> ListProgress(const Picture& picture);
 
 }  // namespace shardmaster
 

@@ -52,7 +52,7 @@ bool HasRoomElsewhere(const Ledger& ledger, size_t shard) {
   for (size_t index = 0; index < ledger.nodes(); ++index) {
     const Ledger::Node& node = ledger.node(index);
     if (node.takes() && node.spare >= kSpareKept + kReliefMin &&
-        ledger.wants(shard).zones[node.zone] &&
+        ledger.wants(shard).Find(paxos::MemberRole::kFull, node.zone) != nullptr &&
         ledger.shard(shard).configuration.FindNode(node.id) == nullptr) {
       return true;
     }

@@ -24,12 +24,16 @@ bool IsTooBusy(const Picture& picture, const ShardLoad& load) {
   return load.settled && load.requests > picture.requests_max;
 }
 
+// Returns the first Place that ends after `key`.
+auto FirstPlaceFrom(const Picture& picture, const Key& key) {
+  return std::ranges::partition_point(picture.places, [&key](const Picture::Place& one) {
+    return !one.range.end.empty() && one.range.end <= key;
+  });
+}
+
 // Returns the first boundary of a Place inside `range`, or an empty key.
 Key FindEdge(const Picture& picture, const KeyRange& range) {
-  const auto place = std::partition_point(
-      picture.places.begin(), picture.places.end(), [&range](const Picture::Place& one) {
-        return !one.range.end.empty() && one.range.end <= range.start;
-      });
+  const auto place = FirstPlaceFrom(picture, range.start);
   if (place == picture.places.end()) return {};
   if (Cuts(range, place->range.start)) return place->range.start;
   return Cuts(range, place->range.end) ? place->range.end : Key();
@@ -44,20 +48,13 @@ bool IsKept(const Picture& picture, const Key& cut) {
 
 bool IsKnown(const ShardLoad& load) { return load.settled && load.sized; }
 
-// Whether the shard has exactly its target number of replicas, all voting and none leaving.
-bool IsSettled(const Ledger& ledger, size_t shard) {
-  const absl::Span<const Ledger::Seat> seats = ledger.seats(shard);
-  return seats.size() == ledger.wants(shard).replicas &&
-         std::all_of(seats.begin(), seats.end(), [&](const Ledger::Seat& seat) {
-           return seat.member->voter && !ledger.Leaving(shard, seat);
-         });
-}
-
-std::vector<runtime::NodeId> NodesOf(const Ledger& ledger, size_t shard) {
-  std::vector<runtime::NodeId> nodes;
-  for (const Ledger::Seat& seat : ledger.seats(shard)) nodes.push_back(ledger.node(seat.node).id);
-  std::sort(nodes.begin(), nodes.end());
-  return nodes;
+// Whether some of the keys have a named placement.
+bool TouchesPlacement(const Picture& picture, const KeyRange& range) {
+  for (auto place = FirstPlaceFrom(picture, range.start); place != picture.places.end(); ++place) {
+    if (!range.end.empty() && range.end <= place->range.start) break;
+    if (place->rules.placement) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -85,6 +82,13 @@ std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
   return order;
 }
 
+std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard) {
+  const Picture& picture = ledger->picture();
+  const KeyRange& range = ledger->shard(shard).range;
+  if (FindEdge(picture, range).empty() || !TouchesPlacement(picture, range)) return std::nullopt;
+  return SplitShard(ledger, shard);
+}
+
 std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load) {
   if (load.bytes > rules.bytes_max && load.middle.empty()) {
     return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
@@ -109,18 +113,18 @@ std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
   // Such a shard adds no load to its neighbour, whose garbage collection then frees its old rows.
   const bool abandoned = right.unused && right.load.requests < idle;
   if (left.range.end.empty() || left.range.end != right.range.start || !(small || abandoned) ||
-      !IsKnown(right.load) || IsKept(picture, right.range.start) || !IsSettled(*ledger, shard)) {
+      !IsKnown(right.load) || IsKept(picture, right.range.start) || !ledger->IsSettled(shard)) {
     return std::nullopt;
   }
   std::string reason = abandoned ? absl::StrCat("no table uses shard ", right.group.value())
                                  : absl::StrCat("together they have ", Megabytes(bytes), " and ",
                                                 std::lround(requests), " requests a second");
-  const std::vector<runtime::NodeId> nodes = NodesOf(*ledger, shard);
+  const Roles roles = RolesOf(left.configuration);
   ledger->SetBusy(shard);
   ledger->SetBusy(shard + 1);
-  if (nodes != NodesOf(*ledger, shard + 1)) {
+  if (roles != RolesOf(right.configuration)) {
     return StepTowards(
-        ledger, shard + 1, nodes,
+        ledger, shard + 1, roles,
         absl::StrCat("it will be merged with shard ", left.group.value(), ": ", reason));
   }
   return Order{.kind = Order::Kind::kMerge,

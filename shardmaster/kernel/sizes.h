@@ -20,6 +20,9 @@ bool Cuts(const storage::KeyRange& range, const storage::Key& key);
 
 // Splits a shard that crosses a boundary in Picture::places, or is too large.
 std::optional<Order> SplitShard(Ledger* ledger, size_t shard);
+// The same, but only if part of the shard has a named placement. Until it is split, the shard has
+// the default rules, and a repair could take those rows out of their regions (SH-PLACE).
+std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard);
 // Explains why a shard that is too large or too busy cannot be split. Otherwise returns "".
 std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load);
 

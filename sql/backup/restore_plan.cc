@@ -81,6 +81,13 @@ absl::Status RestorePlan::AddDatabase(const DatabaseDefinition& database) {
   const DatabaseDefinition* const existing = cluster_->FindDatabase(copy->name);
   if (!request_.scope().database().empty())
     std::erase_if(copy->settings, std::mem_fn(&StoredSetting::every_database));
+  // Placements belong to the cluster. Only one without any takes those of a whole backup.
+  if (existing != nullptr && !existing->placements.empty()) {
+    copy->placements = existing->placements;
+  } else if (existing == nullptr || existing->id != kInitialDatabase ||
+             !request_.scope().database().empty()) {
+    copy->placements.clear();
+  }
   if (existing == nullptr) {
     created_[database.id] = copy;
     return absl::OkStatus();

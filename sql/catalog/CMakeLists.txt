@@ -11,6 +11,9 @@ add_floor(
     object_set.cc
     object_tree.cc
     oids.cc
+    named_placement.cc
+    placement_records.cc
+    placement_uses.cc
     privileges.cc
     publication.cc
     publication_records.cc

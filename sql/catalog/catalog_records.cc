@@ -10,6 +10,7 @@
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
 #include "sql/catalog/partition_records.h"
+#include "sql/catalog/placement_records.h"
 #include "sql/catalog/publication_records.h"
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
@@ -151,6 +152,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   if (IsStoredResolved(index.predicate)) Encode(index.predicate, out->mutable_predicate());
   out->set_deferral(static_cast<uint32_t>(index.deferral));
   out->set_oid(index.oid);
+  out->set_placement(index.placement);
   out->set_parent(index.parent);
   out->set_invalid(index.invalid);
   out->set_interleave_depth(index.interleave_depth);
@@ -177,6 +179,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
   }
   if (table.interleave_in) out->set_interleave_in(table.interleave_in->value());
   out->set_split_at(table.split_at);
+  out->set_placement(table.placement);
   out->set_next_column(table.next_column.value());
   out->set_next_index(table.next_index.value());
   for (const ForeignKey& key : table.foreign_keys) Encode(key, out->add_foreign_keys());
@@ -216,6 +219,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   } else if (const auto* const database = object.As<DatabaseDefinition>()) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
+    for (const auto& one : database->placements) EncodePlacement(one, out->add_placements());
     if (const auto& locale = database->locale(); locale != DatabaseDefinition::Locale()) {
       out->mutable_locale()->set_collate(locale.collate);
       out->mutable_locale()->set_ctype(locale.ctype);
@@ -367,6 +371,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .nulls_not_distinct = in.nulls_not_distinct()};
   ASSIGN_OR_RETURN(index.method, DecodeEnum(in.method(), IndexMethod::kBrin));
   if (index.inverted && index.method == IndexMethod::kBtree) index.method = IndexMethod::kGin;
+  index.placement = in.placement();
   index.parent = in.parent();
   index.invalid = in.invalid();
   index.interleave_depth = in.interleave_depth();
@@ -418,6 +423,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
   Table table{std::move(head),
               {.next_index = IndexId(in.next_index()),
                .split_at = in.split_at(),
+               .placement = in.placement(),
                .build_claim = in.build_claim()}};
   table.next_column = ColumnId(in.next_column());
   RETURN_IF_ERROR(DecodeKind(in, &table));
@@ -511,6 +517,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     collation->version = in.collation().version();
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
+    for (const auto& one : in.placements()) database->placements.push_back(DecodePlacement(one));
     if (const proto::DatabaseLocale& locale = in.locale(); in.has_locale())
       database->set_locale(
           {locale.collate(), locale.ctype(), locale.icu(), locale.provided_by_icu()});

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "runtime/strong_id.h"
+#include "sql/catalog/named_placement.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -156,6 +157,8 @@ struct DatabaseDefinition : Object {
   // Whether it still has the schema public that it started with.
   bool initial_schema = true;
   std::vector<StoredSetting> settings = {};  // In the order of their creation.
+  // Only the initial database has these. They are sorted by name.
+  std::vector<NamedPlacement> placements = {};
 
   // As CREATE DATABASE gave it. Any other than the initial values needs level 2.
   struct Locale {

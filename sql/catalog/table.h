@@ -104,6 +104,7 @@ struct Index {
   // If not 0, each entry is stored after a row of the table's parent (1), of that table's parent
   // (2), and so on. `columns` then starts with the columns that hold that row's primary key.
   uint32_t interleave_depth = 0;
+  std::string placement = {};     // Its own named placement, if any (placement_uses.h).
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -240,6 +241,7 @@ struct TableStorage {
   std::optional<TableId> interleave_in = {};
   // The split points of the table's dedicated shards, as written in WITH (split_at = ...).
   std::string split_at = {};
+  std::string placement = {};  // Its own named placement, if any (placement_uses.h).
   OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
   // The claim of a transaction that works on the table's rows (sql/migration/claims.h), or 0.
   uint64_t build_claim = 0;

@@ -27,6 +27,8 @@ add_floor(
     grants.cc
     memberships.cc
     owners.cc
+    placement_request.cc
+    placements.cc
     policies.cc
     publications.cc
     named_objects.cc

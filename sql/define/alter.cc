@@ -19,6 +19,7 @@
 #include "sql/define/namespaces.h"
 #include "sql/define/owners.h"
 #include "sql/define/partitions.h"
+#include "sql/define/placements.h"
 #include "sql/define/storage_hints.h"
 
 namespace sql::define {
@@ -137,6 +138,7 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
     RETURN_IF_ERROR(editor->rights().RequireOnSchema(table->schema, privilege::kCreate));
     return RenameIndex(written.table.back(), rename->to, table, editor);
   }
+  Index& index = *std::ranges::find(table->indexes, written.table.back(), &Index::name);
   for (const AlterTable::Action& action : written.actions) {
     const auto* const hint = std::get_if<AlterTable::Hint>(&action);
     const auto* const set = std::get_if<AlterTable::SetStorage>(&action);
@@ -145,11 +147,13 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
       return NotSupported("changing interleave_in");
     }
     if (set != nullptr) {
-      RETURN_IF_ERROR(
-          CheckIndexHints(set->storage, table->FindIndex(written.table.back())->method));
+      RETURN_IF_ERROR(CheckIndexHints(set->storage, index.method));
+      RETURN_IF_ERROR(PlaceIndex(set->storage, &index == &table->primary(), &index, editor));
     } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&
                                    hint->kind != AlterTable::Hint::Kind::kNothing)) {
       return NotSupported("this form of ALTER INDEX");
+    } else if (ResetsPlacement(hint->parameters)) {
+      index.placement.clear();
     }
   }
   return absl::OkStatus();

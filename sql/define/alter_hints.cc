@@ -9,6 +9,7 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/placements.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
 
@@ -89,6 +90,7 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       editor->Notice("UNLOGGED has no effect: every table is replicated");
       break;
     case Kind::kResetParameters:
+      if (ResetsPlacement(action.parameters)) table->placement.clear();
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
         if (table->kind != Table::Kind::kView) continue;

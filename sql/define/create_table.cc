@@ -18,6 +18,7 @@
 #include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
+#include "sql/define/placements.h"
 #include "sql/define/sequences.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
@@ -40,13 +41,14 @@ struct StorageOptions {
 
 absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StorageParameter>& written,
                                            const Table& table, Editor* editor) {
-  if (table.partitioning && !written.empty()) {
-    return SqlError({.sqlstate = sqlstate::kInvalidParameter,
-                     .message = "unrecognized parameter " + Quoted(written.front().name),
-                     .hint = "A partitioned table stores no rows. Set it on the partitions."});
-  }
   StorageOptions options;
   for (const syntax::StorageParameter& parameter : written) {
+    if (parameter.name == kPlacementParameter) continue;  // PlaceTable() reads it.
+    if (table.partitioning) {
+      return SqlError({.sqlstate = sqlstate::kInvalidParameter,
+                       .message = "unrecognized parameter " + Quoted(parameter.name),
+                       .hint = "A partitioned table stores no rows. Set it on the partitions."});
+    }
     ASSIGN_OR_RETURN(const bool places, ReadPlacement(parameter, &options.placement));
     if (places) continue;
     if (parameter.name == "interleave_in" || parameter.name == "split_at") {
@@ -99,6 +101,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
   }
   if (table->interleave_in) RETURN_IF_ERROR(FinishInterleaved(options, table, editor));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) PlaceCounter(owned->id, editor);
+  RETURN_IF_ERROR(PlaceTable(written.storage, table, editor));
   table->split_at = options.split_at;
   ASSIGN_OR_RETURN(editor->result().new_shards, SplitRanges(editor->catalog(), *table));
   if (!options.placement.empty()) editor->result().placement = {table->id, options.placement};
@@ -318,6 +321,7 @@ absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* e
   if (!options.interleave_in.empty() || !options.split_at.empty()) {
     return NotSupported("changing interleave_in or split_at");
   }
+  RETURN_IF_ERROR(PlaceTable(action.storage, table, editor));
   if (options.placement.empty()) return absl::OkStatus();
   if (table->interleave_in) {
     return Error(sqlstate::kWrongObjectType, "cannot set the placement of interleaved table ",

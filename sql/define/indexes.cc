@@ -19,6 +19,7 @@
 #include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
+#include "sql/define/placements.h"
 #include "sql/define/storage_hints.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -176,6 +177,7 @@ absl::Status AddWrittenIndex(Index index, const Written& written,
   RETURN_IF_ERROR(ReadIndexStorage(*editor, written.storage, *table, &index));
   RETURN_IF_ERROR(AddIncluded(written.include, *table, &index));
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &index));
+  RETURN_IF_ERROR(PlaceIndex(written.storage, /*primary=*/false, &index, editor));
   return AddIndex(std::move(index), /*primary=*/false, table, editor);
 }
 
@@ -302,6 +304,7 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
   index.deferral = DeferralOf(written.timing);
   index.unique = !index.deferrable();
   index.nulls_not_distinct |= written.nulls_not_distinct;
+  RETURN_IF_ERROR(PlaceIndex(written.storage, primary, &index, editor));
   return AddIndex(std::move(index), primary, table, editor);
 }
 
@@ -345,6 +348,7 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.name.clear();
   copy.oid = 0;
   copy.parent.clear();
+  copy.placement.clear();
   copy.invalid = false;
   // The copy of LIKE is not interleaved.
   if (!table->partition || table->partition->parent != source.id) copy.interleave_depth = 0;
@@ -378,7 +382,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {
-    if (hint.name == "interleave_in") continue;
+    if (hint.name == "interleave_in" || hint.name == kPlacementParameter) continue;
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
 

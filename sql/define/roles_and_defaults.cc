@@ -7,10 +7,12 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/placement_uses.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/owners.h"
+#include "sql/define/placements.h"
 #include "sql/define/roles.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/format.h"
@@ -306,6 +308,7 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   if (!written.setting.empty()) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
   }
+  if (setting.name == kPlacementSetting) RETURN_IF_ERROR(UsePlacement(setting.value, editor));
   if (written.role) {
     setting.role = editor->NameOf(*written.role);
     RETURN_IF_ERROR(EditRoleOfDefault(setting.role, written.resets(), editor));

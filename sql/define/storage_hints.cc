@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
 #include "runtime/status_macros.h"
+#include "sql/define/placements.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/type_definition.h"
@@ -160,8 +161,10 @@ absl::Status CheckColumnHint(const syntax::StorageParameter& parameter) {
 
 absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parameters,
                              IndexMethod method) {
-  for (const syntax::StorageParameter& parameter : parameters)
+  for (const syntax::StorageParameter& parameter : parameters) {
+    if (parameter.name == define::kPlacementParameter) continue;  // PlaceIndex() reads it.
     RETURN_IF_ERROR(CheckHint(FindHint(HintsOf(method), parameter.name), parameter));
+  }
   return absl::OkStatus();
 }
 

@@ -15,10 +15,10 @@ TEST(ShardChartTest, ALineForEachShardAndAColumnForEachNode) {
   tables.nodes.rows = {{"1", "a", "t", "f", "2", "120"},
                        {"2", "b", "t", "t", "0", "0"},
                        {"3", "c", "f", "f", "0", "0"}};
-  tables.shards.rows = {
-      {"1", "accounts", "{1,2}", "1", "3000000", "120", std::nullopt, "accounts (7)", "table 9"},
-      {"12", "", "{2,3}", std::nullopt, std::nullopt, std::nullopt, "it is one row", "table 9",
-       "the last key"}};
+  tables.shards.rows = {{"1", "accounts", "{1,2}", "1", "3000000", "120", std::nullopt,
+                         "accounts (7)", "table 9", "{}", "{}"},
+                        {"12", "", "{2,3}", std::nullopt, std::nullopt, std::nullopt,
+                         "it is one row", "table 9", "the last key", "{2}", "{3}"}};
   tables.operations.rows = {{"done", "shard 1: split", "it was asked for"}};
   const std::vector<std::string> lines = DrawShards(tables, 200);
   EXPECT_EQ(lines[0], "             node 1   node 2   node 3  ");
@@ -27,6 +27,8 @@ TEST(ShardChartTest, ALineForEachShardAndAColumnForEachNode) {
       lines,
       Contains("shard 1         ●        ○        ·         3 MB     120/s  accounts from (7)"));
   EXPECT_THAT(lines, Contains(HasSubstr("(whole: it is one row)")));
+  EXPECT_THAT(lines, Contains(HasSubstr("shard 12        ·        w        r ")));
+  EXPECT_THAT(lines, Contains(HasSubstr("w is a witness")));
   EXPECT_EQ(lines.back(), "done: shard 1: split, because it was asked for");
   for (const std::string& line : DrawShards(tables, 50)) EXPECT_LE(CellsOf(line), 50);
 }

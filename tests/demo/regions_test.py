@@ -1,5 +1,6 @@
 """Tries distance: the manual's page on a demo with regions, the flags, and the simulator."""
 
+import contextlib
 import json
 import os
 import re
@@ -64,6 +65,30 @@ class QuickTest(RegionsTest):
         pages_test.check(ISOCHRON, demo, "isochron=> \\demo restart c\nnode 3 is back")
         far = "SELECT count(*) FROM isochron.round_trips WHERE added = '40ms' AND measured >= added"
         until("the new round trips", lambda: self.ask(far) == [(6,)], every=0.2)
+
+    def test_a_restore_brings_the_placements_or_names_those_that_it_lacks(self):
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        listed = "SELECT name, voters, used_by FROM isochron.named_placements"
+
+        def start_near():
+            self.start("--regions", "a,b,c", "--round-trips", "a:b=1ms,a:c=1ms,b:c=1ms")
+            until("regions", lambda: self.ask("SELECT count(region) FROM isochron.nodes") == [(3,)])
+
+        start_near()
+        self.ask("SELECT isochron.create_placement('p', 'a, b', witnesses => 'c')")
+        self.cursor.execute("CREATE TABLE t WITH (placement = 'p') AS SELECT 7 AS n")
+        self.ask(f"SELECT isochron.backup('{place}')")
+        start_near()
+        self.ask(f"SELECT isochron.restore('{place}', 'isochron', into_database => 'd')")
+        self.assertEqual(self.ask(listed), [("p", None, ["table public.t of database d"])])
+        self.cursor.execute("DROP DATABASE d")
+        self.ask(f"SELECT isochron.restore('{place}')")
+        self.assertEqual(self.ask(listed), [("p", "a=1, b=1", ["table public.t"])])
+        self.assertEqual(self.ask("SELECT n FROM t"), [(7,)])
+        self.cursor.execute("ALTER DATABASE isochron SET isochron.placement = 'p'")
+        with contextlib.closing(psycopg2.connect(self.cursor.connection.dsn)) as later:
+            self.cursor = later.cursor()
+            self.assertEqual(self.ask("SHOW isochron.placement"), [("p",)])
 
     def test_bad_layouts_are_refused_in_one_sentence(self):
         for line, complaint in (

@@ -9,5 +9,6 @@ add_isochron_test(
     leads_test.cc
     loaded_cluster.cc
     loops_test.cc
+    placements_test.cc
     rest_test.cc
   LINK shardmaster)

@@ -48,6 +48,7 @@ void Merge(const Order& order, Picture* picture) {
   ASSERT_EQ(right->group, order.other) << order;
   for (const Member& member : left->configuration.members()) {
     ASSERT_NE(right->configuration.FindNode(member.node), nullptr) << order;
+    ASSERT_EQ(right->configuration.FindNode(member.node)->role, member.role) << order;
   }
   left->range.end = right->range.end;
   left->load.bytes += right->load.bytes;
@@ -86,14 +87,16 @@ void Follow(const Order& order, Picture* picture) {
     shard->loop = order.loop;
     shard->scattered = false;
   } else if (order.kind == Order::Kind::kLead) {
-    ASSERT_TRUE(members.IsVoter(order.replica)) << order;
+    ASSERT_TRUE(members.MayLead(order.replica)) << order;
     shard->leader = members.Find(order.replica)->node;
     return;
   }
-  if (order.kind == Order::Kind::kAddLearner) ASSERT_TRUE(members.AddLearner(order.node).ok());
+  if (order.kind == Order::Kind::kAddLearner)
+    ASSERT_TRUE(members.AddLearner(order.node, order.role).ok());
   if (order.kind == Order::Kind::kPromote) ASSERT_TRUE(members.Promote(order.replica).ok());
   if (order.kind == Order::Kind::kRemove) ASSERT_TRUE(members.Remove(order.replica).ok());
-  if (members.FindNode(shard->leader) == nullptr) shard->leader = members.members()[0].node;
+  if (members.FindNode(shard->leader) == nullptr)
+    shard->leader = std::ranges::find_if(members.members(), &Member::may_lead)->node;
   shard->configured_at = storage::Next(shard->configured_at);
 }
 

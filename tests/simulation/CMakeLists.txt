@@ -10,6 +10,7 @@ add_isochron_test(
     forwarding_test.cc
     group_truth_test.cc
     leaders_test.cc
+    placements_test.cc
     replica_contents_test.cc
     round_trips_test.cc
     sent_messages_test.cc

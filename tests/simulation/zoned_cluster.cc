@@ -102,13 +102,35 @@ Task<void> FindFirstKey(sql::Database* database, std::string table, storage::Key
   *key = sql::IndexPrefix(found.id, found.primary().id);
 }
 
+simulated::UniverseOptions OptionsWithRegions(runtime::Duration round_trip,
+                                              const std::vector<std::string>& regions) {
+  runtime::RoundTrips round_trips;
+  for (const std::string& one : regions) {
+    for (const std::string& other : regions) {
+      if (one < other) round_trips.Set(one, other, round_trip);
+    }
+  }
+  simulated::UniverseOptions options{.buggify = false};
+  options.geography = *runtime::Geography::Of(regions, round_trips);
+  return options;
+}
+
 }  // namespace
 
 ZonedCluster::ZonedCluster(runtime::Duration round_trip)
     : round_trip_(round_trip),
       universe_(/*seed=*/1,
                 {.buggify = false, .link = {.delay_min = round_trip / 2, .delay_mean = 1us}}) {
-  founding_.plan = cluster::PlanFounding(&universe_.random(), kZonedNodes, 1, kZonedNodes);
+  Open(kZonedNodes);
+}
+
+ZonedCluster::ZonedCluster(runtime::Duration round_trip, const std::vector<std::string>& regions)
+    : round_trip_(round_trip), universe_(/*seed=*/1, OptionsWithRegions(round_trip, regions)) {
+  Open(static_cast<int>(regions.size()));
+}
+
+void ZonedCluster::Open(int nodes) {
+  founding_.plan = cluster::PlanFounding(&universe_.random(), nodes, 1, kZonedNodes);
   server::NodeOptions options;
   options.front.clients.secret = std::string(32, 's');
   options.front.database.compute_time = [] { return runtime::Duration(0); };

@@ -31,6 +31,8 @@ class ZonedCluster {
   };
 
   explicit ZonedCluster(runtime::Duration round_trip);
+  // Has one node for each of `regions` instead, with `round_trip` only between regions.
+  ZonedCluster(runtime::Duration round_trip, const std::vector<std::string>& regions);
 
   // Creates a table whose shards `node` leads. `definition` is its name and columns.
   void CreateTable(const std::string& definition, int node);
@@ -58,6 +60,7 @@ class ZonedCluster {
     int node;
   };
 
+  void Open(int nodes);
   server::Node& NodeOf(int node);
   std::shared_ptr<paxos::Group> ReplicaOf(int node, const storage::Key& key);
   bool Leads(int node, const storage::Key& key);

@@ -34,6 +34,8 @@ function replicasOf(shard) {
     shard.nodes.map((node) => found.find((row) => row.node === node) ?? {node}), [
       ['node', (row) => nodeLink(row.node)],
       ['role', (row) => row.role ?? h('span.bad', 'missing')],
+      ['kind', ({node}) => (shard.witnesses.includes(node) && 'witness') ||
+        (shard.read_only.includes(node) ? 'read-only' : 'voter')],
       numeric('applied', (row) => row.applied),
       numeric('safe time lags by', (row) => row.lag, seconds),
       ['held back by', (row) => row.held_back_by],

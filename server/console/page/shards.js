@@ -35,12 +35,17 @@ function placeOf(node) {
   return (100 * (nodes.findIndex((row) => row.node === node) + 0.5)) / nodes.length;
 }
 
+function dotOf(shard, node) {
+  if (shard.witnesses.includes(node)) return 'span.dot.hollow.witness';
+  return shard.read_only.includes(node) ? 'span.dot.hollow.read-only' : 'span.dot.hollow';
+}
+
 function replicas(shard) {
   const members = rows('nodes').filter(({node}) => shard.nodes.includes(node));
   const [first, last] = [members[0], members.at(-1)].map((member) => placeOf(member?.node));
   return h('.track',
     h('.link', {style: `left: ${first}%; width: ${last - first}%`}),
-    members.map(({node, live}) => h(live ? 'span.dot.hollow' : 'b.bad',
+    members.map(({node, live}) => h(live ? dotOf(shard, node) : 'b.bad',
       {style: `left: ${placeOf(node)}%; ${live ? colourOf(node) : ''}`}, !live && '✕')),
     shard.leader !== null && h('span.dot.leader', {
       'data-key': 'leader',
@@ -107,6 +112,8 @@ export function shardMap() {
     h('.legend',
       h('small', h('span.dot'), 'leader'),
       h('small', h('span.dot.hollow'), 'follower'),
+      h('small', h('span.dot.hollow.witness'), 'witness'),
+      h('small', h('span.dot.hollow.read-only'), 'read-only'),
       h('small', '✕ silent'),
       state.self.experiments && addButton()),
   ];

@@ -392,6 +392,7 @@ constexpr SettingDefinition kSettings[] = {
     {"isochron.online_build_rows", "1000",
      "From this many rows on, a schema change works on a table without blocking its writers",
      Integer<0, INT32_MAX>},
+    {"isochron.placement", "", "The placement of the database; ALTER DATABASE sets it", nullptr},
     {"isochron.read_staleness", "",
      "How long ago reads outside of read-write transactions see the data", Staleness},
     {"isochron.read_timestamp", "",

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/placement_uses.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/search_path.h"
@@ -118,8 +119,9 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
       return SqlError(
           {.sqlstate = "55P02",
            .message = absl::StrCat("parameter \"", setting.name, "\" cannot be changed"),
-           .hint =
-               IsHistorySetting(std::string(setting.name)) ? "Use ALTER DATABASE ... SET." : ""});
+           .hint = IsHistorySetting(std::string(setting.name)) || setting.name == kPlacementSetting
+                       ? "Use ALTER DATABASE ... SET."
+                       : ""});
     }
     if (to.has_value()) {
       ASSIGN_OR_RETURN(std::string value, setting.check(setting, *to));

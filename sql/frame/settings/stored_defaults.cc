@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/placement_uses.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/frame/settings/history_settings.h"
@@ -100,6 +101,7 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
     ASSIGN_OR_RETURN(stored.value, CheckHistorySetting(stored.name, stored.value));
     return stored;
   }
+  if (stored.name == kPlacementSetting && !written.role && !written.database.empty()) return stored;
   Settings trial;
   trial.Fix("session_authorization", session->user());
   RETURN_IF_ERROR(written.resets() ? trial.Set(stored.name, std::nullopt, /*local=*/true)
@@ -119,6 +121,8 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
     if (const auto value = FindHistorySetting(catalog, database, name)) settings->Fix(name, *value);
     defaults.erase(name);
   }
+  if (const auto placement = defaults.extract(kPlacementSetting))
+    settings->Fix(kPlacementSetting, placement.mapped().value);
   // To store an isolation level is to opt in to the weaker levels.
   if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {
     StoredSetting opt_in = level->second;

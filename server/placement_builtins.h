@@ -1,0 +1,14 @@
+// The SQL functions that create, alter and drop named placements (docs/placements.md). They change
+// the catalog in the caller's transaction.
+#ifndef SERVER_PLACEMENT_BUILTINS_H_
+#define SERVER_PLACEMENT_BUILTINS_H_
+
+#include "sql/expression/registry.h"
+
+namespace server {
+
+sql::FunctionTable PlacementFunctions();
+
+}  // namespace server
+
+#endif  // SERVER_PLACEMENT_BUILTINS_H_
