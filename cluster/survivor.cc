@@ -10,6 +10,7 @@
 #include "runtime/world.h"
 #include "storage/store/generation.h"
 #include "storage/store/read_errors.h"
+#include "txn/kernel/stamp.h"
 
 namespace cluster {
 
@@ -229,7 +230,10 @@ absl::Status Survivor::AddPrepared(const SurvivingReplica& replica,
 }
 
 void Survivor::AddWrites(const std::vector<txn::Write>& writes, Timestamp committed) {
-  for (const txn::Write& write : writes) replayed_[{write.key, committed}] = write.value;
+  for (const txn::Write& write : writes) {
+    std::optional<std::string>& value = replayed_[{write.key, committed}];
+    value = write.value ? std::optional(txn::Stamped(*write.value, committed)) : std::nullopt;
+  }
 }
 
 absl::StatusOr<storage::ScanResult> Survivor::Scan(GroupId group, storage::KeyRange range,

@@ -4,6 +4,8 @@
 #include <set>
 #include <string>
 
+#include "txn/kernel/stamp.h"
+
 namespace txn {
 
 void ProposedCommits::Add(ProposedCommit commit) {
@@ -103,7 +105,8 @@ ProposedCommits::Cells ProposedCommits::Find(const std::vector<Key>& keys) const
     if (found == written_.end()) continue;
     const auto& [by, write] = found->second.back();
     std::optional<storage::Cell>& cell = cells.emplace_back(i, std::nullopt).second;
-    if (const std::optional<std::string>& value = write->value) cell = {by->timestamp, *value};
+    if (const std::optional<std::string>& value = write->value)
+      cell = {by->timestamp, Stamped(*value, by->timestamp)};
   }
   return cells;
 }

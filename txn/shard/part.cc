@@ -2,6 +2,7 @@
 
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
+#include "txn/kernel/stamp.h"
 
 namespace txn {
 
@@ -27,8 +28,14 @@ absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part) {
 
 absl::Status InstallPart(absl::string_view part, runtime::Timestamp committed,
                          storage::ApplyBatch* batch) {
-  ASSIGN_OR_RETURN(const std::vector<PartRecord> records, DecodePart(part));
-  for (const PartRecord& record : records) {
+  ASSIGN_OR_RETURN(std::vector<PartRecord> records, DecodePart(part));
+  for (PartRecord& record : records) {
+    std::string stamped;
+    // TX-STAMP: only a whole row or its first piece has the start of a value.
+    if (record.number == 0 && HasPendingStamp(record.value)) {
+      stamped = Stamped(record.value, committed);
+      record.value = stamped;
+    }
     switch (record.kind) {
       case PartRecord::Kind::kDeletion:
         batch->Delete(record.key, committed);

@@ -9,6 +9,7 @@
 #include "runtime/world.h"
 #include "truetime/truetime.h"
 #include "txn/kernel/lock_conflict.h"
+#include "txn/kernel/stamp.h"
 #include "txn/shard/errors.h"
 
 namespace txn {
@@ -263,7 +264,13 @@ void ShardMachine::ShowRows(const Ended& change) {
         << "TX-LOCKS: " << change.id << " was committed with " << PrintKeys(PointRange(write.key))
         << ", which another transaction "
         << "has locked and prepared";
-    if (leading_) recent_rows_.Add(write, *change.outcome.committed);
+    if (!leading_) continue;
+    const Timestamp committed = *change.outcome.committed;
+    if (write.value && HasPendingStamp(*write.value)) {
+      recent_rows_.Add({write.key, Stamped(*write.value, committed)}, committed);
+    } else {
+      recent_rows_.Add(write, committed);
+    }
   }
 }
 

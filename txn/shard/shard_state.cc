@@ -9,6 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
+#include "txn/kernel/stamp.h"
 #include "txn/shard/shard_records.h"
 
 namespace txn {
@@ -363,10 +364,12 @@ CommandResult ShardState::WrongRange() const {
 
 void ShardState::WriteRows(const std::vector<Write>& writes, Timestamp s) {
   for (const Write& write : writes) {
-    if (write.value) {
-      batch_->Put(write.key, s, *write.value);
-    } else {
+    if (!write.value) {
       batch_->Delete(write.key, s);
+    } else if (HasPendingStamp(*write.value)) {
+      batch_->Put(write.key, s, Stamped(*write.value, s));
+    } else {
+      batch_->Put(write.key, s, *write.value);
     }
   }
 }
