@@ -134,6 +134,8 @@ absl::Status RestorePlan::AddObject(const Object& original) {
   Table* const table = object->As<Table>();
   if (table != nullptr) {
     for (std::string& key : CutTies(selected_, table)) dropped_keys_.push_back(std::move(key));
+    // A copy is made to rescue rows, and these may have expired.
+    if (!request_.into_schema().empty()) table->expiry.reset();
   }
   const bool only_used =
       table == nullptr || table->is_type() || (table->sequence && !table->sequence->owner_table);

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
+#include "sql/catalog/expiry_records.h"
 #include "sql/catalog/partition_records.h"
 #include "sql/catalog/placement_records.h"
 #include "sql/catalog/publication_records.h"
@@ -194,6 +195,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
     EncodeRowSecurity(security, out->mutable_row_security());
   }
   EncodePartitioning(table, out);
+  if (table.expiry) EncodeExpiry(*table.expiry, out->mutable_expiry());
   EncodeReplication(table, out);
 }
 
@@ -426,6 +428,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
                .placement = in.placement(),
                .build_claim = in.build_claim()}};
   table.next_column = ColumnId(in.next_column());
+  if (in.has_expiry()) table.expiry = DecodeExpiry(in.expiry());
   RETURN_IF_ERROR(DecodeKind(in, &table));
   for (const proto::Column& column : in.columns()) {
     ASSIGN_OR_RETURN(Column decoded, Decode(column));

@@ -140,6 +140,12 @@ ObjectId BuiltInOwner(const Catalog& catalog) {
   return catalog.enforces_rights() ? catalog.Find(kDatabaseOwnerRole)->owner.id : kBuiltInOwner;
 }
 
+std::string OwnerNameOf(const Catalog& catalog, const Object& object) {
+  const Role* const owner = catalog.FindRole(RoleReference{.id = OwnerOf(catalog, object)});
+  // Until rights are enforced, an owner need not have a role.
+  return owner != nullptr && !owner->name.empty() ? owner->name : object.owner.name;
+}
+
 ObjectId OwnerOf(const Catalog& catalog, const Object& object) {
   if (const Role* const role = catalog.FindRole(object.owner)) return role->id;
   const bool of_database =

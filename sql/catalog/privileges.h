@@ -83,6 +83,8 @@ Securable BuiltInSecurable(const Catalog& catalog, AclKind kind, std::string_vie
 
 // Returns the id of the owner's role.
 ObjectId OwnerOf(const Catalog& catalog, const Object& object);
+// Returns the user name of the owner, or "" for the built-in role while that has no name.
+std::string OwnerNameOf(const Catalog& catalog, const Object& object);
 // Returns the id of the role that owns all that has no other owner.
 ObjectId BuiltInOwner(const Catalog& catalog);
 

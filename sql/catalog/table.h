@@ -228,6 +228,15 @@ struct Replication {
   bool restarted_identity = false;  // The last TRUNCATE had RESTART IDENTITY.
 };
 
+// The rule by which a job deletes a table's old rows. It covers the table's partitions too.
+struct Expiry {
+  static constexpr int64_t kEveryByDefault = 3'600'000'000;
+
+  ColumnId column;  // A row expires `after` the time in this column. With a null, it never does.
+  Interval after = {};
+  int64_t every = kEveryByDefault;  // The microseconds between two jobs.
+};
+
 // The body of a stored table or a materialized view. It is empty for all other kinds.
 struct TableStorage {
   enum class OnCommit : uint8_t { kPreserveRows, kDeleteRows, kDrop };
@@ -247,6 +256,7 @@ struct TableStorage {
   uint64_t build_claim = 0;
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.
+  std::optional<Expiry> expiry = {};
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:

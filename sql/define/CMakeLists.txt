@@ -17,6 +17,7 @@ add_floor(
     dependencies.cc
     drop.cc
     edit_schema.cc
+    expiry.cc
     editor.cc
     index_methods.cc
     indexes.cc

@@ -9,6 +9,7 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/expiry.h"
 #include "sql/define/placements.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
@@ -93,6 +94,7 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       if (ResetsPlacement(action.parameters)) table->placement.clear();
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
+        ResetExpiry(parameter, table);
         if (table->kind != Table::Kind::kView) continue;
         if (parameter.name == "security_barrier") table->view->security_barrier.reset();
         if (parameter.name == "security_invoker") table->view->security_invoker.reset();

@@ -15,12 +15,14 @@
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/expiry.h"
 #include "sql/define/grants.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/partitions.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/plan/write/stamped_columns.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/collation.h"
 
@@ -88,6 +90,19 @@ void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
   }
 }
 
+absl::Status CheckDefaultsOfChanged(define::Editor* editor) {
+  std::vector<Table*> tables = editor->Changed();
+  std::erase_if(tables, [](const Table* table) {
+    return table->kind != Table::Kind::kStored ||
+           std::ranges::none_of(table->columns, MayHaveStampedDefault);
+  });
+  if (!tables.empty()) editor->Publish();
+  const Catalog& catalog = editor->catalog();
+  for (const Table* const table : tables)
+    RETURN_IF_ERROR(CheckStampedDefaults(catalog, *catalog.FindTable(table->id)));
+  return absl::OkStatus();
+}
+
 // Makes annotations of the changes that touch only ACLs, so that they hold up no user of a table.
 void KeepRevisions(const Catalog& before, SchemaEdit* edit) {
   for (const auto& [id, object] : edit->changes) {
@@ -137,11 +152,13 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::RecordDefinitions(&editor));
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
   for (Table* table : editor.Changed()) {
+    RETURN_IF_ERROR(define::CheckExpiry(*table));
     RETURN_IF_ERROR(AssignOids(context, table));
     DropOrphanedComments(table);
     DropOrphanedAcls(table);
     NoteFeatureOfLevel2(*table, &editor);
   }
+  RETURN_IF_ERROR(CheckDefaultsOfChanged(&editor));
   editor.result().changes = editor.Changes();
   for (const auto& [id, object] : editor.result().changes) {
     if (object == nullptr) continue;

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -71,6 +72,13 @@ struct StepFigures {
   std::set<uint64_t> shards = {};
 };
 
+// The only rows that one run of a plan from PlanBatch() may change.
+struct BatchRange {
+  TableId target;      // The table that the plan changes.
+  TableId stored;      // The same table, or the partition that stores the rows.
+  txn::KeyRange keys;  // Within its primary index.
+};
+
 // The state shared by all cursors of a running statement. It must outlive them.
 struct ExecutionContext {
   RowAccess* rows = nullptr;
@@ -91,6 +99,7 @@ struct ExecutionContext {
   // point. If it is null, Open() sets it to `rows`.
   RowAccess* writes = nullptr;
   bool has_several_writers = false;  // One part of the statement may change what another wrote.
+  std::optional<BatchRange> batch = {};
   // These belong to the cursor that Open() returns.
   ConstraintQueue* constraints = nullptr;
   KeptRows* kept = nullptr;

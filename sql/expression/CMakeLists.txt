@@ -15,6 +15,7 @@ add_floor(
           functions/functions_network.cc functions/functions_number.cc
           functions/functions_number_text.cc functions/functions_privilege.cc
           functions/functions_range.cc functions/functions_regex.cc functions/functions_row_id.cc
+          functions/commit_timestamp.cc
           functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc

@@ -147,6 +147,11 @@ void RecoveryPlan::CutTies(Table* table) {
       if (!tables_.contains(ancestor->id)) index.interleave_depth = 0;
     }
   }
+  if (table->expiry && !into_schema_.empty()) {
+    table->expiry.reset();
+    omissions_.push_back(
+        absl::StrCat("the rows of the copy of \"", table->name, "\" do not expire"));
+  }
   for (const std::string& key : backup::CutTies(reachable, table)) {
     omissions_.push_back(absl::StrCat("foreign key \"", key, "\" is not recovered"));
   }

@@ -44,6 +44,7 @@ add_floor(
     transaction/large_object.cc
     transaction/large_object_calls.cc
     transaction/lock_learner.cc
+    transaction/pending_stamps.cc
     transaction/read_time.cc
     transaction/route.cc
     transaction/sql_transaction.cc

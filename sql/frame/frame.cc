@@ -87,11 +87,7 @@ const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
 }
 
 void Frame::ActAsOwnerOf(const Object& object) {
-  const Catalog& known = *stored_catalog();
-  const Role* const owner = known.FindRole(RoleReference{.id = OwnerOf(known, object)});
-  // Until rights are enforced, an owner need not have a role, and the built-in one has no name.
-  const std::string& name =
-      owner != nullptr && !owner->name.empty() ? owner->name : object.owner.name;
+  const std::string name = OwnerNameOf(*stored_catalog(), object);
   acting_user_ = std::make_shared<const std::string>(name.empty() ? user() : name);
 }
 

@@ -155,6 +155,11 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     co_return ReadOnlyViolation("a function that writes");
   CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
   CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
+  CO_RETURN_IF_ERROR(transaction.stamps().Admit(plan, *run->frame_.stored_catalog()));
+  if (!plan.stamped_columns.empty()) {
+    CO_RETURN_IF_ERROR(co_await session.database.world().level().Require(
+        runtime::Level::k2, "pending_commit_timestamp()"));
+  }
   if (plan.changes_rows) {
     session.commands->BeforeWrite(caller);
     run->frame_.HideWritesFromCallers();

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -53,6 +54,8 @@ class QueryRun {
   void Expect(size_t rows) {
     if (!started_) cursor_->Expect(rows);
   }
+  // For a plan from PlanBatch(). Call it before the first Next().
+  void KeepTo(BatchRange batch) { context_.batch = std::move(batch); }
   // Returns an empty batch at the end.
   runtime::Task<absl::StatusOr<Batch>> Next();
 

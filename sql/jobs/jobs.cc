@@ -29,17 +29,6 @@ Task<absl::Status> TrySteer(JobId id, JobState wanted, bool* steered,
   co_return PutJob(*job, transaction);
 }
 
-Task<absl::Status> TrySetSchedule(JobSchedule schedule, txn::Transaction* transaction) {
-  CO_ASSIGN_OR_RETURN(
-      const txn::Values found,
-      co_await transaction->Get({JobScheduleKey(schedule.name)}, txn::LockMode::kExclusive));
-  if (found.front()) {
-    CO_ASSIGN_OR_RETURN(const JobSchedule old, DecodeJobSchedule(*found.front()));
-    schedule.last_job = old.last_job;
-  }
-  co_return PutJobSchedule(schedule, transaction);
-}
-
 Task<absl::Status> TryDropSchedule(std::string name, txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values found,
                       co_await transaction->Get({JobScheduleKey(name)}, txn::LockMode::kExclusive));
@@ -49,6 +38,23 @@ Task<absl::Status> TryDropSchedule(std::string name, txn::Transaction* transacti
 }
 
 }  // namespace
+
+Task<absl::Status> SetScheduleIn(JobSchedule schedule, bool keeps_time,
+                                 txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(
+      const txn::Values found,
+      co_await transaction->Get({JobScheduleKey(schedule.name)}, txn::LockMode::kExclusive));
+  if (found.front()) {
+    CO_ASSIGN_OR_RETURN(const JobSchedule old, DecodeJobSchedule(*found.front()));
+    schedule.last_job = old.last_job;
+    if (keeps_time && old.every == schedule.every) schedule.next = old.next;
+  }
+  co_return PutJobSchedule(schedule, transaction);
+}
+
+absl::Status DropScheduleIn(const std::string& name, txn::Transaction* transaction) {
+  return transaction->Delete(JobScheduleKey(name));
+}
 
 const char* JobStateName(JobState state) {
   constexpr const char* kNames[] = {"running",   "paused",    "cancelling", "failing",
@@ -117,7 +123,8 @@ Task<absl::Status> Jobs::SetSchedule(JobSchedule schedule) {
   }
   CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::Level::k2, "a schedule"));
   if (schedule.next == runtime::Timestamp::Min()) schedule.next = Now();
-  CO_RETURN_IF_ERROR((co_await gateway_.Run(std::bind_front(TrySetSchedule, schedule))).status());
+  const txn::Gateway::Body set = std::bind_front(SetScheduleIn, schedule, /*keeps_time=*/false);
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(set)).status());
   wake_();
   co_return absl::OkStatus();
 }

@@ -88,6 +88,12 @@ struct JobSchedule {
   JobId last_job = 0;
 };
 
+// These two change a schedule as part of the caller's transaction. The first keeps the time of the
+// next job if `keeps_time` is set and the interval is the same.
+runtime::Task<absl::Status> SetScheduleIn(JobSchedule schedule, bool keeps_time,
+                                          txn::Transaction* transaction);
+absl::Status DropScheduleIn(const std::string& name, txn::Transaction* transaction);
+
 class Jobs {
  public:
   // `wake` tells this node's runner that there is work.

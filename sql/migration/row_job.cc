@@ -6,6 +6,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/rows/column_coding.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -21,7 +22,8 @@ absl::Status RowJob::Duplicate(const Entry&) const {
 }
 
 TableRows::TableRows(const Catalog& catalog, const Table& table)
-    : codec_(catalog, table, table.primary()),
+    : table_(table),
+      codec_(catalog, table, table.primary()),
       range_(codec_.All()),
       columns_(table.columns.size()) {
   std::iota(columns_.begin(), columns_.end(), 0);
@@ -30,7 +32,12 @@ TableRows::TableRows(const Catalog& catalog, const Table& table)
 absl::StatusOr<std::optional<Row>> TableRows::Decode(const txn::ScannedRow& stored) const {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (!range_.Contains(stored.key)) return std::nullopt;
-  return codec_.Decode(stored.key, stored.value, columns_);
+  ASSIGN_OR_RETURN(std::optional<Row> row, codec_.Decode(stored.key, stored.value, columns_));
+  for (size_t i = 0; row && i < table_.columns.size(); ++i) {
+    if (IsPendingCommitTimestamp(table_.columns[i].type, (*row)[i]))
+      return PendingValueUnknown(table_.columns[i], "a schema change");
+  }
+  return row;
 }
 
 absl::StatusOr<std::vector<Row>> TableRows::DecodeAll(

@@ -92,6 +92,7 @@ class TableRows {
   absl::StatusOr<std::vector<Row>> DecodeAll(const std::vector<txn::ScannedRow>& stored) const;
 
  private:
+  const Table& table_;
   const IndexCodec codec_;
   const txn::KeyRange range_;
   std::vector<size_t> columns_;

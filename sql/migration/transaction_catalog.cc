@@ -12,6 +12,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/privileges.h"
 #include "sql/define/dependencies.h"
+#include "sql/migration/expiry_schedules.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -345,6 +346,8 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   const bool uses_legacy_rows = !may_take_over && !committed_->holds_roles();
   Announcement change;
   CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
+  CO_RETURN_IF_ERROR(co_await WriteExpirySchedules(
+      committed_, changes(), catalogs_.truetime().Now().middle(), transaction));
   CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   // From here to the commit, no other change commits and no lease is extended.
   CO_ASSIGN_OR_RETURN(const CatalogVersion last,

@@ -5,7 +5,7 @@ add_floor(
           estimates.cc explain.cc explain_format.cc key_tests.cc
           term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
-          needs.cc
+          needs.cc write/batch_rules.cc write/stamped_columns.cc
           partition_pruning.cc
           partition_tree.cc
           bind/access.cc

@@ -118,6 +118,8 @@ class Binding {
   bool locks_rows() const { return locks_rows_; }
   void NoteTarget(TableId table) { targets_.push_back(table); }
   const std::vector<TableId>& targets() const { return targets_; }
+  // See PlannedStatement::stamped_columns.
+  std::vector<std::pair<TableId, ColumnId>>& stamped_columns() { return stamped_columns_; }
   // Records that the statement may read tables after its first write.
   void NeedReadPoint() { needs_read_point_ = true; }
   bool needs_read_point() const { return needs_read_point_; }
@@ -187,6 +189,7 @@ class Binding {
   bool locks_rows_ = false;
   bool needs_read_point_ = false;
   std::vector<TableId> targets_;
+  std::vector<std::pair<TableId, ColumnId>> stamped_columns_;
   std::deque<Materialized> materialized_;
   std::set<TableId> relations_;
   std::deque<syntax::Tree> views_;

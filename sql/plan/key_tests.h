@@ -46,6 +46,7 @@ struct TableColumns {
   const TableRules* rules = nullptr;          // Set if the table has partial or expression indexes.
   const PartitionTree* partitions = nullptr;  // Set for a partitioned table, except with ONLY.
   Estimator* estimator = nullptr;             // Set for a table that is read.
+  bool by_primary_key = false;                // A scan may use no other index.
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();

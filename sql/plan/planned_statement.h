@@ -49,6 +49,8 @@ struct PlannedStatement {
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
   std::vector<TableId> targets;  // The tables that it changes.
+  // The columns to which it writes the pending commit timestamp.
+  std::vector<std::pair<TableId, ColumnId>> stamped_columns;
   // The routines that it may have inlined. Those that it calls are noted when they run.
   std::vector<ObjectId> routines;
   std::vector<std::shared_ptr<const Function>> own_functions;  // See Binding.

@@ -10,6 +10,7 @@
 #include "sql/plan/binding.h"
 #include "sql/plan/optimize/physical_planner.h"
 #include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/write/batch_rules.h"
 #include "sql/plan/write/change_planner.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -72,6 +73,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   }
   planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
   planned.targets = binding->targets();
+  planned.stamped_columns = std::move(binding->stamped_columns());
   planned.needs_read_point = binding->needs_read_point();
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();
@@ -169,6 +171,22 @@ absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
     if (change->source != nullptr) RETURN_IF_ERROR(BindChanges(&binding, change->source->with));
     return PlanChange(PlannedStatement::Kind::kInsert, *change, &binding, catalog,
                       ChangePlanner::Role::kPopulation);
+  });
+}
+
+absl::StatusOr<PlannedStatement> PlanBatch(const syntax::Statement& statement,
+                                           std::shared_ptr<const Catalog> catalog,
+                                           Isolation isolation) {
+  RETURN_IF_ERROR(CheckFormOfBatch(statement));
+  Binding binding(*catalog, {}, /*sizes=*/nullptr, isolation);
+  binding.access().of_statement = true;
+  return Guarded([&]() -> absl::StatusOr<PlannedStatement> {
+    using Kind = PlannedStatement::Kind;
+    const bool updates = std::holds_alternative<syntax::Update>(statement.node);
+    ChangePlanner planner(&binding, ChangePlanner::Role::kBatch);
+    ASSIGN_OR_RETURN(Step step, planner.Plan(statement));
+    return Finish(updates ? Kind::kUpdate : Kind::kDelete, std::move(step), &binding,
+                  planner.planner(), catalog);
   });
 }
 

@@ -37,6 +37,12 @@ absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::vector<Type> parameters,
                                                 Isolation isolation = Isolation::kSerializable);
 
+// Plans an UPDATE or DELETE that runs once for each range of its table's primary key. Fails with
+// 0A000 if that could change a row twice, or if the ranges could affect each other.
+absl::StatusOr<PlannedStatement> PlanBatch(const syntax::Statement& statement,
+                                           std::shared_ptr<const Catalog> catalog,
+                                           Isolation isolation);
+
 // Plans COPY FROM as an INSERT over a placeholder source, which OpenCopyFrom() replaces. Source
 // rows have one value for each of `copy.columns`, or for all columns if that list is empty.
 absl::StatusOr<PlannedStatement> PlanCopyFrom(const syntax::Copy& copy,

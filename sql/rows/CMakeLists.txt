@@ -9,5 +9,5 @@ add_floor(
     row_family.cc
     nested_key.cc
           inverted_codec.cc
-  FLOORS storage sql/types sql/catalog
+  FLOORS storage txn sql/types sql/catalog
   PACKAGES absl::status absl::statusor absl::strings)

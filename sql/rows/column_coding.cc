@@ -14,10 +14,12 @@
 #include "sql/types/blanks.h"
 #include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
+#include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
 #include "sql/types/range.h"
 #include "sql/types/utf8.h"
+#include "txn/kernel/stamp.h"
 
 namespace sql {
 namespace {
@@ -34,6 +36,7 @@ enum Form : uint8_t {
   kInteger = 3,  // A zigzag varint.
   kEight = 4,    // A fixed-width value of eight bytes.
   kBytes = 5,    // Length-prefixed bytes.
+  kStamp = 6,    // No data: the column has the commit timestamp that the value starts with.
 };
 constexpr int kFormBits = 3;
 
@@ -53,6 +56,11 @@ uint64_t Zigzag(int64_t value) {
 }
 int64_t Unzigzag(uint64_t value) {
   return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
+}
+
+int64_t TimestamptzOfStamp(uint64_t nanoseconds) {
+  constexpr int64_t kEpoch = 946'684'800'000'000;  // The microseconds from 1970 to 2000.
+  return static_cast<int64_t>(nanoseconds / 1000) - kEpoch;
 }
 
 absl::Status Garbage() { return absl::DataLossError("a stored row is corrupt"); }
@@ -262,6 +270,12 @@ absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
 
 }  // namespace
 
+absl::Status PendingValueUnknown(const Column& column, absl::string_view reader) {
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  absl::StrCat(reader, " cannot use the pending commit timestamp in column \"",
+                               column.name, "\", which is unknown until the commit"));
+}
+
 // --- Writing ---
 
 ColumnWriter::ColumnWriter() : bytes_(1, kFormat) {}
@@ -280,6 +294,11 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
   if (value.is_null()) return begin(kNull);
   if (type.array) return bytes(EncodeArray(type, value.array()));
   if (IsWhole(type)) {
+    if (IsPendingCommitTimestamp(type, value)) {
+      if (bytes_.front() == kFormat)
+        bytes_.replace(0, 1, txn::kPendingStamp.data(), txn::kPendingStamp.size());
+      return begin(kStamp);
+    }
     begin(kInteger);
     return storage::AppendVarint(Zigzag(value.integer()), &bytes_);
   }
@@ -332,7 +351,16 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
 // --- Reading ---
 
 ColumnReader::ColumnReader(absl::string_view value) : bytes_(value) {
-  if (bytes_.TakeByte() != kFormat) Fail();
+  const auto format = static_cast<char>(bytes_.TakeByte());
+  if (format == kFormat) return;
+  if (txn::HasPendingStamp(value)) {
+    bytes_ = Decoder(value.substr(txn::kPendingStamp.size()));
+    stamp_ = kPendingCommitTimestamp;
+  } else if (format == txn::kStampTag) {
+    stamp_ = TimestamptzOfStamp(bytes_.TakeFixed64());
+  } else {
+    Fail();
+  }
 }
 
 void ColumnReader::Fail() {
@@ -351,7 +379,7 @@ std::optional<ColumnId> ColumnReader::Next() {
   const uint64_t header = bytes_.TakeVarint();
   const uint64_t step = header >> kFormBits;
   form_ = static_cast<uint8_t>(header & ((1 << kFormBits) - 1));
-  if (form_ > kBytes || step == 0 || step > std::numeric_limits<uint32_t>::max() - last_) {
+  if (form_ > kStamp || step == 0 || step > std::numeric_limits<uint32_t>::max() - last_) {
     Fail();
     return std::nullopt;
   }
@@ -367,6 +395,10 @@ absl::StatusOr<Datum> ColumnReader::Take(const Type& type) {
   if (form_ == kFalse || form_ == kTrue) {
     if (type.array || type.id != TypeId::kBoolean) return Garbage();
     return Datum(form_ == kTrue);
+  }
+  if (form_ == kStamp) {
+    if (!stamp_ || type.array || !IsWhole(type)) return Garbage();
+    return Datum(*stamp_);
   }
   if (form_ == kBytes) {
     const absl::string_view bytes = bytes_.TakeBytes();

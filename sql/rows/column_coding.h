@@ -5,6 +5,7 @@
 #ifndef SQL_ROWS_COLUMN_CODING_H_
 #define SQL_ROWS_COLUMN_CODING_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -17,6 +18,17 @@
 #include "storage/coding.h"
 
 namespace sql {
+
+// The timestamptz that stands for the commit timestamp of the transaction that writes it. It lies
+// between the last finite value and infinity, so no input has it. No expression may read it.
+inline constexpr int64_t kPendingCommitTimestamp = INT64_MAX - 1;
+
+inline bool IsPendingCommitTimestamp(const Type& type, const Datum& value) {
+  return type.id == TypeId::kTimestamptz && !type.array && !value.is_null() &&
+         value.integer() == kPendingCommitTimestamp;
+}
+// The error for a use of that value. `reader` is such as "RETURNING".
+absl::Status PendingValueUnknown(const Column& column, absl::string_view reader);
 
 class ColumnWriter {
  public:
@@ -52,6 +64,7 @@ class ColumnReader {
 
   storage::Decoder bytes_;
   absl::Status status_;
+  std::optional<int64_t> stamp_;  // The commit timestamp that the value starts with.
   uint32_t last_ = 0;
   uint8_t form_ = 0;  // The encoding of the current column.
   bool taken_ = true;

@@ -16,7 +16,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/session.h"
-#include "sql/system/schema_job.h"
+#include "sql/session/statement_jobs.h"
 #include "sql/system/session_builtins.h"
 
 namespace sql {
@@ -41,30 +41,6 @@ Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
   co_return first.value().value_or(Datum());
 }
 
-// A run that is stopped rolls back, so the next one begins anew.
-Task<absl::StatusOr<std::string>> RunSchemaJob(Database* owner, JobRun* run) {
-  CO_ASSIGN_OR_RETURN(SchemaJob job, SchemaJob::Decode(run->spec().arguments));
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
-                      co_await owner->NewestCatalog());
-  const Object* const database = catalog->FindDatabase(job.database);
-  if (database == nullptr)
-    co_return SqlError(sqlstate::kInvalidDatabase, "the job's database was dropped");
-  job.settings.insert(job.settings.end(), {{"isochron.replay", "off"}, {"statement_timeout", "0"}});
-  Session session(owner, {.user = run->spec().user,
-                          .database = database->name,
-                          .application_name = absl::StrCat("job ", run->id()),
-                          .settings = std::move(job.settings),
-                          .database_id = job.database,
-                          .defaults = catalog});
-  CO_RETURN_IF_ERROR(session.opened());
-  FirstValue unread;
-  CO_RETURN_IF_ERROR(co_await session.Run("BEGIN READ WRITE", &unread));
-  CO_RETURN_IF_ERROR(co_await session.Run(job.statements, &unread));
-  CO_RETURN_IF_ERROR(co_await run->Succeed("", &session.BlockTransaction()));
-  CO_RETURN_IF_ERROR(co_await session.Run("COMMIT", &unread));
-  co_return std::string();
-}
-
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
@@ -76,9 +52,7 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
           std::bind_front(&DropTemporarySchema, this))),
       slot_keeper_(options.primary == nullptr ? std::make_unique<changes::SlotKeeper>(core_.get())
                                               : nullptr) {
-  if (JobRunner* const runner = core_->job_runner()) {
-    runner->Register(SchemaJob::kKind, {.run = std::bind_front(&RunSchemaJob, this)});
-  }
+  if (JobRunner* const runner = core_->job_runner()) RegisterStatementJobs(this, runner);
 }
 
 Database::~Database() = default;

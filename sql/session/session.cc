@@ -67,6 +67,15 @@ Task<absl::Status> Session::Run(std::string text, ResultSink* sink) {
   return parts_->requests.Run(std::move(text), sink);
 }
 
+Task<absl::Status> Session::RunWork(std::string text, Work work) {
+  RequestRunner& requests = parts_->requests;
+  requests.BeginStatement(text);
+  const absl::Status status = co_await requests.Bounded(work(requests.frame()));
+  if (!status.ok()) requests.Fail();
+  CO_RETURN_IF_ERROR(co_await requests.Sync());
+  co_return status;
+}
+
 // --- The extended protocol ---
 
 Task<absl::StatusOr<Type>> Session::FindType(uint32_t oid) {

@@ -38,6 +38,7 @@ namespace sql {
 
 class Catalog;
 class Database;  // Defined in database.h.
+class Frame;
 
 struct SessionOptions {
   std::string user = "isochron";
@@ -74,6 +75,10 @@ class Session {
   // Runs the statements in `text`, stopping at the first error and returning it. They form one
   // transaction unless they include transaction control statements.
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
+  // For the node's own work: calls `work` with the base frame, outside any block. The session views
+  // show it as the statement `text`.
+  using Work = std::function<runtime::Task<absl::Status>(Frame*)>;
+  runtime::Task<absl::Status> RunWork(std::string text, Work work);
 
   // Looks up a type in the current schema. Fails with 42704 if it does not exist.
   runtime::Task<absl::StatusOr<Type>> FindType(uint32_t oid);

@@ -4,6 +4,7 @@ add_floor(
     activity_views.cc
     advisory_locks.cc
     backends.cc
+    bulk_job.cc
     column_statistics.cc
     history_holds.cc
     job_control.cc

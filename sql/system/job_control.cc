@@ -9,6 +9,7 @@
 #include "sql/frame/frame.h"
 #include "sql/frame/run_statement.h"
 #include "sql/jobs/jobs.h"
+#include "sql/migration/expiry_schedules.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/system/schema_job.h"
 #include "sql/system/system_tables.h"
@@ -99,7 +100,16 @@ Task<absl::StatusOr<Datum>> AwaitEndOfJob(const Function*, Row arguments, Frame*
 }
 
 Task<absl::StatusOr<Datum>> DropJobSchedule(const Function*, Row arguments, Frame* frame) {
-  CO_RETURN_IF_ERROR(co_await frame->session().database.jobs().DropSchedule(arguments[0].text()));
+  Jobs& jobs = frame->session().database.jobs();
+  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs.Schedules());
+  const auto found = std::ranges::find(schedules, arguments[0].text(), &JobSchedule::name);
+  if (found != schedules.end() && found->spec.kind == kExpiryJob) {
+    co_return SqlError({.sqlstate = sqlstate::kDependentObjects,
+                        .message = absl::StrCat("schedule \"", found->name, "\" belongs to table ",
+                                                found->spec.description),
+                        .hint = "Use ALTER TABLE ... RESET (expire_column)."});
+  }
+  CO_RETURN_IF_ERROR(co_await jobs.DropSchedule(arguments[0].text()));
   co_return VoidValue();
 }
 

@@ -1,5 +1,6 @@
 #include "sql/system/session_builtins.h"
 
+#include "sql/expression/functions/commit_timestamp.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_builtins.h"
 
@@ -15,6 +16,8 @@ const Builtins& SessionBuiltins() {
        {kSubject, SizeFunctions()},
        {"History and jobs", HoldFunctions(), "isochron", {}, kSinceLevel2},
        {"History and jobs", JobFunctions(), "isochron", {}, kSinceLevel2},
+       {"History and jobs", BulkFunctions(), "isochron", {}, kSinceLevel2},
+       {"History and jobs", CommitTimestampFunctions(), "isochron", {}, kSinceLevel2},
        {"Text search", SearchFunctions()},
        {.subject = "Change streams", .entries = ReplicationFunctions(), .traits = kSinceLevel2},
        {"Triggers", TriggerFunctions()},
@@ -22,7 +25,7 @@ const Builtins& SessionBuiltins() {
        {.subject = "Session and server", .entries = SessionFactFunctions(), .traits = kSinceLevel2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
-       ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews()}));
+       ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews()}));
   return *builtins;
 }
 

@@ -12,6 +12,7 @@
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/collation.h"
+#include "sql/types/interval.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -45,8 +46,17 @@ bool HasTriggers(const Catalog& catalog, const Table& table) {
          !catalog.ReferencesToRowsOf(table).empty();
 }
 
+Datum ExpiryOptions(const Table& table) {
+  const Expiry& expiry = *table.expiry;
+  return Datum(
+      Array{{Datum("expire_column=" + table.columns[*table.FindColumn(expiry.column)].name),
+             Datum("expire_after=" + IntervalText(expiry.after)),
+             Datum("expire_every=" + IntervalText({.microseconds = expiry.every}))}});
+}
+
 Datum RelationOptions(const Table& table) {
   using CheckOption = ViewDefinition::CheckOption;
+  if (table.expiry) return ExpiryOptions(table);
   if (!table.view) return Datum();
   const ViewDefinition& view = *table.view;
   Array options;

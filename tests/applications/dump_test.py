@@ -153,6 +153,20 @@ class Dump(unittest.TestCase):
         for database in (source, there, back):
             self.assertEqual(shown(original), shown(database))
 
+    def test_commit_timestamps_and_expiry_restore(self):
+        source, back = self.ours.create("aging"), self.ours.create("aging_back")
+        source.psql("""
+            CREATE TABLE t (v text, "At" timestamptz DEFAULT isochron.pending_commit_timestamp())
+                WITH (expire_column = 'At', expire_after = '1 day 2h', expire_every = '2 days');
+            INSERT INTO t VALUES ('staged'), (repeat('in pieces ', 500000));
+        """)
+        stamps = 'SELECT count(DISTINCT "At"), bool_and("At" < now()) FROM t'
+        self.assertIn("1|t", source.psql(stamps))
+        back.psql(dump(source))
+        self.assertEqual(dump(source), dump(back))
+        rule = "SELECT expire_column, expire_after, expire_every FROM isochron.expiring_tables"
+        self.assertIn("At|1 day 02:00:00|48:00:00", back.psql(rule))
+
     def test_large_objects_restore(self):
         source, there = self.ours.create("files"), self.theirs.create("files")
         source.psql("SELECT lo_from_bytea(20000, repeat('abc', 9000)::bytea), lo_create(20001)")

@@ -87,8 +87,13 @@ class PartitionScanCursor final : public Cursor {
     ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
     left_ = limit.value_or(left_);
     const PartitionScan& partitions = *plan_.partitions;
-    for (std::vector<size_t>& leaves :
-         partitions.Chains(partitions.Leaves(On(&context_, nullptr)))) {
+    std::vector<size_t> read = partitions.Leaves(On(&context_, nullptr));
+    if (const auto& batch = context_.batch; batch && batch->target == plan_.table->id) {
+      std::erase_if(read, [&](size_t leaf) {
+        return partitions.tree().leaves()[leaf].table->id != batch->stored;
+      });
+    }
+    for (std::vector<size_t>& leaves : partitions.Chains(std::move(read))) {
       std::ranges::reverse(leaves);
       drained_.push_back(&chains_.emplace_back(Chain{std::move(leaves)}));
     }

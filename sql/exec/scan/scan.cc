@@ -52,6 +52,7 @@ class ScanCursor final : public Cursor {
 
  private:
   absl::Status Begin();
+  void KeepToBatch();
   Task<absl::StatusOr<Batch>> Read() {
     if (reader_.has_more()) return WithLaterRanges(RestOfRead());
     if (is_long_) return NextOfLongScan();
@@ -103,6 +104,7 @@ absl::Status ScanCursor::Begin() {
   const Evaluation in = On(&context_, nullptr);
   if (reader_.spans().are_points()) {
     RETURN_IF_ERROR(reader_.spans().AddPoints(in, &points_));
+    KeepToBatch();
     if (points_.size() > 1) {
       std::sort(points_.begin(), points_.end());
       points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
@@ -111,12 +113,23 @@ absl::Status ScanCursor::Begin() {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges_));
+  KeepToBatch();
   if (ranges_.size() > 1) {
     Unite(&ranges_);
     if (plan_.backward) std::reverse(ranges_.begin(), ranges_.end());
     PrepareReadAhead();
   }
   return absl::OkStatus();
+}
+
+void ScanCursor::KeepToBatch() {
+  const std::optional<BatchRange>& batch = context_.batch;
+  if (!batch || batch->stored != plan_.table->id || plan_.index != &plan_.table->primary()) return;
+  std::erase_if(points_, [&batch](const txn::Key& key) { return !batch->keys.Contains(key); });
+  for (txn::KeyRange& range : ranges_) {  // No range of an index has an open end.
+    range = {std::max(range.start, batch->keys.start), std::min(range.end, batch->keys.end)};
+  }
+  std::erase_if(ranges_, [](const txn::KeyRange& range) { return range.empty(); });
 }
 
 void ScanCursor::PrepareReadAhead() {

@@ -8,6 +8,7 @@
 #include "sql/exec/step.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/rows/column_coding.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -17,6 +18,7 @@ namespace sql {
 namespace {
 
 std::string TextOf(const Column& column, const Datum& value, const FormatOptions& format) {
+  if (IsPendingCommitTimestamp(column.type, value)) return "pending";
   return value.is_null() ? "null" : ToText(column.type, value, format);
 }
 

@@ -107,6 +107,9 @@ Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* che
 }
 
 absl::Status RowChanger::SkipWritten(Batch* rows) const {
+  // BULK-ONCE: a scan keeps to the batch by itself, but a lookup join does not.
+  if (const std::optional<BatchRange>& batch = context_.batch)
+    std::erase_if(*rows, [&](const Row& row) { return !batch->keys.Contains(KeyOf(row)); });
   if (context_.is_referential_action)
     std::erase_if(*rows, [&](const Row& row) { return context_.constraints->Skips(row); });
   if (!context_.has_several_writers || is_view()) return absl::OkStatus();

@@ -10,6 +10,7 @@
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/pending_checks.h"
+#include "sql/rows/column_coding.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
@@ -23,9 +24,16 @@ namespace {
 // PostgreSQL enforces foreign keys with triggers whose names begin like this.
 constexpr char kForeignKeyTriggers[] = "RI_ConstraintTrigger_";
 
+// A pending commit timestamp has no value yet, so a trigger sees a null.
+Datum SeenByTrigger(const Table& table, const Row* row, size_t column) {
+  const bool unknown =
+      row == nullptr || IsPendingCommitTimestamp(table.columns[column].type, (*row)[column]);
+  return unknown ? Datum() : (*row)[column];
+}
+
 void AppendVisible(const Table& table, const Row* row, Row* values) {
   for (size_t i = 0; row != nullptr && i < table.columns.size(); ++i) {
-    if (!table.columns[i].hidden) values->push_back((*row)[i]);
+    if (!table.columns[i].hidden) values->push_back(SeenByTrigger(table, row, i));
   }
 }
 
@@ -94,10 +102,12 @@ bool TableTriggers::Selects(const Trigger& trigger, Trigger::Event event) const 
 Task<absl::StatusOr<bool>> TableTriggers::Holds(const BoundTrigger* trigger, const Row* before,
                                                 const Row* after) const {
   if (trigger->condition == nullptr) co_return true;
-  const auto width = std::ssize(table_.columns);
-  Row both(2 * table_.columns.size());
-  if (before != nullptr) std::copy_n(before->begin(), width, both.begin());
-  if (after != nullptr) std::copy_n(after->begin(), width, both.begin() + width);
+  Row both;
+  both.reserve(2 * table_.columns.size());
+  for (const Row* const row : {before, after}) {
+    for (size_t i = 0; i < table_.columns.size(); ++i)
+      both.push_back(SeenByTrigger(table_, row, i));
+  }
   Evaluator condition(*trigger->condition, On(&context_, &both), Evaluator::Use::kFilter);
   if (!condition.Run()) co_await condition.Finish();
   co_return condition.TakeIsTrue();
@@ -159,7 +169,10 @@ Task<absl::StatusOr<bool>> TableTriggers::FireBefore(const Row* before, Row* aft
       continue;
     CO_RETURN_IF_ERROR(CheckReturnedRow(returned.record(), rules_.row_type));
     for (size_t i = 0, field = 0; after != nullptr && i < table_.columns.size(); ++i) {
-      if (!table_.columns[i].hidden) (*after)[i] = returned.record().fields[field++];
+      if (table_.columns[i].hidden) continue;
+      const Datum& value = returned.record().fields[field++];
+      if (!value.is_null() || !IsPendingCommitTimestamp(table_.columns[i].type, (*after)[i]))
+        (*after)[i] = value;
     }
   }
   co_return true;

@@ -9,6 +9,7 @@
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/expression/terms/inverted_index.h"
+#include "sql/plan/write/batch_rules.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -77,6 +78,11 @@ bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
   return part.index->unique &&
          std::none_of(part.index->columns.begin(), part.index->columns.end(),
                       [&](const IndexColumn& column) { return row[column.column].is_null(); });
+}
+
+bool TableWriter::MovesRow(const Change& change) const {
+  return change.before == nullptr || change.moved_to != nullptr ||
+         (change.after != nullptr && KeyOf(*change.before) != KeyOf(*change.after));
 }
 
 absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
@@ -159,6 +165,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   entries.reserve(changes.size() * parts_.size());
   const auto add_entries = [&]() -> absl::Status {
     for (const Change& change : changes) {
+      if (context_.batch && MovesRow(change)) return BatchMovesRow();
       for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
       if (notes)
         RETURN_IF_ERROR(

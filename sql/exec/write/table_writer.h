@@ -97,6 +97,8 @@ class TableWriter {
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
   static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
+  // Whether the change is an update, or a part of one, that gives a row another key.
+  bool MovesRow(const Change& change) const;
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
   // `rows` are the rows of `change` with the index's expressions, or null where it has no entries.
   void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,

@@ -111,6 +111,8 @@ class Settings {
     SettingSource source;
   };
   std::vector<Line> All() const;
+  // The settings that the application has named itself, such as "app.tenant".
+  const auto& made_up() const { return current_->made_up; }
 
   // The values in effect that differ from the built-in ones, for a session on another node.
   using Exported = std::vector<std::pair<std::string, std::string>>;

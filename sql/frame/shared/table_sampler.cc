@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/plan/bind/table_expression.h"
+#include "sql/rows/column_coding.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
 #include "storage/coding.h"
@@ -49,8 +50,11 @@ class MergedSample {
     for (size_t i = 0; i < rows_.size(); ++i) {
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       storage::Decoder in(rows_[i].second);
-      for (Datum& value : sample[i]) {
-        ASSIGN_OR_RETURN(value, TakeDatum(&in));
+      for (size_t column = 0; column < table.columns.size(); ++column) {
+        ASSIGN_OR_RETURN(Datum value, TakeDatum(&in));
+        // ANALYZE sees the rows that its own transaction has written.
+        if (!IsPendingCommitTimestamp(table.columns[column].type, value))
+          sample[i][column] = std::move(value);
       }
     }
     rows_.clear();

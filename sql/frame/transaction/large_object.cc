@@ -13,6 +13,7 @@
 #include "sql/types/value_limit.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
+#include "txn/kernel/stamp.h"
 
 namespace sql {
 
@@ -165,6 +166,9 @@ Task<absl::Status> LargeObject::Write(int64_t offset, std::string bytes) const {
     }
     page.resize(std::max(page.size(), static_cast<size_t>(within + count)));
     std::copy_n(bytes.begin() + (at - offset), count, page.begin() + within);
+    // These are the only values whose first bytes a client chooses.
+    if (txn::HasPendingStamp(page))
+      co_return NotSupported("a page that starts with the mark of a pending commit timestamp");
     CO_RETURN_IF_ERROR(rows_.Put(PageKey(at), std::move(page)));
     at += count;
   }

@@ -27,11 +27,6 @@ namespace sql {
 using runtime::Task;
 using runtime::Timestamp;
 
-absl::Status ReadOnlyViolation(absl::string_view command) {
-  return SqlError(sqlstate::kReadOnlyTransaction,
-                  absl::StrCat("cannot execute ", command, " in a read-only transaction"));
-}
-
 SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
     : schema_(*schema), options_(options), catalog_(&schema->catalogs()) {
   if (options_.lost_age != nullptr) age_ = *options_.lost_age;
@@ -467,7 +462,8 @@ SqlTransaction::Savepoint SqlTransaction::Save() {
                       .checks = pending_checks_.Save(),
                       .channel_commands = channel_commands_.Save(),
                       .large_objects = large_objects_.Save(),
-                      .cursors = cursors_ != nullptr ? cursors_->Save() : 0};
+                      .cursors = cursors_ != nullptr ? cursors_->Save() : 0,
+                      .stamps = stamps_.Save()};
   if (transaction_ != nullptr) savepoint.writes = transaction_->Save();
   if (migration_ != nullptr) savepoint.migration = migration_->Save();
   return savepoint;
@@ -479,6 +475,7 @@ void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
   pending_checks_.RollBackTo(savepoint.checks);
   channel_commands_.RollBackTo(savepoint.channel_commands);
   large_objects_.RollBackTo(savepoint.large_objects);
+  stamps_.RollBackTo(savepoint.stamps);
   if (transaction_ != nullptr) transaction_->RollBackTo(savepoint.writes);
   if (migration_ != nullptr) migration_->RollBackTo(savepoint.migration);
 }

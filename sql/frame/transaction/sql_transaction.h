@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
@@ -29,8 +30,10 @@
 #include "sql/frame/shared/table_changes.h"
 #include "sql/frame/transaction/channels.h"
 #include "sql/frame/transaction/large_object_calls.h"
+#include "sql/frame/transaction/pending_stamps.h"
 #include "sql/frame/transaction/read_time.h"
 #include "sql/migration/migration.h"
+#include "sql/types/error.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/timeline.h"
 
@@ -74,7 +77,10 @@ struct SqlTransactionOptions {
 };
 
 // Returns the error 25006 (read-only transaction) for a command such as "INSERT".
-absl::Status ReadOnlyViolation(absl::string_view command);
+inline absl::Status ReadOnlyViolation(absl::string_view command) {
+  return SqlError(sqlstate::kReadOnlyTransaction,
+                  absl::StrCat("cannot execute ", command, " in a read-only transaction"));
+}
 
 // The cursors that routines have opened in one attempt. sql/commands implements it.
 class AttemptCursors {
@@ -214,6 +220,7 @@ class SqlTransaction final : public RowAccess {
   }
   // The numbers of rows that the statements have changed.
   TableChanges& changes() { return changes_; }
+  PendingStamps& stamps() { return stamps_; }
   // Locks a range of keys, with its gaps, until the transaction ends.
   runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
@@ -241,6 +248,7 @@ class SqlTransaction final : public RowAccess {
     size_t channel_commands = 0;
     uint64_t large_objects = 0;
     uint64_t cursors = 0;
+    size_t stamps = 0;
   };
   Savepoint Save();
   void RollBackTo(const Savepoint& savepoint);
@@ -340,6 +348,7 @@ class SqlTransaction final : public RowAccess {
   std::unique_ptr<Migration> migration_;
   PendingChecks pending_checks_;
   TableChanges changes_;
+  PendingStamps stamps_;
 
   ChannelCommands channel_commands_;
   LargeObjectCalls large_objects_{this};

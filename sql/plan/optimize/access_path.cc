@@ -166,6 +166,7 @@ class PathChooser {
     const std::vector<Index>& indexes = request_.table.table->indexes;
     std::optional<AccessPath> best;
     for (const Index& index : indexes) {
+      if (request_.table.by_primary_key && best) break;
       if (OutdatedKeyColumn(*request_.table.table, index) != nullptr) {
         if (!best) best = PathOfAllRows(index);
         continue;
@@ -174,7 +175,7 @@ class PathChooser {
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
       if (path && (!best || path->cost < best->cost)) best = std::move(path);
     }
-    if (best->unique) return *std::move(best);
+    if (best->unique || request_.table.by_primary_key) return *std::move(best);
     if (indexes.size() > 1 && !request_.conditions.empty()) estimator_.NoteChoice();
     for (size_t i = 0; request_.may_unite && i < request_.conditions.size(); ++i) {
       if (std::optional<AccessPath> united = UnionFor(i, best->cost)) best = std::move(united);

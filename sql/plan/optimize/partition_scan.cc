@@ -127,6 +127,7 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   binding.AddSteps(request_.first_step + kStepsPerLeaf * leaf);
   logical::Scan scan{binding.ColumnsOf(*table, binding.AddTable(*table)), whole.lock};
   scan.table.rows = request_.leaf_rows;
+  scan.table.by_primary_key = request_.by_primary_key;
   binding.estimator().AddPartition(&scan.table, request_.profile);
   Conditions conditions;
   for (const ExpressionPtr& condition : request_.conditions)
@@ -177,7 +178,8 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
           .leaf_rows = table.rows / static_cast<double>(std::max<size_t>(1, leaves)),
           .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves),
           .profile = binding_.estimator().ProfileOf(table),
-          .parameters = parameters != nullptr ? *parameters : Row()};
+          .parameters = parameters != nullptr ? *parameters : Row(),
+          .by_primary_key = table.by_primary_key};
 }
 
 Conditions PhysicalPlanner::ComputeKeysFirst(const TableColumns& table, Conditions conditions,

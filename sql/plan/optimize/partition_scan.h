@@ -50,6 +50,7 @@ class PartitionScan {
     size_t first_step = 0;
     TableProfile profile = {};
     Row parameters = {};  // Those for which the statement was planned.
+    bool by_primary_key = false;
   };
 
   explicit PartitionScan(Request request);

@@ -10,6 +10,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/placement.h"
+#include "sql/plan/write/batch_rules.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -60,9 +61,13 @@ absl::Status GeneratedAlways(const Column& column, std::string message, std::str
 
 absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Statement& change) {
   if (const auto* insert = std::get_if<syntax::Insert>(&change.node)) return Plan(*insert);
-  if (const auto* update = std::get_if<syntax::Update>(&change.node)) return Plan(*update);
-  if (const auto* deletion = std::get_if<syntax::Delete>(&change.node)) return Plan(*deletion);
-  return InternalError("this kind of statement changes no rows");
+  const auto* const update = std::get_if<syntax::Update>(&change.node);
+  const auto* const deletion = std::get_if<syntax::Delete>(&change.node);
+  if (update == nullptr && deletion == nullptr)
+    return InternalError("this kind of statement changes no rows");
+  ASSIGN_OR_RETURN(Step step, update != nullptr ? Plan(*update) : Plan(*deletion));
+  if (role_ == Role::kBatch) RETURN_IF_ERROR(CheckPlanOfBatch(*step.plan, binding_, first_));
+  return step;
 }
 
 absl::Status ChangePlanner::BindWith(const std::vector<syntax::CommonTable>& with) {
@@ -81,6 +86,7 @@ absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, Trigger::E
                     absl::StrCat("cannot change materialized view \"", table().name, "\""));
   }
   first_ = binding_.AddTable(table());
+  stamped_.emplace(&binding_, &table());
   return absl::OkStatus();
 }
 
@@ -115,6 +121,10 @@ absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindAssignments(
     const int position = assignment.value ? assignment.value->position : assignment.position;
     ASSIGN_OR_RETURN(values[i], CastForColumn(&binding_, column, std::move(value), position));
   }
+  for (size_t i = 0; i < values.size(); ++i) {
+    if (values[i] == nullptr) continue;
+    ASSIGN_OR_RETURN(values[i], stamped_->Assign(i, values[i]));
+  }
   return values;
 }
 
@@ -133,6 +143,8 @@ absl::StatusOr<ChangePlanner::Returning> ChangePlanner::BindReturning(
                    BindItems(&binding_, scope, items, {.name = "RETURNING"}, &returning.found));
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &returning.columns));
   const AttributeSet used = returning.Inputs();
+  RETURN_IF_ERROR(stamped_->CheckUnread(AttributesOf(returning.checks), first_, "a check option"));
+  RETURN_IF_ERROR(stamped_->CheckUnread(used, first_, "RETURNING"));
   std::erase_if(returning.found.subqueries,
                 [&](const logical::Subquery& subquery) { return !used.Has(subquery.result); });
   return returning;
@@ -183,8 +195,9 @@ absl::StatusOr<std::vector<PolicyCheck>> ChangePlanner::PolicyChecksOf(CheckedRo
 
 absl::StatusOr<logical::RelationPtr> ChangePlanner::TargetRows(RowLock lock, bool only) {
   if (table().kind != Table::Kind::kView) {
-    logical::RelationPtr scan = logical::Make(
-        logical::Scan{.table = binding_.ColumnsOf(table(), first_, only), .lock = lock});
+    TableColumns columns = binding_.ColumnsOf(table(), first_, only);
+    columns.by_primary_key = role_ == Role::kBatch;
+    logical::RelationPtr scan = logical::Make(logical::Scan{.table = columns, .lock = lock});
     if (!target_->has_policies()) return scan;
     barrier_ = Barrier(std::move(scan));
     return barrier_;

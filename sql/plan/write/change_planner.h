@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/change_target.h"
 #include "sql/plan/optimize/physical_planner.h"
+#include "sql/plan/write/stamped_columns.h"
 #include "sql/syntax/statement.h"
 
 namespace sql {
@@ -23,6 +24,7 @@ class ChangePlanner {
     kStatement,
     kWithQuery,
     kPopulation,  // May write a materialized view.
+    kBatch,       // Finds its rows by primary key, so that a run can be limited to a key range.
   };
 
   // `outer` holds the WITH queries that precede a kWithQuery.
@@ -104,7 +106,7 @@ class ChangePlanner {
   // Prepares a value that INSERT gives explicitly. Returns null if the default takes its place.
   absl::StatusOr<ExpressionPtr> GivenValue(const syntax::Insert& insert, size_t column,
                                            ExpressionPtr value, int position);
-  absl::Status AddDefaults(Values* values) const;
+  absl::Status AddDefaults(Values* values);
   std::vector<Query::Column> Named(const Values& values) const;
   // Binds one row of VALUES, and adds the defaults of the other columns. The first row sets
   // `columns`, the columns that are given a value.
@@ -116,6 +118,9 @@ class ChangePlanner {
   absl::StatusOr<Step> PlanValues(const syntax::Insert& insert,
                                   const std::vector<syntax::Expressions>& rows);
   absl::StatusOr<InsertPlan::Conflict> PlanConflict(const syntax::Insert& insert);
+  // DO UPDATE may copy a pending commit timestamp from the row at `excluded`, but not look at it.
+  absl::Status PassStampsOn(const InsertPlan::Conflict& plan, Attribute excluded,
+                            const StampedColumns& proposed);
   // Binds the WHERE of COPY FROM, which sees the new row with its defaults.
   absl::StatusOr<ExpressionPtr> BindCopyCondition(const syntax::Copy& copy);
 
@@ -136,10 +141,11 @@ class ChangePlanner {
   PhysicalPlanner planner_;
   CommonTables with_;
   std::optional<ChangeTarget> target_;
-  Attribute first_ = 0;           // The first attribute of the table's row.
-  logical::RelationPtr barrier_;  // Above the scan of a table with policies.
-  std::vector<size_t> given_;     // The columns that an INSERT names.
-  Scope others_;                  // The tables of UPDATE ... FROM and of USING.
+  std::optional<StampedColumns> stamped_;  // Set with `target_`.
+  Attribute first_ = 0;                    // The first attribute of the table's row.
+  logical::RelationPtr barrier_;           // Above the scan of a table with policies.
+  std::vector<size_t> given_;              // The columns that an INSERT names.
+  Scope others_;                           // The tables of UPDATE ... FROM and of USING.
 };
 
 // Returns the error 428C9 for a value given to a generated column or an ALWAYS identity column.

@@ -213,10 +213,13 @@ absl::Status ChangePlanner::Give(const syntax::Insert& insert, size_t place, siz
   return absl::OkStatus();
 }
 
-absl::Status ChangePlanner::AddDefaults(Values* values) const {
+absl::Status ChangePlanner::AddDefaults(Values* values) {
   for (size_t i = 0; i < values->size(); ++i) {
-    if ((*values)[i] != nullptr) continue;
-    ASSIGN_OR_RETURN((*values)[i], target_->DefaultOf(i));
+    ExpressionPtr& value = (*values)[i];
+    if (value == nullptr) {
+      ASSIGN_OR_RETURN(value, target_->DefaultOf(i));
+    }
+    ASSIGN_OR_RETURN(value, stamped_->Assign(i, std::move(value)));
   }
   return absl::OkStatus();
 }
@@ -302,6 +305,23 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
       Query{Simplify(std::move(query.relation), &binding_.estimator()), Named(row)});
 }
 
+absl::Status ChangePlanner::PassStampsOn(const InsertPlan::Conflict& plan, Attribute excluded,
+                                         const StampedColumns& proposed) {
+  AttributeSet read;
+  if (plan.condition != nullptr) AddAttributes(*plan.condition, &read);
+  for (size_t i = 0; i < plan.update.size(); ++i) {
+    if (plan.update[i] == nullptr) continue;
+    const auto* const copied = As<ColumnRef>(plan.update[i]);
+    if (copied != nullptr && copied->slot >= excluded && proposed.Has(copied->slot - excluded) &&
+        table().columns[i].type == Type{TypeId::kTimestamptz}) {
+      RETURN_IF_ERROR(stamped_->Add(i));
+    } else {
+      AddAttributes(*plan.update[i], &read);
+    }
+  }
+  return proposed.CheckUnread(read, excluded, "ON CONFLICT");
+}
+
 absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::Insert& insert) {
   const syntax::OnConflict& conflict = *insert.on_conflict;
   const Attribute existing = binding_.AddTable(table());
@@ -329,10 +349,12 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   // Unqualified names refer to the existing row.
   scope.AppendQualified(proposed);
   ExpressionBinder binder(&binding_, &scope, {.name = "ON CONFLICT"}, &found);
+  const StampedColumns inserted = *stamped_;
   ASSIGN_OR_RETURN(plan.update, BindAssignments(conflict.assignments, existing, &binder));
   if (conflict.where != nullptr) {
     ASSIGN_OR_RETURN(plan.condition, binder.BindCondition(*conflict.where));
   }
+  RETURN_IF_ERROR(PassStampsOn(plan, excluded, inserted));
 
   Layout layout = RowLayout(table(), existing);
   for (size_t i = 0; i < plan.update.size(); ++i) {
@@ -441,6 +463,7 @@ absl::StatusOr<ExpressionPtr> ChangePlanner::BindCopyCondition(const syntax::Cop
   ASSIGN_OR_RETURN(ExpressionPtr condition,
                    ExpressionBinder(&binding_, &scope, clause, &found).BindCondition(*copy.where));
   const AttributeSet used = AttributesOf(*condition);
+  RETURN_IF_ERROR(stamped_->CheckUnread(used, first_, "the WHERE of COPY"));
   for (size_t i = 0; i < table().columns.size(); ++i) {
     const Column& column = table().columns[i];
     if (!column.generated() || !used.Has(first_ + i)) continue;

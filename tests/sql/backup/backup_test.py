@@ -122,6 +122,7 @@ class Objects(Case):
             "SELECT id FROM orders WHERE to_tsvector('words', name) @@ 'b'": "2",
             "SELECT t FROM pointers WHERE c = 'words'::regconfig": "lines",
             "INSERT INTO orders (name) VALUES ('c') RETURNING name, id > 2, ticket > 2": "C|t|t",
+            "SELECT expire_after, next_run > now() FROM isochron.expiring_tables": "1 mon 2 days|t",
             "SET ROLE ada; SELECT name, length(lo_get(4711)) FROM orders": "B|5",
         }
         self.assertEqual(list(answers.values()), self.sql(*answers, on=database).splitlines())

@@ -54,6 +54,9 @@ INSERT INTO moods VALUES ('sad'), ('glad');
 INSERT INTO shops VALUES ('eu', 1);
 INSERT INTO desks VALUES ('eu', 1, 4, 'lines');
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
+CREATE TABLE visits (id int, at timestamptz DEFAULT isochron.pending_commit_timestamp())
+  WITH (expire_column = 'at', expire_after = '1 mon 2 days');
+INSERT INTO visits VALUES (1);
 CREATE MATERIALIZED VIEW kept AS SELECT id, m FROM orders;
 CREATE PUBLICATION news FOR TABLE orders WHERE (id > 1);
 COMMENT ON COLUMN orders.m IS 'how it went';

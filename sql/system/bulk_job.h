@@ -1,0 +1,33 @@
+// BulkJob: the arguments of a job that runs an UPDATE or DELETE range by range.
+// isochron.bulk_dml() stores them, and sql/session runs them.
+#ifndef SQL_SYSTEM_BULK_JOB_H_
+#define SQL_SYSTEM_BULK_JOB_H_
+
+#include <cstddef>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "sql/frame/frame.h"
+#include "sql/plan/planned_statement.h"
+#include "sql/system/schema_job.h"
+
+namespace sql {
+
+struct BulkJob {
+  static constexpr char kKind[] = "bulk DML";
+  static constexpr size_t kRowsByDefault = 1000;
+
+  std::string Encode() const;
+  static absl::StatusOr<BulkJob> Decode(const std::string& bytes);
+
+  TableId table;    // The table that the statement named when the job began.
+  size_t rows = 0;  // The most rows in one range.
+  SchemaJob statement;
+};
+
+// PlanBatch() for a text that must hold one statement, in the frame's transaction.
+absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::string& text);
+
+}  // namespace sql
+
+#endif  // SQL_SYSTEM_BULK_JOB_H_
