@@ -19,6 +19,7 @@ add_floor(
           scenarios/load_scenario.cc
           scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
           scenarios/history_scenario.cc scenarios/jobs_scenario.cc scenarios/forward_scenario.cc
+          scenarios/bulk_scenario.cc
           scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
           scenarios/regions_scenario.cc
           scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc

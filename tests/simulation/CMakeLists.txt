@@ -48,7 +48,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
         sql-constraints sql-levels sql-load
-        sql-history sql-jobs sql-forward
+        sql-history sql-jobs sql-bulk sql-forward
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops sql-regions sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
@@ -66,7 +66,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|loops|regions|stream)|hot-row)$")
+  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|bulk|loops|regions|stream)|hot-row)$")
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
