@@ -135,6 +135,8 @@ class Group final : private Applier::Listener {
 
   // Promises that nothing at or below `timestamp` will be assigned any more.
   absl::Status Pin(Timestamp timestamp);
+  // The same, and tells all members at once.
+  absl::Status PromiseToAll(Timestamp timestamp);
 
   // Promises that no other ballot assigns a timestamp at or below `timestamp`, which must be before
   // lease_end(). It does not restrict the current leader.
@@ -327,7 +329,7 @@ class Group final : private Applier::Listener {
   absl::Status ToPromiseError(const absl::Status& promised) const;
   runtime::Task<absl::StatusOr<Proposed>> WaitForOutcome(Proposed proposed, Until until);
   // Records the current time in field `what` of all timed proposals through `slot`.
-  void NoteTime(Slot slot, MonotonicTime ProposalTimes::* what);
+  void NoteTime(Slot slot, MonotonicTime ProposalTimes::*what);
   // Reports the outcome to the waiters of all slots through `slot`, the last slot of `chosen`.
   void SettleOutcomes(Until until, Slot slot, const std::vector<Chosen>& chosen);
   // Ends the waits for slots up to `slot`.

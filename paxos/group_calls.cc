@@ -89,7 +89,7 @@ class Group::Timing {
   const std::multimap<Slot, ProposalTimes*>::iterator place_;
 };
 
-void Group::NoteTime(Slot slot, MonotonicTime ProposalTimes::* what) {
+void Group::NoteTime(Slot slot, MonotonicTime ProposalTimes::*what) {
   for (auto& [timed, times] : timed_) {
     if (timed > slot) break;
     if (times->*what == MonotonicTime::Min()) times->*what = In(Duration(0));
@@ -281,6 +281,13 @@ absl::Status Group::Pin(Timestamp timestamp) {
   return ToPromiseError(replica_.Pin(timestamp, home_.Now()));
 }
 
+absl::Status Group::PromiseToAll(Timestamp timestamp) {
+  if (ended_) return NoSuchGroup(id_);
+  const absl::Status promised = replica_.PromiseToAll(timestamp, home_.Now());
+  Changed();
+  return ToPromiseError(promised);
+}
+
 absl::Status Group::Guard(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
   return ToPromiseError(replica_.Guard(timestamp, home_.Now()));
@@ -303,6 +310,11 @@ Timestamp Group::PaxosSafeTime() const {
       newest.slot <= applier_.applied() ? newest : replica_.earlier_safe_time();
   Timestamp safe = applier_.state().timestamp;
   if (promise.slot <= applier_.applied()) safe = std::max(safe, promise.timestamp);
+  // PX-MONOTONE: nothing comes below a chosen entry, which may still wait for its timestamp.
+  if (const Slot next = Next(applier_.applied());
+      next > replica_.window().base() && next <= replica_.chosen_through()) {
+    safe = std::max(safe, replica_.window().Find(next)->entry.timestamp - Duration(1));
+  }
   if (serving_) safe = std::max(safe, replica_.LeaderSafeTime(applier_.applied()));
   return safe;
 }

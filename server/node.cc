@@ -14,7 +14,9 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "server/region_view.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/frame/shared/loop_shared.h"
 
 namespace server {
 
@@ -127,6 +129,11 @@ Task<absl::Status> Node::Open() {
     co_return opened;
   }
   scope_.Spawn(FoundMissing());
+  sql::LoopShared& database = front_.database().core();
+  scope_.Spawn(PassOnLocalReads(&database.catalogs(), &loops_));
+  if (database.schema_lease() != nullptr && !options_.self.region.empty()) {
+    database.schema_lease()->WatchRegion(ViewFromRegion(options_.self.region, &directory_));
+  }
   enrolment_.Start();
   level_keeper_.Start();
   shard_agent_.Start();

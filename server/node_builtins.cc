@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "cluster/finalize.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
@@ -13,6 +14,7 @@
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "server/placement_builtins.h"
+#include "sql/catalog/homes.h"
 #include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
 #include "sql/system/session_builtins.h"
@@ -53,6 +55,14 @@ Task<absl::StatusOr<Datum>> SetRoundTrip(const sql::Function*, sql::Row argument
                                                       arguments[2].text()));
 }
 
+Task<absl::StatusOr<Datum>> GiveUpRegion(const sql::Function*, sql::Row arguments,
+                                         sql::Frame* frame) {
+  const std::string region(arguments[0].text());
+  txn::Gateway& gateway = frame->session().database.gateway();
+  CO_RETURN_IF_ERROR((co_await gateway.Run(std::bind_front(sql::GiveUpRegion, region))).status());
+  co_return Datum(absl::StrCat("schema changes no longer wait for region ", region));
+}
+
 Task<std::vector<std::string>> CrossingsOnLoop(NodeServices* node,
                                                std::vector<txn::TimelineStep> steps) {
   co_return FindCrossings(node->directory.known(), node->world.node(), steps);
@@ -91,6 +101,7 @@ constexpr sql::FunctionEntry kClusterFunctions[] = {
     {"drain(node any) text", OnShards<&ShardFunctions::Drain>, kOnCluster},
     {"undrain(node any) text", OnShards<&ShardFunctions::Undrain>, kOnCluster},
     {"remove_node(node any) text", OnShards<&ShardFunctions::RemoveNode>, kOnCluster},
+    {"give_up_region(region any) text", GiveUpRegion, kOnCluster | sql::kSinceLevel2},
     {"replace_after(interval any) text", OnShards<&ShardFunctions::ReplaceAfter>, kOnCluster},
     {"set_replicas(count any) text", OnShards<&ShardFunctions::SetReplicas>, kOnCluster},
     {"plan_rebalance() setof text", OnShards<&ShardFunctions::PlanRebalance>, kOnCluster},

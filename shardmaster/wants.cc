@@ -8,6 +8,7 @@
 
 #include "shardmaster/keys_in_use.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/define/storage_parameters.h"
 #include "sql/rows/row_family.h"
@@ -181,6 +182,9 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   }
   AddFoundingCuts(&cuts);
   AddTableCuts(catalog, &cuts);
+  for (const storage::KeyRange& range : sql::RangesWithLocalReads(catalog)) {
+    picture->edges.insert(picture->edges.end(), {range.start, range.end});
+  }
   std::sort(cuts.begin(), cuts.end());
   cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
 }

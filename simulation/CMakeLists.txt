@@ -17,6 +17,7 @@ add_floor(
           scenarios/isolation_scenarios.cc scenarios/last_copy_scenario.cc
           scenarios/leap_scenario.cc scenarios/passing_faults_scenario.cc
           scenarios/load_scenario.cc
+          scenarios/cut_off_scenario.cc scenarios/local_reads_scenario.cc servers/node_client.cc
           scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
           scenarios/history_scenario.cc scenarios/jobs_scenario.cc scenarios/forward_scenario.cc
           scenarios/bulk_scenario.cc

@@ -31,7 +31,7 @@ struct Scenario {
   std::function<void(simulated::Universe*)> run;
   // The probes that a campaign must reach, or the scenario has not tested what it is for.
   std::vector<std::string> required_probes = {};
-  // The regions of its nodes, unless the user names others.
+  // The region of each node, unless the run is given other regions.
   std::vector<std::string> regions = {};
 };
 

@@ -18,6 +18,7 @@ add_floor(
           shard/shard_state_merge.cc shard/shard_state_split.cc shard/wire.cc calls/leader_watch.cc
           calls/value_shelf.cc gateway/part_cutter.cc gateway/range_cover.cc
           gateway/part_sender.cc
+          gateway/promised_reads.cc gateway/read_write_promises.cc leader/local_reads.cc
           gateway/read_write_locks.cc gateway/read_write_stage.cc gateway/write_reader.cc
           gateway/write_run.cc gateway/write_spiller.cc leader/participant_reclaim.cc
           leader/stager.cc shard/part.cc shard/shard_state_stage.cc shard/staging_area.cc

@@ -168,6 +168,8 @@ class Replica {
   absl::StatusOr<Proposed> Propose(std::string command, Timestamp at_least, const Moment& moment);
   // Promises that nothing at or below `timestamp` will be assigned any more (s_max).
   absl::Status Pin(Timestamp timestamp, const Moment& moment);
+  // The same, and tells all members at once. They do not reply.
+  absl::Status PromiseToAll(Timestamp timestamp, const Moment& moment);
   // Promises that no other ballot will assign a timestamp at or below `timestamp`. Returns
   // UNAVAILABLE if `timestamp` is outside the lease.
   absl::Status Guard(Timestamp timestamp, const Moment& moment);

@@ -361,6 +361,14 @@ absl::Status Replica::Pin(Timestamp timestamp, const Moment& moment) {
   return absl::OkStatus();
 }
 
+absl::Status Replica::PromiseToAll(Timestamp timestamp, const Moment& moment) {
+  RETURN_IF_ERROR(Pin(timestamp, moment));
+  if (!leadership_->second_wave.entries.empty()) TellChosen(moment);
+  leadership_->MarkAnnounced(chosen_through());
+  SendToOthers(NewAccept());
+  return absl::OkStatus();
+}
+
 Timestamp Replica::LeaderSafeTime(Slot applied) const {
   if (role_ != Role::kLeading) return Timestamp::Min();
   const Leadership& leader = *leadership_;

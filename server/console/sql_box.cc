@@ -119,7 +119,7 @@ Task<absl::Status> SqlBox::UseDatabase(std::string name) {
   if (name == sql::SessionOptions().database) {
     catalog = co_await database_.CatalogIfInReach();
   } else {
-    CO_ASSIGN_OR_RETURN(catalog, co_await database_.NewestCatalog());
+    CO_ASSIGN_OR_RETURN(catalog, co_await database_.CatalogForLogin());
     const sql::Object* const found = catalog->FindDatabase(name);
     if (found == nullptr) {
       co_return sql::SqlError(sql::sqlstate::kInvalidDatabase,

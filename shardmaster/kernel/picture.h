@@ -99,6 +99,8 @@ struct Picture {
   std::vector<Move> moves = {};
   // Requested shard boundaries, sorted. Automatic merges never remove them.
   std::vector<storage::Key> cuts = {};
+  // Sorted keys that no shard may span, because the table on one side has local_reads.
+  std::vector<storage::Key> edges = {};
   // Requested cuts whose table was dropped or truncated.
   std::vector<storage::Key> obsolete_cuts = {};
 

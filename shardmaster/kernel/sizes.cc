@@ -31,8 +31,10 @@ auto FirstPlaceFrom(const Picture& picture, const Key& key) {
   });
 }
 
-// Returns the first boundary of a Place inside `range`, or an empty key.
+// Returns one of the picture's edges or a boundary of a Place inside `range`, or an empty key.
 Key FindEdge(const Picture& picture, const KeyRange& range) {
+  const auto edge = std::ranges::upper_bound(picture.edges, range.start);
+  if (edge != picture.edges.end() && Cuts(range, *edge)) return *edge;
   const auto place = FirstPlaceFrom(picture, range.start);
   if (place == picture.places.end()) return {};
   if (Cuts(range, place->range.start)) return place->range.start;
@@ -40,6 +42,7 @@ Key FindEdge(const Picture& picture, const KeyRange& range) {
 }
 
 bool IsKept(const Picture& picture, const Key& cut) {
+  if (std::ranges::binary_search(picture.edges, cut)) return true;
   if (std::binary_search(picture.cuts.begin(), picture.cuts.end(), cut)) return true;
   return std::any_of(picture.places.begin(), picture.places.end(), [&cut](const auto& place) {
     return place.range.start == cut || place.range.end == cut;

@@ -56,6 +56,8 @@ void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlBackupScenario();
+Scenario SqlCutOffScenario();
+Scenario SqlLocalReadsScenario();
 Scenario SqlUpgradeScenario();
 Scenario CyclesScenario();
 Scenario WoundWaitScenario();

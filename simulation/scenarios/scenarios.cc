@@ -114,6 +114,8 @@ std::vector<Scenario> SqlScenarios() {
        RunSqlAppendScenario},
       SqlConstraintsScenario(),
       SqlLevelsScenario(),
+      SqlLocalReadsScenario(),
+      SqlCutOffScenario(),
       {"sql-schema",
        "an index and a column are added and dropped under writes: rows and index agree",
        RunSqlSchemaScenario},
@@ -185,8 +187,10 @@ SeedResult RunSeed(const Scenario& scenario, uint64_t seed, const std::set<std::
   options.nodes = shape.nodes;
   options.delay = shape.delay;
   options.geography = shape.geography;
-  if (options.geography.empty() && !scenario.regions.empty())
+  if (shape.geography.empty() && !scenario.regions.empty()) {
+    options.nodes = shape.nodes.value_or(static_cast<int>(scenario.regions.size()));
     options.geography = *runtime::Geography::Of(scenario.regions);
+  }
   simulated::Universe universe(seed, std::move(options));
   universe.SetTrace(trace);
   scenario.run(&universe);

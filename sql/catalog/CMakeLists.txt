@@ -32,6 +32,9 @@ add_floor(
     comments.cc extensions.cc
     change_announcer.cc
     loop_lease.cc
+    homes.cc
+    local_reads.cc
+    region_lease.cc
     schema_lease.cc
     text_search.cc
     search_records.cc

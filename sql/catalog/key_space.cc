@@ -42,6 +42,12 @@ storage::Key IndexPrefix(TableId table, IndexId index) {
 
 storage::KeyRange TableRange(TableId table) { return storage::PrefixRange(TablePrefix(table)); }
 
+TableId TableOfKey(absl::string_view key) {
+  uint64_t id = 0;
+  for (const char byte : key.substr(0, 4)) id = id << 8 | static_cast<uint8_t>(byte);
+  return TableId(id);
+}
+
 storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home) {
   const storage::Key own = TableRange(sequence).start;
   // The mark sorts before the table's other keys, so that no range between two of them covers it.

@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "sql/catalog/table.h"
 #include "storage/key_range.h"
 
@@ -47,6 +48,7 @@ enum class SystemRows : uint8_t {
   kCatalogChanges = 12,  // The objects that each catalog version changed.
   kNotifications = 13,   // The recent messages of NOTIFY.
   kSchemaLeases = 14,    // The ends of the nodes' schema leases.
+  kHomes = 65,           // One row: the tables that have all their voters in one region.
   kStatistics = 15,      // The statistics of tables, for the planner.
   kSlots = 40,           // One row per replication slot.
   kShards = 16,          // The shard directory.
@@ -77,6 +79,8 @@ storage::Key SystemKey(SystemRows rows, uint64_t number);
 storage::Key IndexPrefix(TableId table, IndexId index);
 // Returns the key range of a non-interleaved table, including the rows interleaved in it.
 storage::KeyRange TableRange(TableId table);
+// Returns the id with which a key starts: 0 for a system row, and the root for an interleaved row.
+TableId TableOfKey(absl::string_view key);
 // Returns the key prefix of a sequence's counters. `home` is SequenceDefinition::home.
 storage::Key CounterPrefix(TableId sequence, std::optional<TableId> home);
 

@@ -39,6 +39,13 @@ bool LeaseTerm::Covers(Timestamp timestamp) {
 
 bool LoopLease::IsCurrent() const { return !state_.announced && truetime_.Before(state_.end); }
 
+bool LoopLease::IsCutOff() const {
+  if (state_.region == nullptr) return false;
+  const Timestamp now = truetime_.Now().latest;
+  const bool has_own = !state_.announced && now + 2 * kCommitTimeMin < state_.end;
+  return !has_own && now + kCommitTimeMin < state_.region_end;
+}
+
 Task<void> LoopLease::AwaitOutcomes() {
   while (state_.announced && runtime::Now() < state_.patient_until) {
     if (!co_await runtime::WithDeadline(state_.patient_until, AwaitNews())) break;

@@ -21,6 +21,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/homes.h"
 #include "storage/key_range.h"
 
 namespace truetime {
@@ -41,6 +42,12 @@ struct LeasedCatalog {
   bool begins_at_from = false;  // Just before `from`, its predecessor is in force.
 };
 
+// What a node that is cut off relies on: the objects of `catalog` that `home` keeps (SC-REGION).
+struct RegionTerm {
+  std::shared_ptr<const LeasedCatalog> catalog;
+  Home home;
+};
+
 // What a node tells its loops whenever its lease changes.
 struct LeaseState {
   std::shared_ptr<const LeasedCatalog> catalog;  // Null before the first lease.
@@ -51,6 +58,9 @@ struct LeaseState {
   std::set<TableId> changing;
   // Until then, waiting for that outcome is expected to be quicker than asking the first shard.
   runtime::MonotonicTime patient_until;
+  // The region's lease, which is null while the first shard answers. No change ends it early.
+  std::shared_ptr<const RegionTerm> region = {};
+  runtime::Timestamp region_end = runtime::Timestamp::Min();
 };
 
 // The timestamps at which one version of the catalog is known to be in force.
@@ -86,6 +96,8 @@ class LoopLease {
   const std::deque<std::shared_ptr<LeaseTerm>>& terms() const { return terms_; }
   // Whether the newest term has all changes that have committed.
   bool IsCurrent() const;
+  // Whether the loop has to rely on its region's lease, and can.
+  bool IsCutOff() const;
   // Waits for the outcome of announced changes, up to LeaseState::patient_until.
   runtime::Task<void> AwaitOutcomes();
 

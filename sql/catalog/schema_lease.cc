@@ -19,6 +19,7 @@
 #include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/lease_calls.h"
 #include "sql/catalog/loop_lease.h"
+#include "sql/catalog/region_lease.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
@@ -86,6 +87,7 @@ class SchemaLease::Holder {
 
   std::shared_ptr<LoopLease> OfThisLoop() const;
   std::optional<uint64_t> TrustedVersion() const;
+  void WatchRegion(RegionView view);
   Task<void> Close();
 
  private:
@@ -119,6 +121,7 @@ class SchemaLease::Holder {
 
   MonotonicTime due_ = runtime::Now();  // The time of the next regular renewal.
   Duration renewal_ = {};               // How long the last renewal's commit took.
+  std::optional<RegionLease> region_;
   runtime::Event wake_;
   runtime::TaskScope scope_;
   runtime::Network::Registration announcements_;
@@ -155,6 +158,16 @@ std::shared_ptr<LoopLease> SchemaLease::Holder::OfThisLoop() const {
 std::optional<uint64_t> SchemaLease::Holder::TrustedVersion() const {
   const LoopLease& loop = *loops_.front();
   return loop.IsCurrent() ? std::optional(loop.state().catalog->version) : std::nullopt;
+}
+
+void SchemaLease::Holder::WatchRegion(RegionView view) {
+  region_.emplace(RegionLease::Base{.world = &world_,
+                                    .truetime = &truetime_,
+                                    .gateway = &gateway_,
+                                    .builtins = builtins_,
+                                    .schema_lease = loops_.front().get(),
+                                    .changed = [this] { Publish(); }},
+                  std::move(view));
 }
 
 // --- Renewals ---
@@ -236,6 +249,7 @@ Task<absl::StatusOr<std::shared_ptr<const LeasedCatalog>>> SchemaLease::Holder::
 }
 
 Task<void> SchemaLease::Holder::Close() {
+  if (region_) co_await region_->Close();
   co_await scope_.Close();
   if (std::exchange(end_, Timestamp::Min()) != Timestamp::Min()) {
     Publish();
@@ -323,6 +337,10 @@ void SchemaLease::Holder::Publish() {
                    .announced = !announced_.empty(),
                    .changing = {},
                    .patient_until = MonotonicTime::Max()};
+  if (region_) {
+    state.region = region_->term();
+    state.region_end = region_->end();
+  }
   if (!truetime_.TimeSafe()) state.passed = Timestamp::Min();
   for (const auto& [id, change] : announced_) {
     state.changing.insert(change.redefined.begin(), change.redefined.end());
@@ -344,6 +362,7 @@ SchemaLease::~SchemaLease() = default;
 
 std::shared_ptr<LoopLease> SchemaLease::OfThisLoop() const { return holder_->OfThisLoop(); }
 std::optional<uint64_t> SchemaLease::TrustedVersion() const { return holder_->TrustedVersion(); }
+void SchemaLease::WatchRegion(RegionView view) { holder_->WatchRegion(std::move(view)); }
 Task<void> SchemaLease::Close() { return holder_->Close(); }
 
 }  // namespace sql

@@ -32,6 +32,7 @@ namespace sql {
 
 class LoopLease;
 struct Builtins;
+struct RegionView;
 
 class SchemaLease {
  public:
@@ -49,6 +50,9 @@ class SchemaLease {
   std::shared_ptr<LoopLease> OfThisLoop() const;
   // The version that the node takes to be the newest without asking, if there is one.
   std::optional<uint64_t> TrustedVersion() const;
+
+  // From now on, the node goes on serving its region's tables if it is cut off (region_lease.h).
+  void WatchRegion(RegionView view);
 
   // Gives the lease back if the first shard answers soon, so that no change waits for this node.
   runtime::Task<void> Close();

@@ -257,6 +257,7 @@ struct TableStorage {
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.
   std::optional<Expiry> expiry = {};
+  bool local_reads = false;                       // Read it through local_reads.h.
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:

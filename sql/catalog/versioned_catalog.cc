@@ -4,6 +4,7 @@
 #include <deque>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/event.h"
 #include "runtime/status_macros.h"
@@ -11,7 +12,10 @@
 #include "runtime/world.h"
 #include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/change_announcer.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
 #include "sql/catalog/schema_lease.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
@@ -45,6 +49,34 @@ struct InForce {
 
 }  // namespace
 
+absl::Status CatalogLease::CheckKeeps(ObjectId id) const {
+  if (region == nullptr || id.value() < kFirstTableId || region->home.Keeps(*catalog, id)) {
+    return absl::OkStatus();
+  }
+  const Object* const object = catalog->Find(id);
+  return SqlError({.sqlstate = sqlstate::kCannotConnectNow,
+                   .message = absl::StrCat(
+                       "cannot use \"", object != nullptr ? object->name : absl::StrCat(id.value()),
+                       "\" while region \"", region->home.region, "\" is cut off"),
+                   .detail = "The region serves the tables that have all their voters in it."});
+}
+
+absl::Status CatalogLease::CheckKeepsNamed(absl::Span<const TableId> relations) const {
+  if (region == nullptr) return absl::OkStatus();
+  for (const TableId id : relations) {
+    const Table* const table = catalog->FindTable(id);
+    if (table == nullptr || !table->partition) RETURN_IF_ERROR(CheckKeeps(id));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CatalogLease::CheckConnected() const {
+  if (region == nullptr) return absl::OkStatus();
+  return SqlError(sqlstate::kCannotConnectNow,
+                  absl::StrCat("cannot change the schema while region \"", region->home.region,
+                               "\" is cut off"));
+}
+
 class VersionedCatalog::Core {
  public:
   Core(runtime::World* world, txn::Gateway* gateway, truetime::TrueTime* truetime,
@@ -59,9 +91,17 @@ class VersionedCatalog::Core {
         announcer_(world, truetime),
         scope_(runtime::Executor::Current()) {
     not_loading_.Set();
+    gateway->SetLocalReads([this](const txn::Key& key) {
+      return newest_.catalog != nullptr && HasLocalReads(*newest_.catalog, TableOfKey(key));
+    });
   }
+  ~Core() { gateway_.SetLocalReads(nullptr); }
+  Core(const Core&) = delete;
+  Core& operator=(const Core&) = delete;
 
   std::optional<CatalogLease> Leased();
+  std::optional<CatalogLease> Kept();
+  Task<absl::StatusOr<CatalogLease>> AtOrKept(Timestamp timestamp);
   std::shared_ptr<const Catalog> LastKnown();
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
@@ -83,7 +123,10 @@ class VersionedCatalog::Core {
  private:
   InForce* Find(uint64_t version);
   void Keep(std::shared_ptr<const Catalog> catalog);
-  std::shared_ptr<const Catalog> CatalogOf(const LeaseTerm& term);
+  std::shared_ptr<const Catalog> CatalogOf(const LeasedCatalog& leased);
+  std::shared_ptr<const Catalog> CatalogOf(const LeaseTerm& term) {
+    return CatalogOf(term.catalog());
+  }
   Task<absl::StatusOr<CatalogLease>> Read(txn::ReadBound bound);
   // Records that a read at `at` found this version row. Its catalog must be in the cache.
   CatalogLease Observe(const CatalogVersion& version, Timestamp at);
@@ -140,8 +183,7 @@ void VersionedCatalog::Core::Keep(std::shared_ptr<const Catalog> catalog) {
   if (past_.size() > kPastMax) past_.pop_back();
 }
 
-std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeaseTerm& term) {
-  const LeasedCatalog& leased = term.catalog();
+std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeasedCatalog& leased) {
   if (const InForce* const known = Find(leased.version)) return known->catalog;
   auto catalog =
       std::make_shared<const Catalog>(leased.version, leased.objects.WithBuiltins(builtins_));
@@ -218,6 +260,7 @@ Task<absl::StatusOr<std::optional<LegacyRows>>> VersionedCatalog::Core::NewestLe
     std::optional<std::string> role) {
   if (lease_->IsCurrent() && CatalogOf(*lease_->terms().front())->holds_roles())
     co_return std::nullopt;
+  if (Kept()) co_return std::nullopt;
   // A takeover is final, so an older catalog can tell as well.
   if (newest_.catalog != nullptr && newest_.catalog->holds_roles()) co_return std::nullopt;
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
@@ -242,6 +285,18 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::Core::At(
   co_return std::move(read.catalog);
 }
 
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::AtOrKept(Timestamp timestamp) {
+  // A read from before the cut is not limited to the region's tables.
+  const auto covers = [timestamp](const auto& term) { return term->Covers(timestamp); };
+  std::optional<CatalogLease> kept = Kept();
+  if (kept && kept->region->catalog->from <= timestamp && kept->Covers(timestamp) &&
+      std::ranges::none_of(lease_->terms(), covers)) {
+    co_return *std::move(kept);
+  }
+  CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await At(timestamp));
+  co_return CatalogLease{std::move(catalog), timestamp};
+}
+
 // --- The leases ---
 
 std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
@@ -250,6 +305,16 @@ std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
   if (truetime_.Now().width() > kLeaseReach / 2) return std::nullopt;
   const std::shared_ptr<LeaseTerm>& term = lease_->terms().front();
   return CatalogLease{CatalogOf(*term), lease_->state().end, term};
+}
+
+std::optional<CatalogLease> VersionedCatalog::Core::Kept() {
+  if (!lease_->IsCutOff()) return std::nullopt;
+  const LeaseState& state = lease_->state();
+  CatalogLease kept{.catalog = CatalogOf(*state.region->catalog),
+                    .through = state.region_end,
+                    .region = state.region};
+  // Legacy rows change without a new version.
+  return kept.catalog->holds_roles() ? std::optional(std::move(kept)) : std::nullopt;
 }
 
 std::optional<CommitLease> VersionedCatalog::Core::LeaseCommit(
@@ -321,6 +386,10 @@ VersionedCatalog::VersionedCatalog(runtime::World* world, txn::Gateway* gateway,
 VersionedCatalog::~VersionedCatalog() = default;
 
 std::optional<CatalogLease> VersionedCatalog::Leased() { return core_->Leased(); }
+std::optional<CatalogLease> VersionedCatalog::Kept() { return core_->Kept(); }
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::AtOrKept(Timestamp timestamp) {
+  return core_->AtOrKept(timestamp);
+}
 std::shared_ptr<const Catalog> VersionedCatalog::LastKnown() { return core_->LastKnown(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_->ReadNewest(); }
@@ -340,13 +409,18 @@ truetime::TrueTime& VersionedCatalog::truetime() { return core_->truetime(); }
 runtime::World& VersionedCatalog::world() { return core_->world(); }
 Task<void> VersionedCatalog::Close() { return core_->Close(); }
 
+Task<absl::StatusOr<CatalogLease>> VersionedCatalog::NewestOrKept() {
+  if (std::optional<CatalogLease> kept = Kept()) co_return *std::move(kept);
+  co_return co_await Newest();
+}
+
 Task<absl::StatusOr<std::optional<Role>>> VersionedCatalog::NewestRole(std::string name) {
   CO_ASSIGN_OR_RETURN(const std::optional<LegacyRows> rows, co_await NewestLegacyRows(name));
   CatalogLease newest;
   if (rows) {
     CO_ASSIGN_OR_RETURN(newest.catalog, WithLegacyRows(Catalog(0, {}), *rows));
   } else {
-    CO_ASSIGN_OR_RETURN(newest, co_await Newest());
+    CO_ASSIGN_OR_RETURN(newest, co_await NewestOrKept());
   }
   const Role* const role = newest.catalog->FindRole(name);
   co_return role != nullptr ? std::optional(*role) : std::nullopt;
@@ -356,7 +430,7 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> VersionedCatalog::WithNewes
     std::shared_ptr<const Catalog> catalog) {
   CO_ASSIGN_OR_RETURN(std::optional<LegacyRows> rows, co_await NewestLegacyRows());
   if (!rows) {
-    CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await Newest());
+    CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await NewestOrKept());
     if (newest.catalog->version() == catalog->version()) co_return catalog;
     rows.emplace();
     CatalogChanges roles;

@@ -17,7 +17,9 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
@@ -37,11 +39,19 @@ struct CatalogLease {
   bool Covers(runtime::Timestamp timestamp) const {
     return term != nullptr ? term->Covers(timestamp) : timestamp <= through;
   }
+  // Fails with 57P03 if the node is cut off, and the object may have changed.
+  absl::Status CheckKeeps(ObjectId id) const;
+  // The same for a statement's relations, without partitions, which it may name but never read.
+  absl::Status CheckKeepsNamed(absl::Span<const TableId> relations) const;
+  // Fails with 57P03 if the node is cut off, so that it cannot change the schema.
+  absl::Status CheckConnected() const;
 
   std::shared_ptr<const Catalog> catalog;
   // The end of the lease, which may have passed, but had not when the lease was requested.
   runtime::Timestamp through;
   std::shared_ptr<LeaseTerm> term = {};  // Null unless a change can end the lease earlier.
+  // Set if the node is cut off. The lease then holds only for what its region keeps (SC-REGION).
+  std::shared_ptr<const RegionTerm> region = {};
 };
 
 // A catalog with which a transaction may commit up to `deadline`.
@@ -77,6 +87,11 @@ class VersionedCatalog {
   // Like Newest(), but `through` is a timestamp for a strong snapshot, and no change can revoke it.
   runtime::Task<absl::StatusOr<CatalogLease>> ReadNewest();
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(runtime::Timestamp timestamp);
+  // Returns the catalog of the region's lease, if the node is cut off and has one.
+  std::optional<CatalogLease> Kept();
+  // Like Newest() and At(), but these two fall back on Kept().
+  runtime::Task<absl::StatusOr<CatalogLease>> NewestOrKept();
+  runtime::Task<absl::StatusOr<CatalogLease>> AtOrKept(runtime::Timestamp timestamp);
   // Returns nullopt if there is no such role. Under the schema lease it sends no message.
   runtime::Task<absl::StatusOr<std::optional<Role>>> NewestRole(std::string name);
   // Reads the legacy rows, or those of one role. Returns nullopt if Newest() holds the roles.

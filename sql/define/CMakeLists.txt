@@ -21,6 +21,7 @@ add_floor(
     editor.cc
     index_methods.cc
     indexes.cc
+    local_reads.cc
     inherited_parts.cc
     interleaving.cc
     partitions.cc

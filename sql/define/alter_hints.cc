@@ -11,6 +11,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/expiry.h"
 #include "sql/define/placements.h"
+#include "sql/define/local_reads.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
 
@@ -95,6 +96,7 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
         ResetExpiry(parameter, table);
+        if (parameter.name == kLocalReads) table->local_reads = false;
         if (table->kind != Table::Kind::kView) continue;
         if (parameter.name == "security_barrier") table->view->security_barrier.reset();
         if (parameter.name == "security_invoker") table->view->security_invoker.reset();

@@ -17,6 +17,7 @@
 #include "sql/define/indexes.h"
 #include "sql/define/inherited_parts.h"
 #include "sql/define/interleaving.h"
+#include "sql/define/local_reads.h"
 #include "sql/define/names.h"
 #include "sql/define/partitions.h"
 #include "sql/define/placements.h"
@@ -50,6 +51,7 @@ absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StoragePara
                        .message = "unrecognized parameter " + Quoted(parameter.name),
                        .hint = "A partitioned table stores no rows. Set it on the partitions."});
     }
+    if (parameter.name == kLocalReads) continue;  // SetLocalReads() reads it.
     ASSIGN_OR_RETURN(const bool places, ReadPlacement(parameter, &options.placement));
     if (places) continue;
     if (parameter.name == "interleave_in" || parameter.name == "split_at") {
@@ -102,6 +104,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
     return Error(sqlstate::kInvalidTableDefinition, "only a table with a primary key can be split");
   }
   if (table->interleave_in) RETURN_IF_ERROR(FinishInterleaved(options, table, editor));
+  RETURN_IF_ERROR(SetLocalReads(written.storage, table, editor));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) PlaceCounter(owned->id, editor);
   RETURN_IF_ERROR(PlaceTable(written.storage, table, editor));
   table->split_at = options.split_at;
@@ -325,6 +328,7 @@ absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* e
     return NotSupported("changing interleave_in or split_at");
   }
   RETURN_IF_ERROR(PlaceTable(action.storage, table, editor));
+  RETURN_IF_ERROR(SetLocalReads(action.storage, table, editor));
   if (options.placement.empty()) return absl::OkStatus();
   if (table->interleave_in) {
     return Error(sqlstate::kWrongObjectType, "cannot set the placement of interleaved table ",

@@ -43,6 +43,15 @@ Task<absl::StatusOr<txn::ScanPage>> ScanAtOnce(txn::Transaction* transaction, tx
   co_return co_await transaction->Scan(std::move(query), mode);
 }
 
+Task<absl::StatusOr<std::vector<bool>>> FindPromised(txn::Transaction* transaction,
+                                                     std::vector<txn::Key> keys) {
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await transaction->GetPromised(std::move(keys)));
+  std::vector<bool> exist;
+  exist.reserve(values.size());
+  for (const auto& value : values) exist.push_back(value.has_value());
+  co_return exist;
+}
+
 absl::Status ReadOnlyError() {
   return SqlError(sqlstate::kReadOnlyTransaction, "cannot write in a read-only transaction");
 }
@@ -96,12 +105,16 @@ Task<absl::StatusOr<std::vector<bool>>> RowAccess::TryLock(std::vector<txn::Key>
 Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
   if (lock == RowLock::kNone) return transaction_.Peek(std::move(keys));
   if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
+  const auto is_promised = [&](const txn::Key& key) { return IsPromised(key, lock); };
+  if (!keys.empty() && std::ranges::all_of(keys, is_promised))
+    return transaction_.GetPromised(std::move(keys));
   return transaction_.Get(std::move(keys), ReadMode(lock));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, RowLock lock) {
   if (lock == RowLock::kNone) return transaction_.PeekScan(std::move(query));
   if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
+  if (IsPromised(query.range.start, lock)) return transaction_.ScanPromised(std::move(query));
   return transaction_.Scan(std::move(query), ReadMode(lock));
 }
 
@@ -111,13 +124,16 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
   const bool large = std::ranges::any_of(
       queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
   if ((queries.size() <= 2 && (program == nullptr || !large)) || lock == RowLock::kNone ||
-      IsNoWait(lock)) {
+      IsNoWait(lock) || (!queries.empty() && IsPromised(queries.front().range.start, lock))) {
     return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
   }
   return transaction_.ScanWith(std::move(queries), ReadMode(lock), std::move(program));
 }
 
 Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {
+  const auto is_promised = [this](const txn::Key& key) { return transaction_.IsPromised(key); };
+  if (!keys.empty() && std::ranges::all_of(keys, is_promised))
+    return FindPromised(&transaction_, std::move(keys));
   return transaction_.LockExistence(std::move(keys));
 }
 

@@ -41,6 +41,7 @@ add_floor(
     shared/temporary_schemas.cc
     transaction/block_log.cc
     transaction/channels.cc
+    transaction/kept_timeline.cc
     transaction/large_object.cc
     transaction/large_object_calls.cc
     transaction/lock_learner.cc

@@ -27,6 +27,7 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestForRights(Frame* fram
   SessionState::Login& login = session.login;
   VersionedCatalog& catalogs = session.database.catalogs();
   if (std::optional<CatalogLease> leased = catalogs.Leased()) co_return std::move(leased->catalog);
+  if (std::optional<CatalogLease> kept = catalogs.Kept()) co_return std::move(kept->catalog);
   const bool is_other = frame->user() != session.record.user;
   if (login.limited || is_other || !Rights(frame->catalog()).is_superuser()) {
     CO_ASSIGN_OR_RETURN(CatalogLease newest, co_await catalogs.Newest());

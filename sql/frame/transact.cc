@@ -200,7 +200,7 @@ Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
     snapshot.ExpectTables({});
     co_return co_await TakeCatalogFrom(&snapshot, frame);
   }
-  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await session.database.catalogs().Newest());
+  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await session.database.catalogs().NewestOrKept());
   frame->UseCatalog(std::move(lease.catalog));
   co_return absl::OkStatus();
 }

@@ -20,12 +20,6 @@ storage::Key ChangeLogPrefix(TableId root, uint64_t claim) {
 
 }  // namespace
 
-TableId TableOfKey(absl::string_view key) {
-  uint64_t id = 0;
-  for (const char byte : key.substr(0, 4)) id = id << 8 | static_cast<uint8_t>(byte);
-  return TableId(id);
-}
-
 const Table& RootOf(const Catalog& catalog, const Table& table) {
   const Table* root = &table;
   while (root->interleave_in) root = catalog.FindTable(*root->interleave_in);

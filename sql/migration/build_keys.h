@@ -16,8 +16,6 @@
 
 namespace sql {
 
-// Returns the id with which a key starts: 0 for a system row, and RootOf() for a table's row.
-TableId TableOfKey(absl::string_view key);
 // Returns the outermost table in which `table` is interleaved, or `table` itself.
 const Table& RootOf(const Catalog& catalog, const Table& table);
 

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/homes.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/privileges.h"
 #include "sql/define/dependencies.h"
@@ -69,6 +70,18 @@ absl::Status WriteMarkOfTakeover(txn::Transaction* transaction, Announcement* ch
       Role{{.id = kBuiltInOwner, .schema = "", .name = "", .kind = Object::Kind::kRole}});
   change->definitions[kBuiltInOwner] = record;
   return transaction->Put(DefinitionKey(kBuiltInOwner), record);
+}
+
+// The next read then takes the locks of a small change too, which saves a round trip.
+void ForeseeRecords(const ChangedRecords& records, txn::Transaction* transaction) {
+  constexpr size_t kForeseenMax = 64;
+  if (records.size() > kForeseenMax) return;
+  std::vector<txn::Lock> locks;
+  for (const auto& [id, record] : records) {
+    locks.push_back({txn::PointRange(DefinitionKey(id)),
+                     record ? txn::LockMode::kExclusive : txn::LockMode::kDelete});
+  }
+  transaction->Foresee(std::move(locks));
 }
 
 }  // namespace
@@ -258,7 +271,11 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
   // A build locks its log and then waits for the commits under a lease, so these must not wait too.
   CO_RETURN_IF_ERROR(co_await (logs_changes ? transaction->LockWrites() : transaction->Flush()));
   std::optional<CommitLease> lease;
-  if (transaction->writes().bytes() <= kLeasedBytesMax && leased_commits_++ < kLeasedCommitsMax) {
+  if (std::optional<CatalogLease> kept = catalogs_.Kept()) {  // SC-REGION
+    for (const TableId id : objects) CO_RETURN_IF_ERROR(kept->CheckKeeps(id));
+    lease = CommitLease{std::move(kept->catalog), kept->through};
+  } else if (transaction->writes().bytes() <= kLeasedBytesMax &&
+             leased_commits_++ < kLeasedCommitsMax) {
     lease = catalogs_.LeaseCommit(objects);
   }
   if (!lease) {
@@ -348,6 +365,13 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
   CO_RETURN_IF_ERROR(co_await WriteExpirySchedules(
       committed_, changes(), catalogs_.truetime().Now().middle(), transaction));
+  truetime::TrueTime& truetime = catalogs_.truetime();
+  HomeFence fence;
+  if (may_take_over) {  // SC-REGION
+    ForeseeRecords(change.definitions, transaction);
+    CO_RETURN_IF_ERROR(
+        co_await fence.Raise(transaction, &truetime, committed_.get(), current().get()));
+  }
   CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   // From here to the commit, no other change commits and no lease is extended.
   CO_ASSIGN_OR_RETURN(const CatalogVersion last,
@@ -360,7 +384,8 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   };
   if (overtaken) {
     CO_RETURN_IF_ERROR(co_await Refresh());
-    if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles())) {
+    if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles()) ||
+        !fence.Covers(*committed_, *current())) {
       co_return absl::AbortedError("the catalog changed during the commit");
     }
     // SC-COMMENT: the records now have the comments that others have committed meanwhile.
@@ -369,9 +394,9 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   if (may_take_over && !committed_->holds_roles()) {
     CO_RETURN_IF_ERROR(WriteMarkOfTakeover(transaction, &change));
   }
-  truetime::TrueTime& truetime = catalogs_.truetime();
   CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-SHORT-LEASE
   change.version = last.version + 1;
+  CO_RETURN_IF_ERROR(or_abort(fence.Write(transaction, change.version)));
   announced_ = std::make_unique<Announcement>(std::move(change));
   CO_RETURN_IF_ERROR(co_await catalogs_.announcer().Announce(announced_.get()));  // SC-LEASE
   CO_RETURN_IF_ERROR(

@@ -138,9 +138,14 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Database::NewestCatalog() {
   co_return std::move(lease.catalog);
 }
 
+Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Database::CatalogForLogin() {
+  CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await core_->catalogs().NewestOrKept());
+  co_return std::move(lease.catalog);
+}
+
 Task<std::shared_ptr<const Catalog>> Database::CatalogIfInReach() {
   constexpr runtime::Duration kLoginWait = std::chrono::seconds(1);
-  co_return (co_await runtime::WithTimeout(kLoginWait, NewestCatalog())).value_or(nullptr);
+  co_return (co_await runtime::WithTimeout(kLoginWait, CatalogForLogin())).value_or(nullptr);
 }
 
 }  // namespace sql

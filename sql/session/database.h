@@ -72,7 +72,9 @@ class Database {
 
   // Returns the catalog that is currently in force.
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestCatalog();
-  // Like NewestCatalog(), but returns null if that takes longer than a login should.
+  // The same, or the catalog that the node keeps while its region is cut off (SC-REGION).
+  runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> CatalogForLogin();
+  // Like CatalogForLogin(), but returns null if that takes longer than a login should.
   runtime::Task<std::shared_ptr<const Catalog>> CatalogIfInReach();
 
   LoopShared& core() { return *core_; }

@@ -93,7 +93,8 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
       co_await CatalogForDiagnosis(&base_, &first) != nullptr) {
     co_return absl::OkStatus();
   }
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await session_.database.catalogs().Newest());
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease,
+                      co_await session_.database.catalogs().NewestOrKept());
   TakeDefaults(lease.catalog.get());
   co_return absl::OkStatus();
 }

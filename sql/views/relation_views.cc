@@ -46,20 +46,19 @@ bool HasTriggers(const Catalog& catalog, const Table& table) {
          !catalog.ReferencesToRowsOf(table).empty();
 }
 
-Datum ExpiryOptions(const Table& table) {
+Array ExpiryOptions(const Table& table) {
   const Expiry& expiry = *table.expiry;
-  return Datum(
-      Array{{Datum("expire_column=" + table.columns[*table.FindColumn(expiry.column)].name),
+  return Array{{Datum("expire_column=" + table.columns[*table.FindColumn(expiry.column)].name),
              Datum("expire_after=" + IntervalText(expiry.after)),
-             Datum("expire_every=" + IntervalText({.microseconds = expiry.every}))}});
+             Datum("expire_every=" + IntervalText({.microseconds = expiry.every}))}};
 }
 
 Datum RelationOptions(const Table& table) {
   using CheckOption = ViewDefinition::CheckOption;
-  if (table.expiry) return ExpiryOptions(table);
-  if (!table.view) return Datum();
+  Array options = table.expiry ? ExpiryOptions(table) : Array();
+  if (table.local_reads) options.elements.emplace_back(std::string("local_reads=on"));
+  if (!table.view) return options.elements.empty() ? Datum() : Datum(std::move(options));
   const ViewDefinition& view = *table.view;
-  Array options;
   for (const auto& [name, on] : {std::pair("security_barrier=", view.security_barrier),
                                  std::pair("security_invoker=", view.security_invoker)}) {
     if (on) options.elements.emplace_back(std::string(name) + (*on ? "true" : "false"));

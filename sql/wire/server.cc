@@ -142,7 +142,7 @@ Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session) {
     co_return absl::OkStatus();
   }
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
-                      co_await database_.NewestCatalog());
+                      co_await database_.CatalogForLogin());
   session->defaults = catalog;
   if (const Object* const database = catalog->FindDatabase(name)) {
     session->database_id = database->id;

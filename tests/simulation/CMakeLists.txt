@@ -7,9 +7,11 @@ add_isochron_test(
   SOURCES
     campaign_test.cc
     clock_exchange_test.cc
+    cut_off_test.cc
     forwarding_test.cc
     group_truth_test.cc
     leaders_test.cc
+    local_reads_test.cc
     placements_test.cc
     replica_contents_test.cc
     round_trips_test.cc
@@ -48,7 +50,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         hot-row reference large hand-over cycles wound-wait ${steered}
         truetime-leap
         sql-constraints sql-levels sql-load
-        sql-history sql-jobs sql-bulk sql-forward
+        sql-history sql-jobs sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops sql-regions sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
@@ -73,6 +75,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
+  elseif(scenario MATCHES "^sql-(local-reads|cut-off)$")
+    set(first 1-3 1-1)
+    set(more 4-20 2-3)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
     set(first 1-2 1-1)
     set(more 3-20 2-3)

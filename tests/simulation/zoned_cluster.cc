@@ -66,7 +66,7 @@ Task<ZonedCluster::Answer> RunInSession(sql::Database* database, std::vector<std
   ZonedCluster::Answer answer;
   if (protocol == ZonedCluster::Protocol::kLogin) {
     answer.status.Update((co_await database->FindRole("ada")).status());
-    answer.status.Update((co_await database->NewestCatalog()).status());
+    answer.status.Update((co_await database->CatalogForLogin()).status());
   }
   sql::Session session(database, {.user = "ada"});
   LastValue sink(&session, &answer.value);

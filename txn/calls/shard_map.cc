@@ -11,6 +11,21 @@ namespace txn {
 using storage::GroupId;
 using storage::Key;
 
+std::vector<storage::KeyRange> CutAtShards(const ShardMap& map,
+                                           std::vector<storage::KeyRange> ranges) {
+  std::vector<storage::KeyRange> cut;
+  for (storage::KeyRange& range : ranges) {
+    for (;;) {
+      const std::optional<ShardLocation> shard = map.Find(range.start);
+      if (!shard || shard->range.Contains(range)) break;
+      cut.push_back({range.start, shard->range.end});
+      range.start = shard->range.end;
+    }
+    cut.push_back(std::move(range));
+  }
+  return cut;
+}
+
 StaticShardMap::StaticShardMap(std::vector<ShardLocation> shards) : shards_(std::move(shards)) {
   std::sort(shards_.begin(), shards_.end(), [](const ShardLocation& a, const ShardLocation& b) {
     return a.range.start < b.range.start;

@@ -43,6 +43,10 @@ class ShardMap {
   virtual runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) = 0;
 };
 
+// Splits the ranges at the shard boundaries that the map knows.
+std::vector<storage::KeyRange> CutAtShards(const ShardMap& map,
+                                           std::vector<storage::KeyRange> ranges);
+
 // A map that never changes.
 class StaticShardMap final : public ShardMap {
  public:

@@ -94,6 +94,10 @@ void Gateway::LearnLeader(storage::GroupId group, NodeId leader) {
   core_->caller().Learn(group, leader);
 }
 
+void Gateway::SetLocalReads(std::function<bool(const Key&)> has_local_reads) {
+  core_->SetLocalReads(std::move(has_local_reads));
+}
+
 runtime::Experiments& Gateway::experiments() { return core_->world().experiments(); }
 
 const GatewayOptions& Gateway::options() const { return core_->options(); }

@@ -131,6 +131,9 @@ class Gateway {
   // The node that last proved to lead the group, if any has. LearnLeader() passes on such a hint.
   std::optional<NodeId> KnownLeader(storage::GroupId group) const;
   void LearnLeader(storage::GroupId group, NodeId leader);
+  // Sets the test for the keys whose leaders promise safe time ahead (TX-LOCAL-READS). It may be
+  // null. A wrong answer costs only time.
+  void SetLocalReads(std::function<bool(const Key&)> has_local_reads);
 
   const GatewayOptions& options() const;
   runtime::Experiments& experiments();

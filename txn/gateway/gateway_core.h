@@ -7,6 +7,7 @@
 #define TXN_GATEWAY_GATEWAY_CORE_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -53,6 +54,8 @@ class GatewayCore {
   // Statistics, which their reader resets. They affect no transaction.
   ShardUses& uses() const { return uses_; }
   const GatewayOptions& options() const { return options_; }
+  void SetLocalReads(std::function<bool(const Key&)> test) { has_local_reads_ = std::move(test); }
+  bool HasLocalReads(const Key& key) const { return has_local_reads_ && has_local_reads_(key); }
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
   // Returns the deadline for a call that starts now.
@@ -114,6 +117,7 @@ class GatewayCore {
   ContendedKeys contended_keys_;
   OpenSnapshots snapshots_;
   mutable ShardUses uses_;
+  std::function<bool(const Key&)> has_local_reads_;
 
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;

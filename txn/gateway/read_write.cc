@@ -179,6 +179,9 @@ Task<absl::Status> ReadWrite::ConfirmReads() {
 }
 
 void ReadWrite::Foresee(std::vector<Lock> locks) {
+  std::erase_if(locks, [this](const Lock& lock) {
+    return lock.mode == LockMode::kExistence && IsPromised(lock.range.start);
+  });
   // A leader of release 0.1.0 cannot mix reads under existence locks with others.
   if (core_.world().level().Allows(runtime::Level::k2)) foreseen_.Set(std::move(locks));
 }
@@ -257,6 +260,7 @@ Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
     status = co_await ConfirmLocks(read_through_, core_.Deadline());
     SpendOnLocks(TimelineStep::Kind::kLock);
   }
+  if (status.ok() && !promised_.empty()) status = co_await promised_.Extend(read_through_);
   if (status.ok()) co_return CheckOpen();
   co_return co_await FailRead(std::move(status));
 }

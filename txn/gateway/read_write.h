@@ -32,6 +32,7 @@
 #include "txn/gateway/lock_ledger.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/part_sender.h"
+#include "txn/gateway/promised_reads.h"
 #include "txn/gateway/timeline.h"
 #include "txn/gateway/transaction.h"
 #include "txn/gateway/unlocked_reads.h"
@@ -72,6 +73,10 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> LockWrites() override;
   runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;
   runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override;
+  void TrustPromises() override { promised_.Allow(); }
+  bool IsPromised(const Key& key) const override { return promised_.Wants(key); }
+  runtime::Task<absl::StatusOr<Values>> GetPromised(std::vector<Key> keys) override;
+  runtime::Task<absl::StatusOr<ScanPage>> ScanPromised(ScanQuery query) override;
   void Foresee(std::vector<Lock> locks) override;
   void ReadAhead() override { unlocked_.Allow(); }
   runtime::Task<absl::Status> ConfirmReads() override;
@@ -158,6 +163,18 @@ class ReadWrite final : public Transaction {
   // Locks and reads the keys at `positions`. Errors are refusals.
   runtime::Task<absl::Status> LookUpIn(storage::GroupId group, std::vector<size_t> positions,
                                        Lookup* lookup, MonotonicTime deadline);
+
+  // --- Reads under promises; read_write_promises.cc ---
+
+  // Returns the timestamp of the read.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> BeginPromisedRead();
+  runtime::Task<absl::Status> FinishPromisedRead(absl::Status status, std::vector<KeyRange> ranges,
+                                                 runtime::Timestamp at);
+  // Returns true if the promises leave time for the commit. Otherwise it has locked their keys.
+  runtime::Task<absl::StatusOr<bool>> CoverPromisedReads(const Plan* plan, MonotonicTime deadline);
+  // Its two steps. Errors are refusals.
+  runtime::Task<absl::StatusOr<bool>> RenewPromises(const Plan* plan);
+  runtime::Task<absl::Status> LockPromised(MonotonicTime deadline);
 
   // --- Locks: errors are refusals; read_write_locks.cc ---
 
@@ -264,6 +281,7 @@ class ReadWrite final : public Transaction {
   LockLedger ledger_;
   ForeseenLocks foreseen_;
   UnlockedReads unlocked_{&core_};
+  PromisedReads promised_{&core_};
   MonotonicTime active_at_;             // The last reply, apart from background keep-alives.
   std::function<std::string()> owner_;  // Set by WaitPatiently().
   runtime::Duration lock_wait_max_ = runtime::Duration::max();

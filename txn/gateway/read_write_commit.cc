@@ -60,6 +60,10 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
       CO_RETURN_IF_ERROR(co_await AwaitWriters());
       CO_RETURN_IF_ERROR(CheckOpen());
     }
+    if (!promised_.empty() && !plan->empty()) {
+      CO_ASSIGN_OR_RETURN(const bool renewed, co_await CoverPromisedReads(&*plan, deadline));
+      if (!renewed) continue;
+    }
     deadline = AfterWaits(deadline);
     state_ = State::kCommitting;
     if (!IsLocal(*plan)) {
@@ -170,7 +174,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   // that has passed already needs no commit wait. The leaders' promises usually reach the present,
   // so that no leader is asked.
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
-  Timestamp floor = core_.Passed();
+  // Reads under promises stay true at their own time, even if their rows have changed since.
+  Timestamp floor = promised_.empty() ? core_.Passed() : Timestamp::Min();
   for (const auto& [group, known] : ledger_.groups()) {
     floor = std::max(floor, known.held_at);
   }
@@ -179,6 +184,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   if (held_through > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
+  if (!promised_.empty()) CO_RETURN_IF_ERROR(co_await promised_.Extend(commits_at));
   core_.world().experiments().Probe("txn.wait.read_only_commit");
   if (commits_at > core_.Passed()) {
     CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
@@ -339,7 +345,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::Co
                                                   MonotonicTime deadline) {
   coordinator_ = coordinator;
   const bool held_locks = request.has_ballot();
-  if (commit_by_ != Timestamp::Max()) request.set_commit_by(commit_by_.nanoseconds());
+  const Timestamp commit_by = std::min(commit_by_, promised_.through());  // TX-PROMISED-READS.
+  if (commit_by != Timestamp::Max()) request.set_commit_by(commit_by.nanoseconds());
   request.set_timed(timeline_.has_value());
   for (const auto& [id, group] : followed_) wire::Encode(id, request.add_follows());
   core_.world().experiments().Probe("txn.wait.commit_reply");

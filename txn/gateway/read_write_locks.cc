@@ -326,6 +326,7 @@ Task<bool> ReadWrite::Reopen() {
   end_ = absl::OkStatus();
   coordinator_.reset();
   participants_.clear();
+  promised_.Forbid();  // The commit may have missed their end, so the next one locks their keys.
   commit_by_ = Timestamp::Max();
   for (auto& [group, known] : ledger_.groups()) {
     known.ballot.reset();

@@ -191,11 +191,13 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
   // After a move, the map may lack the leader, which alone can make a recent time safe at once.
   std::vector<NodeId> nodes = location.nodes;
   if (leader && std::ranges::find(nodes, *leader) == nodes.end()) nodes.push_back(*leader);
+  // TX-LOCAL-READS: no replica is expected to lag, so only the distance counts.
+  const Duration ago = read.local_reads ? Duration::max() : truetime_.Now().latest - read.timestamp;
   Candidates candidates = nearest_.Order({.group = read.group,
                                           .nodes = std::move(nodes),
                                           .self = world_.node(),
                                           .leader = leader,
-                                          .ago = truetime_.Now().latest - read.timestamp,
+                                          .ago = ago,
                                           .farthest = world_.network().round_trip(),
                                           .at = read.timestamp},
                                          Now());
@@ -204,6 +206,8 @@ ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
     const bool waits = all_wait || candidate.node == leader;
     const Duration round_trip = candidate.all - candidate.wait;
     candidate.wait = waits ? options_.attempt_max : 2 * candidate.wait;
+    // A follower that is ahead may still have to apply a commit whose timestamp is just passing.
+    if (read.local_reads) candidate.wait = std::max(candidate.wait, 2 * options_.hedge_after);
     if (!all_wait) candidate.wait = std::min(candidate.wait, kFirstWaitMax);
     candidate.all = candidate.wait + round_trip;
   }

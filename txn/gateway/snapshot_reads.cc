@@ -17,10 +17,11 @@ using runtime::Task;
 using runtime::Timestamp;
 using storage::GroupId;
 
-absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, bool alone) {
-  ReplicaRead read{.group = group};
+absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, const Key& key, bool alone) {
+  ReplicaRead read{.group = group, .local_reads = core_.HasLocalReads(key)};
   if (!timestamp_ && bound_.kind == ReadBound::Kind::kAt) timestamp_ = bound_.timestamp;
-  if (!timestamp_ && bound_.kind == ReadBound::Kind::kStrong && bound_.single && alone) {
+  if (!timestamp_ && bound_.kind == ReadBound::Kind::kStrong && bound_.single && alone &&
+      !read.local_reads) {
     read.at = ReplicaRead::At::kNewest;
     return read;
   }
@@ -50,7 +51,7 @@ void SnapshotReads::CountUse(GroupId group) {
 }
 
 Task<absl::StatusOr<ReplicaRows>> SnapshotReads::Read(ReplicaRead read, MonotonicTime deadline) {
-  if (!read.wanted.versions) CountUse(read.group);
+  if (!read.wanted.versions && !read.local_reads) CountUse(read.group);
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await core_.replicas().Read(std::move(read), deadline));
   if (!timestamp_) timestamp_ = listed_.timestamp = rows.timestamp;
   co_return rows;
@@ -93,7 +94,7 @@ Task<absl::StatusOr<Values>> SnapshotReads::GetOne(Key key) {
   for (;;) {
     const std::optional<ShardLocation> location = core_.map().Find(key);
     if (!location) co_return ReadError(NoShard(PointRange(key)));
-    absl::StatusOr<ReplicaRead> read = ReadOf(location->group, /*alone=*/true);
+    absl::StatusOr<ReplicaRead> read = ReadOf(location->group, key, /*alone=*/true);
     if (!read.ok()) co_return ReadError(read.status());
     read->wanted.get.push_back(key);
     absl::StatusOr<ReplicaRows> found = co_await Read(*std::move(read), deadline);
@@ -131,7 +132,7 @@ Task<absl::Status> SnapshotReads::Fetch(std::set<Key> keys, MonotonicTime deadli
     }
     std::vector<Task<absl::Status>> tasks;
     for (auto& [group, its_keys] : split) {
-      CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(group, split.size() == 1));
+      CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(group, its_keys.front(), split.size() == 1));
       read.wanted.get = std::move(its_keys);
       tasks.push_back(FetchFrom(std::move(read), deadline, rows, &keys));
       // The other groups must wait for the timestamp that this first read chooses.
@@ -169,7 +170,8 @@ Task<absl::StatusOr<SnapshotReads::Stretch>> SnapshotReads::ReadStretch(ScanQuer
         query.backward ? core_.map().FindBelow(left.end) : core_.map().Find(left.start);
     if (!location) co_return ReadError(NoShard(left));
     query.range = Intersection(left, location->range);
-    CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(location->group, alone && query.range == left));
+    CO_ASSIGN_OR_RETURN(ReplicaRead read,
+                        ReadOf(location->group, query.range.start, alone && query.range == left));
     read.wanted = {.scan = query, .program = program};
     absl::StatusOr<ReplicaRows> found = co_await Read(std::move(read), deadline);
     if (IsWrongRange(found.status())) {
@@ -237,7 +239,8 @@ Task<absl::StatusOr<storage::VersionPage>> SnapshotReads::ScanVersions(
   for (;;) {
     const std::optional<ShardLocation> location = core_.map().Find(query.ranges.front().start);
     if (!location) co_return ReadError(NoShard(query.ranges.front()));
-    CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(location->group, /*alone=*/false));
+    CO_ASSIGN_OR_RETURN(ReplicaRead read,
+                        ReadOf(location->group, query.ranges.front().start, /*alone=*/false));
     read.wanted.versions = query.Within({location->range});
     absl::StatusOr<ReplicaRows> found = co_await Read(std::move(read), deadline);
     if (IsWrongRange(found.status())) {

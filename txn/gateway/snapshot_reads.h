@@ -72,8 +72,9 @@ class SnapshotReads final : public ReadOnly {
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
   // Counts the snapshot once for each group, unless followers can serve it without their leader.
   void CountUse(storage::GroupId group);
-  // Builds a request with the right timestamp bound. `alone` means that it is the only read.
-  absl::StatusOr<ReplicaRead> ReadOf(storage::GroupId group, bool alone);
+  // Builds a request with the right timestamp bound. `key` is its first, and `alone` means that it
+  // is the only read.
+  absl::StatusOr<ReplicaRead> ReadOf(storage::GroupId group, const Key& key, bool alone);
 
   GatewayCore& core_;
   const ReadBound bound_;

@@ -103,6 +103,14 @@ class Transaction {
   virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;
   virtual runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) = 0;
 
+  // After TrustPromises(), IsPromised() tells the keys that the two methods below read at a near
+  // replica (TX-PROMISED-READS). These are as safe as reads under shared locks. But they hold up no
+  // writer: if one of the keys changes before the commit, the transaction aborts.
+  virtual void TrustPromises() = 0;
+  virtual bool IsPromised(const Key& key) const = 0;
+  virtual runtime::Task<absl::StatusOr<Values>> GetPromised(std::vector<Key> keys) = 0;
+  virtual runtime::Task<absl::StatusOr<ScanPage>> ScanPromised(ScanQuery query) = 0;
+
   // Announces locks on single keys that will be needed soon. The next Get() takes them too, so that
   // LockExistence() and the commit need no round trip for them.
   virtual void Foresee(std::vector<Lock> locks) = 0;

@@ -13,6 +13,7 @@
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
+#include "txn/leader/local_reads.h"
 #include "txn/shard/errors.h"
 
 namespace txn {
@@ -222,7 +223,7 @@ std::vector<GroupId> Participant::HeirsOf(const TransactionId& id) const {
 void Participant::Certify(const GroupPtr& group, const TransactionId& id, LockedRows* reply) const {
   reply->ballot = open_.at(id).ballot;
   reply->generation = MachineOf(group).descriptor().generation;
-  reply->held_at = group->PaxosSafeTime();
+  reply->held_at = NotAhead(group, context_.truetime, group->PaxosSafeTime());
 }
 
 std::vector<uint32_t> Participant::SkipContended(const TransactionId& id,

@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
+#include "txn/leader/local_reads.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"
 
@@ -202,7 +203,7 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
     open.guard = std::max(open.guard, *guarded_until);
     open.guarded_until = open.guard;
     report = NewReport(request, group_, *guarded_until);
-    report.set_timestamp(group->last_timestamp().nanoseconds());
+    report.set_timestamp(NotAhead(group, context_.truetime, group->last_timestamp()).nanoseconds());
   }
   scope_.Spawn(Report(group, NodeId(request.coordinator_node()), std::move(report),
                       /*prepared=*/prepared != nullptr));
@@ -213,7 +214,7 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
                                    std::shared_ptr<Awaited> awaited) {
   const TransactionId id = prepare.id;
   const bool only_read = prepare.writes.empty() && prepare.parts == 0;
-  absl::StatusOr<Timestamp> timestamp = group->last_timestamp();
+  absl::StatusOr<Timestamp> timestamp = NotAhead(group, context_.truetime, group->last_timestamp());
   if (!only_read) {
     timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min());
   }

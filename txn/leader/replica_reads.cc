@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "truetime/truetime.h"
+#include "txn/leader/local_reads.h"
 #include "txn/leader/shard_context.h"
 #include "txn/shard/refusal.h"
 #include "txn/shard/shard_machine.h"
@@ -156,8 +157,6 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
   if (read.at == ReplicaRead::At::kNewest) {
     CO_ASSIGN_OR_RETURN(ballot, co_await group->ReadBarrier());
     CO_ASSIGN_OR_RETURN(at, ChooseNewest(group, ranges));
-  } else if (read.at == ReplicaRead::At::kAtLeast) {
-    at = std::max(at, SafeTime(group, ranges, group->PaxosSafeTime()));
   }
   world_.experiments().Probe("txn.wait.safe_time");
   if (MachineOf(group).prepared().offers_keys()) {
@@ -169,6 +168,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     applied = AppliedThrough(group, ranges, at);
   }
   const Timestamp safe = SafeTime(group, ranges, applied);
+  if (read.at == ReplicaRead::At::kAtLeast) at = std::max(at, NotAhead(group, truetime_, safe));
   if (safe < at && IsInstalling(group, ranges)) {
     co_return ToStatus({.kind = Refusal::Kind::kNotSafeYet,
                         .why = "a large transaction is writing these rows",

@@ -41,7 +41,7 @@ namespace txn {
 struct ReplicaRead {
   enum class At : uint8_t {
     kTimestamp,  // Read at exactly `timestamp`.
-    kAtLeast,    // Read at the safe time, but no earlier than `timestamp`.
+    kAtLeast,    // Read the rows of the safe time, which must be at least `timestamp`.
     kNewest,     // Leader only: read at a timestamp that sees all earlier commits.
   };
   storage::GroupId group;
@@ -49,6 +49,8 @@ struct ReplicaRead {
   runtime::Timestamp timestamp = runtime::Timestamp::Min();
   RowsWanted wanted = {};
   runtime::Duration wait_max{};
+  // For the gateway: the followers are expected to be safe at the present (TX-LOCAL-READS).
+  bool local_reads = false;
 };
 
 struct ReplicaRows {

@@ -16,6 +16,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
+#include "txn/leader/local_reads.h"
 #include "txn/leader/locked_read.h"
 #include "txn/leader/replica_reads.h"
 #include "txn/leader/shard.h"
@@ -29,7 +30,7 @@ using storage::GroupId;
 namespace {
 
 // The interval of the shards' periodic work.
-constexpr runtime::Duration kLookEvery = std::chrono::milliseconds(100);
+constexpr runtime::Duration kLookEvery = LocalReads::kEvery;
 constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
 
 // A read waits for a commit that it finds, so the outcome is then logged without delay.
@@ -80,6 +81,7 @@ class ShardServer::Core {
   Task<absl::Status> Release(GroupId group, TransactionId id, runtime::Timestamp committed);
   runtime::Executor* loop() const { return loop_; }
   ReplicaReads& reads() { return reads_; }
+  LocalReads& local_reads() { return local_reads_; }
   const std::map<GroupId, std::shared_ptr<Shard>>& all() const { return shards_; }
   Shard* FindShard(GroupId group) {
     const auto found = shards_.find(group);
@@ -112,6 +114,7 @@ class ShardServer::Core {
   GroupCaller caller_;
   const ShardContext context_;
   ReplicaReads reads_;
+  LocalReads local_reads_{&context_};
   ValueShelf shelf_;
   paxos::Host* host_ = nullptr;
   std::map<GroupId, ShardPtr> shards_;
@@ -422,7 +425,10 @@ Task<void> ShardServer::Core::RunPeriodicWork() {
                   [](const ShardPtr& shard) { return shard->idle() && shard.use_count() == 1; });
     for (const auto& [group, shard] : shards_) {
       if (host_ == nullptr || !shard->participant().ballot()) continue;
-      if (const GroupPtr here = host_->FindGroup(group)) shard->RunPeriodicWork(here);
+      const GroupPtr here = host_->FindGroup(group);
+      if (here == nullptr) continue;
+      shard->RunPeriodicWork(here);
+      local_reads_.Promise(here);
     }
     rest = runtime::RestAfter(begin, kLookEvery);
   }
@@ -444,6 +450,10 @@ paxos::StateMachineFactory ShardServer::Factory(std::function<ShardDescriptor(Gr
 }
 
 void ShardServer::SetHost(paxos::Host* host) { core_->SetHost(host); }
+
+void ShardServer::SetLocalReads(std::vector<KeyRange> ranges) {
+  core_->local_reads().SetRanges(std::move(ranges));
+}
 
 Task<void> ShardServer::AwaitIdle() { co_await core_->AwaitIdle(); }
 

@@ -20,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -65,6 +66,8 @@ class ShardServer {
   paxos::StateMachineFactory Factory(std::function<ShardDescriptor(storage::GroupId)> founding);
   // Sets the open host. Pass null before closing the host.
   void SetHost(paxos::Host* host);
+  // Sets the keys for which leaders promise safe time ahead (local_reads.h).
+  void SetLocalReads(std::vector<KeyRange> ranges);
   // Waits until no shard has a running task. After a hand-over, this means that the commits that it
   // interrupted have been answered.
   runtime::Task<void> AwaitIdle();

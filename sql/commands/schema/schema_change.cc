@@ -189,6 +189,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogWithRoles());
+    CO_RETURN_IF_ERROR(transaction->CheckConnected());
     CO_RETURN_IF_ERROR(co_await UseRightsInForce(frame));
     Migration& migration = transaction->migration();
     CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());

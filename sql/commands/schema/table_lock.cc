@@ -25,6 +25,16 @@ using runtime::Task;
 
 namespace {
 
+// Locks a range of keys, with its gaps, until the transaction ends.
+Task<absl::Status> LockRange(SqlTransaction* transaction, txn::KeyRange range, RowLock lock) {
+  for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
+    txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->Scan(std::move(query), lock));
+    rest = std::move(page.rest);
+  }
+  co_return absl::OkStatus();
+}
+
 using TableLockMode = syntax::LockTable::Mode;
 
 // Shards do not report that a request waits for a lock, so NOWAIT gives up after this time.
@@ -63,7 +73,7 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
     return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
   };
   const auto mark = [&](const std::string& name, RowLock how) {
-    return transaction->Lock(MarkerRange(lock.table, name), how);
+    return LockRange(transaction, MarkerRange(lock.table, name), how);
   };
   const Table& table = *catalog->FindTable(lock.table);
   if (table.kind == Table::Kind::kView) {
@@ -92,8 +102,8 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
-    CO_RETURN_IF_ERROR(
-        co_await transaction->Lock(std::move(entries), exclusive_from(TableLockMode::kExclusive)));
+    CO_RETURN_IF_ERROR(co_await LockRange(transaction, std::move(entries),
+                                          exclusive_from(TableLockMode::kExclusive)));
     // Locking the primary index stops all writers. Only readers can bypass it through other
     // indexes.
     if (lock.mode < TableLockMode::kExclusive) break;
@@ -179,13 +189,13 @@ Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink) {
 }
 
 Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction) {
-  return transaction->Lock(MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
+  return LockRange(transaction, MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
 }
 
 Task<absl::Status> TakeRoleLock(std::string name, SqlTransaction* transaction) {
-  return transaction->Lock(
-      storage::PrefixRange(DefinitionKey(kBuiltInOwner) + std::move(name) + '\0'),
-      RowLock::kExclusive);
+  return LockRange(transaction,
+                   storage::PrefixRange(DefinitionKey(kBuiltInOwner) + std::move(name) + '\0'),
+                   RowLock::kExclusive);
 }
 
 }  // namespace sql

@@ -162,18 +162,19 @@ void StatisticsKeeper::ForgetDropped(const Catalog& catalog) {
 }
 
 Task<absl::Status> StatisticsKeeper::Review(std::vector<TableId> tables) {
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.NewestOrKept());
   const Catalog* const catalog = lease.catalog.get();
   ForgetDropped(*catalog);
   // Only this task erases entries, so those of `tables` stay.
-  std::erase_if(tables, [catalog](TableId id) {
+  std::erase_if(tables, [catalog, &lease](TableId id) {
     const Table* const table = catalog->FindTable(id);
-    return table == nullptr || table->kind != Table::Kind::kStored || table->partitioning;
+    return table == nullptr || table->kind != Table::Kind::kStored || table->partitioning ||
+           !lease.CheckKeeps(id).ok();
   });
   if (tables.empty()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await Count(catalog, tables));
   // Without the stored statistics, the node gathers its own.
-  (co_await Load(catalog, tables)).IgnoreError();
+  if (lease.region == nullptr) (co_await Load(catalog, tables)).IgnoreError();
   for (const TableId id : tables) {
     Entry& entry = entries_[id];
     const Table& table = *catalog->FindTable(id);

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/key_space.h"
-#include "sql/migration/build_keys.h"
+#include "sql/catalog/local_reads.h"
 
 namespace sql {
 namespace {
@@ -10,8 +10,10 @@ namespace {
 absl::Status RunsElsewhere() { return absl::AbortedError("the statement runs on another node"); }
 
 // Whether the place of the key's leader matters for the statement.
-bool NeedsLeader(const SqlTransaction&, const txn::Key& key, bool) {
-  return TableOfKey(key).value() >= kFirstTableId;
+bool NeedsLeader(const SqlTransaction& transaction, const txn::Key& key, bool writes) {
+  const TableId table = TableOfKey(key);
+  if (table.value() < kFirstTableId) return false;
+  return writes || !HasLocalReads(transaction.committed_catalog(), table);
 }
 
 }  // namespace

@@ -12,11 +12,11 @@
 #include "sql/coordination/held_locks.h"
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/shared/statement_counts.h"
+#include "sql/frame/transaction/kept_timeline.h"
 #include "sql/frame/transaction/lock_timeout.h"
 #include "sql/frame/transaction/outdated_snapshot.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
-#include "sql/rows/key_names.h"
 #include "sql/types/error.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/session_errors.h"
@@ -85,6 +85,9 @@ RowAccess& SqlTransaction::Rows() {
       transaction_->KeepTimeline();
     if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
     if (speculates_) Speculate();
+    // A later attempt locks, so that it cannot fail again for the same reason.
+    if (isolation() == Isolation::kSerializable && age_->first == transaction_->id())
+      transaction_->TrustPromises();
     if (saves_beginning_) transaction_->Save();
     rows_ = std::make_unique<TransactionRows>(transaction_.get());
     ReadForUpdate(for_update_);
@@ -120,7 +123,8 @@ Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeate
     co_return txn::ReadError(safe);
   }
   catalogs.Leased();  // Asks for the lease, with which At() needs no message.
-  CO_ASSIGN_OR_RETURN(snapshot_catalog_, co_await catalogs.At(snapshot));
+  CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.AtOrKept(snapshot));
+  snapshot_catalog_ = lease_.catalog;
   query_snapshot_ = snapshot;
   if (query_hold_ == nullptr)
     query_hold_ = schema_.gateway().BeginReadOnly(txn::ReadBound::At(snapshot));
@@ -131,6 +135,7 @@ Task<absl::Status> SqlTransaction::TakeSnapshot(std::optional<Timestamp> repeate
 // those of the commit. At REPEATABLE READ these can differ.
 Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
   query_only_reads_ = !plan->writes && !several_;
+  CO_RETURN_IF_ERROR(lease_.CheckKeepsNamed(plan->relations));  // NoteReach() checks partitions.
   if (plan->writes || !takes_snapshots()) {
     for (const TableId relation : plan->relations) Use(relation);
     for (const ObjectId routine : plan->routines) Use(routine);
@@ -138,7 +143,7 @@ Task<absl::Status> SqlTransaction::Admit(const PlannedStatement* plan) {
   if (!block_snapshot_.has_value()) co_return absl::OkStatus();
   std::shared_ptr<const sql::Catalog> newest = catalog_.committed();
   if (plan->writes) {
-    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await schema_.catalogs().Newest());
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await schema_.catalogs().NewestOrKept());
     newest = std::move(lease.catalog);
   }
   for (const TableId id : plan->relations) {
@@ -163,7 +168,7 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
   if (block_snapshot_.has_value()) co_return catalog_.current();
   if (!is_snapshot()) {
     if (!begun() && migration_ == nullptr) catalog_.ForgetUses();
-    CO_RETURN_IF_ERROR(NoteLoss(co_await catalog_.Refresh()));
+    CO_RETURN_IF_ERROR(NoteLoss(co_await RefreshCatalog()));
     co_return catalog_.current();
   }
   if (assumes_catalog_) co_return lease_.catalog;
@@ -176,13 +181,24 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
   }
   if (past_.has_value()) {
     CO_RETURN_IF_ERROR(past_->status());
-    CO_ASSIGN_OR_RETURN(lease_.catalog, co_await catalogs.At(**past_));
+    CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.AtOrKept(**past_));
+  } else if (std::optional<CatalogLease> kept = catalogs.Kept()) {
+    lease_ = *std::move(kept);
   } else if (std::optional<CatalogLease> leased = catalogs.Leased()) {
     lease_ = *std::move(leased);
   } else {
     CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.ReadNewest());
   }
   co_return lease_.catalog;
+}
+
+Task<absl::Status> SqlTransaction::RefreshCatalog() {
+  std::optional<CatalogLease> kept = schema_.catalogs().Kept();
+  const absl::Status refreshed =
+      kept ? catalog_.Advance(kept->catalog) : co_await catalog_.Refresh();
+  // The snapshot of a block keeps its own catalog.
+  if (!block_snapshot_.has_value()) lease_ = std::move(kept).value_or(CatalogLease());
+  co_return refreshed;
 }
 
 Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::CatalogWithRoles() {
@@ -248,13 +264,18 @@ Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
   const bool about_rows =
       state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");
   if (transaction_ != nullptr && about_rows) {
-    absl::Status refreshed = co_await catalog_.Refresh();
+    absl::Status refreshed = co_await RefreshCatalog();
     if (absl::IsAborted(refreshed)) error = std::move(refreshed);
   }
   co_return NoteLoss(std::move(error));
 }
 
+void SqlTransaction::NoteReach(const txn::Key& key) {
+  if (lease_.region != nullptr) out_of_reach_.Update(lease_.CheckKeeps(TableOfKey(key)));
+}
+
 void SqlTransaction::NoteRead(const txn::Key& key) {
+  NoteReach(key);
   if (is_snapshot()) return;
   const TableId table = TableOfKey(key);
   if (catalog_.committed() != nullptr && table.value() >= kFirstTableId)
@@ -268,6 +289,7 @@ void SqlTransaction::NoteRead(const txn::Key& key) {
 absl::Status SqlTransaction::NoteWrite(const txn::Key& key) {
   const TableId table = TableOfKey(key);
   if (catalog_.committed() == nullptr || table.value() < kFirstTableId) return absl::OkStatus();
+  RETURN_IF_ERROR(lease_.CheckKeeps(table));
   TransactionCatalog::Usage& usage = catalog_.Use(table);
   usage.written = true;
   if (usage.build_claim == 0) return absl::OkStatus();
@@ -293,6 +315,7 @@ bool SqlTransaction::ReadsSnapshot(const txn::Key& key, RowLock lock) const {
 
 template <typename T, typename Call>
 Task<absl::StatusOr<T>> SqlTransaction::InSnapshot(Call call) {
+  CO_RETURN_IF_ERROR(std::exchange(out_of_reach_, {}));
   const txn::ReadBound bound = txn::ReadBound::At(read_at_);
   // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
   if (speculates_) CO_RETURN_IF_ERROR(co_await ConfirmReads());
@@ -318,8 +341,10 @@ Task<absl::Status> SqlTransaction::FixSnapshot() {
   if (!is_snapshot() || begun()) co_return absl::OkStatus();
   const truetime::TrueTime& truetime = schema_.catalogs().truetime();
   const Timestamp now = truetime.Now().latest;
-  if (lease_.term != nullptr && truetime.TimeSafe() && lease_.Covers(now)) {
-    lease_ = {lease_.catalog, now};  // Rows() reads at the end of a lease that has passed.
+  const bool leased = lease_.term != nullptr || lease_.region != nullptr;
+  if (leased && truetime.TimeSafe() && lease_.Covers(now)) {
+    // Rows() reads at the end of a lease that has passed.
+    lease_ = {.catalog = lease_.catalog, .through = now, .region = lease_.region};
     Begin();
     co_return absl::OkStatus();
   }
@@ -347,15 +372,6 @@ Task<absl::StatusOr<Timestamp>> SqlTransaction::ExportSnapshot() {
 txn::ReadPoint SqlTransaction::TakeReadPoint() {
   saves_beginning_ = true;
   return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
-}
-
-Task<absl::Status> SqlTransaction::Lock(txn::KeyRange range, RowLock lock) {
-  for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
-    txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
-    rest = std::move(page.rest);
-  }
-  co_return absl::OkStatus();
 }
 
 // --- Large objects and notifications ---
@@ -439,21 +455,10 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
   if (migration_ != nullptr) migration_->AfterCommit(committed.status());
   CO_RETURN_IF_ERROR(NoteLoss(committed.status()));
   if (options_.tally != nullptr) options_.tally->counts.CountCommit();
-  if (transaction_->timeline() != nullptr) KeepTimeline();
+  if (const txn::Timeline* const timeline = transaction_->timeline())
+    KeepTimeline(*timeline, catalog_.current().get(), options_);
   if (!channel_commands_.empty()) co_await channel_commands_.AfterCommit();
   co_return *committed;
-}
-
-void SqlTransaction::KeepTimeline() {
-  const auto steps =
-      std::make_shared<std::vector<txn::TimelineStep>>(transaction_->timeline()->steps());
-  for (txn::TimelineStep& step : *steps) {
-    if (catalog_.current() != nullptr) step.detail = NameKeysIn(*catalog_.current(), step.detail);
-  }
-  if (options_.timeline != nullptr) *options_.timeline = *steps;
-  constexpr size_t kSampledStepsMax = 500;
-  if (options_.tally == nullptr || steps->size() > kSampledStepsMax) return;
-  for (const auto& kind : options_.tally->in_transaction) kind->timeline = steps;
 }
 
 SqlTransaction::Savepoint SqlTransaction::Save() {
@@ -484,12 +489,14 @@ void SqlTransaction::RollBackTo(const Savepoint& savepoint) {
 
 template <typename T>
 Task<absl::StatusOr<T>> SqlTransaction::Read(Task<absl::StatusOr<T>> read) {
-  if (is_snapshot() || (!lock_timeout_.has_value() && !reads_unfinished_build_)) return read;
+  const bool plain = is_snapshot() || (!lock_timeout_.has_value() && !reads_unfinished_build_);
+  if (plain && out_of_reach_.ok()) return read;
   return ReadWithCare(std::move(read));
 }
 
 template <typename T>
 Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> read) {
+  CO_RETURN_IF_ERROR(std::exchange(out_of_reach_, {}));
   if (std::exchange(reads_unfinished_build_, false)) {
     CO_RETURN_IF_ERROR(co_await migration_->builds().Finish());
   }
@@ -499,6 +506,7 @@ Task<absl::StatusOr<T>> SqlTransaction::ReadWithCare(Task<absl::StatusOr<T>> rea
 
 Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
   if (!keys.empty() && ReadsSnapshot(keys.front(), lock)) {
+    for (const txn::Key& key : keys) NoteReach(key);
     return InSnapshot<txn::Values>([keys = std::move(keys)](RowAccess* rows) mutable {
       return rows->Get(std::move(keys), RowLock::kPlain);
     });
@@ -509,6 +517,7 @@ Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys
 
 Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
   if (ReadsSnapshot(query.range.start, lock)) {
+    NoteReach(query.range.start);
     return InSnapshot<txn::ScanPage>([query = std::move(query)](RowAccess* rows) mutable {
       return rows->Scan(std::move(query), RowLock::kPlain);
     });
@@ -520,6 +529,7 @@ Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, R
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
   if (!queries.empty() && ReadsSnapshot(queries.front().range.start, lock)) {
+    for (const txn::ScanQuery& query : queries) NoteReach(query.range.start);
     return InSnapshot<std::vector<txn::ScanPage>>(
         [queries = std::move(queries), program](RowAccess* rows) mutable {
           return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
@@ -565,17 +575,7 @@ Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, Row
 }
 
 std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {
-  std::vector<txn::KeyRange> cut;
-  for (txn::KeyRange& range : ranges) {
-    for (;;) {
-      const std::optional<txn::ShardLocation> shard = schema_.gateway().map().Find(range.start);
-      if (!shard || shard->range.Contains(range)) break;
-      cut.push_back({range.start, shard->range.end});
-      range.start = shard->range.end;
-    }
-    cut.push_back(std::move(range));
-  }
-  return cut;
+  return txn::CutAtShards(schema_.gateway().map(), std::move(ranges));
 }
 
 void SqlTransaction::Foresee(std::vector<txn::Lock>&& locks) {

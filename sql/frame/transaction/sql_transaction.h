@@ -177,6 +177,9 @@ class SqlTransaction final : public RowAccess {
   // Returns ABORTED if `error` may stem from an outdated definition, and otherwise `error`.
   runtime::Task<absl::Status> Reconsider(absl::Status error);
 
+  // Fails with 57P03 if the last catalog may be outdated, because the node is cut off (SC-REGION).
+  absl::Status CheckConnected() const { return lease_.CheckConnected(); }
+
   // --- Reads ---
 
   // Declares that the transaction makes only one read. Has no effect after ExpectSeveral().
@@ -221,8 +224,6 @@ class SqlTransaction final : public RowAccess {
   // The numbers of rows that the statements have changed.
   TableChanges& changes() { return changes_; }
   PendingStamps& stamps() { return stamps_; }
-  // Locks a range of keys, with its gaps, until the transaction ends.
-  runtime::Task<absl::Status> Lock(txn::KeyRange range, RowLock lock);
 
   // --- Cursors, large objects and notifications ---
 
@@ -286,6 +287,9 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<T>> InSnapshot(Call call);
   runtime::Task<absl::Status> TakeSnapshot(std::optional<runtime::Timestamp> repeated);
   void NoteRead(const txn::Key& key);
+  // Makes the next read fail if the node is cut off, and its region does not keep the key's table.
+  void NoteReach(const txn::Key& key);
+  runtime::Task<absl::Status> RefreshCatalog();
   absl::Status NoteWrite(const txn::Key& key);
   // Runs a read after the builds that NoteRead() found unfinished, and under `lock_timeout_`.
   template <typename T>
@@ -300,7 +304,6 @@ class SqlTransaction final : public RowAccess {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitAgain();
   // Commits the LISTEN and NOTIFY of a read-only transaction.
   runtime::Task<absl::StatusOr<std::optional<runtime::Timestamp>>> CommitChannelCommands();
-  void KeepTimeline();
   // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
   absl::Status NoteLoss(absl::Status status);
 
@@ -312,6 +315,7 @@ class SqlTransaction final : public RowAccess {
   bool lost_ = false;
   bool writes_refused_ = false;
   bool reads_unfinished_build_ = false;
+  absl::Status out_of_reach_;  // See NoteReach().
   std::optional<runtime::Duration> lock_timeout_;
   int64_t number_ = 0;
 
@@ -319,7 +323,7 @@ class SqlTransaction final : public RowAccess {
   // The timestamp of a read of the past, or the reason why this node could not choose it.
   std::optional<absl::StatusOr<runtime::Timestamp>> past_;
   std::optional<std::vector<TableId>> expected_tables_;
-  CatalogLease lease_;
+  CatalogLease lease_;  // In any other transaction, it is set only while the node is cut off.
   bool assumes_catalog_ = false;
   std::unique_ptr<txn::ReadOnly> snapshot_;
 

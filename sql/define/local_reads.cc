@@ -1,0 +1,33 @@
+#include "sql/define/local_reads.h"
+
+#include "absl/strings/str_cat.h"
+#include "sql/define/errors.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+
+namespace sql::define {
+
+absl::Status SetLocalReads(const std::vector<syntax::StorageParameter>& written, Table* table,
+                           Editor* editor) {
+  for (const syntax::StorageParameter& parameter : written) {
+    if (parameter.name != kLocalReads) continue;
+    const absl::StatusOr<Datum> on = FromText(kBooleanType, parameter.value, {});
+    if (!on.ok()) {
+      return SqlError(sqlstate::kInvalidParameter,
+                      absl::StrCat("invalid value for boolean option ", Quoted(kLocalReads), ": ",
+                                   parameter.value),
+                      parameter.position);
+    }
+    if (table->interleave_in) {
+      return Error(sqlstate::kWrongObjectType, "cannot set local_reads of interleaved table ",
+                   Quoted(table->name), ": set it on ",
+                   Quoted(editor->Find(*table->interleave_in)->name));
+    }
+    if (table->temporary()) return NotSupported("local_reads on a temporary table");
+    table->local_reads = on->boolean();
+    if (table->local_reads) editor->result().feature_of_level_2 = kLocalReads;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::define

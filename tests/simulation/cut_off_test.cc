@@ -1,0 +1,107 @@
+// What a region serves while it is cut off, and what the other side may change (SC-REGION).
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/simulation/zoned_cluster.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Nodes 3 to 5 are in eu. The first shard has a replica in each region.
+class CutOffRegion : public testing::Test {
+ protected:
+  CutOffRegion() {
+    Must(1, "CREATE ROLE ada LOGIN SUPERUSER");
+    Must(1, "CREATE TABLE visits (id serial PRIMARY KEY, code int UNIQUE) WITH (zones = 'eu')");
+    Must(1,
+         "CREATE TABLE users (region text, id int, PRIMARY KEY (region, id)) "
+         "PARTITION BY LIST (region);"
+         "CREATE TABLE users_eu PARTITION OF users FOR VALUES IN ('eu') WITH (zones = 'eu');"
+         "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
+         "CREATE TABLE news (id int PRIMARY KEY);"
+         "CREATE VIEW visited AS SELECT count(*) FROM visits;"
+         "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
+    const std::string unmet = "SELECT count(*) FROM isochron.placements WHERE unmet <> ''";
+    for (int round = 0; round < 20 && (round == 0 || zones_.Ask(1, unmet) != "0"); ++round) {
+      zones_.universe().RunFor(5s);
+    }
+    EXPECT_EQ(zones_.Ask(1, unmet), "0");
+    zones_.universe().RunFor(10s);
+    const auto id = [](uint32_t number) { return runtime::NodeId(number); };
+    zones_.universe().Partition({{id(1), id(2)}, {id(3), id(4), id(5)}});
+    zones_.universe().RunFor(12s);
+  }
+
+  void Must(int node, const std::string& text) {
+    EXPECT_EQ(zones_.Run(node, {text}).status, absl::OkStatus()) << text;
+  }
+  void ExpectNoTrip(int node, const std::vector<std::string>& statements) {
+    const ZonedCluster::Answer answer =
+        zones_.Run(node, statements, ZonedCluster::Protocol::kLogin);
+    EXPECT_EQ(answer.status, absl::OkStatus()) << statements.back();
+    EXPECT_EQ(zones_.TripsOf(answer), 0) << statements.back();
+  }
+
+  ZonedCluster zones_{200ms, {"us", "asia", "eu", "eu", "eu"}};
+};
+
+TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
+  for (const int node : {3, 4, 5}) {
+    const std::string id = std::to_string(node);
+    ExpectNoTrip(node, {"INSERT INTO visits (code) VALUES (twice(" + id + "))"});
+    ExpectNoTrip(node, {"BEGIN", "INSERT INTO users VALUES ('eu', " + id + ")",
+                        "UPDATE users SET id = -id WHERE region = 'eu'", "COMMIT"});
+    ExpectNoTrip(node, {"SELECT * FROM users WHERE region = 'eu'"});
+    ExpectNoTrip(node, {"SET default_transaction_isolation = 'read committed'",
+                        "SET isochron.read_staleness = '1s'", "SELECT * FROM visited"});
+    zones_.universe().RunFor(40s);
+  }
+  EXPECT_EQ(zones_.Run(4, {"SELECT * FROM visited"}, ZonedCluster::Protocol::kExtended).value, "3");
+  EXPECT_EQ(zones_.Ask(4, "INSERT INTO visits (code) VALUES (6)"), "23505");
+
+  for (const char* text : {"SELECT * FROM news", "SELECT * FROM users", "DROP TABLE IF EXISTS t",
+                           "INSERT INTO users VALUES ('us', 1)"}) {
+    const ZonedCluster::Answer refused = zones_.Run(4, {text});
+    EXPECT_TRUE(refused.status.message().find("is cut off") != std::string::npos) << refused.status;
+    EXPECT_EQ(zones_.TripsOf(refused), 0) << text;
+  }
+
+  // The node takes its catalog from the region's replica of the first shard.
+  zones_.world(5).Crash();
+  zones_.world(5).Restart();
+  zones_.universe().RunFor(15s);
+  EXPECT_EQ(zones_.Ask(5, "INSERT INTO visits (code) VALUES (1) RETURNING code"), "1");
+}
+
+TEST_F(CutOffRegion, HoldsUpOnlyChangesOfWhatItKeeps) {
+  Must(1, "ALTER TABLE news ADD title text; CREATE TABLE more (id int); CREATE ROLE ben");
+  for (const char* text :
+       {"ALTER TABLE visits ALTER code SET DEFAULT 1", "DROP VIEW visited",
+        "ALTER TABLE users ADD name text", "ALTER ROLE ada PASSWORD 'new'",
+        "CREATE TABLE notes (visit int REFERENCES visits)",
+        "CREATE SCHEMA ada; CREATE TABLE ada.visits (id int)",
+        "CREATE FUNCTION twice(bigint) RETURNS int LANGUAGE sql AS 'SELECT 0'"}) {
+    EXPECT_EQ(zones_.Ask(1, text), "57P03") << text;
+  }
+  ExpectNoTrip(3, {"INSERT INTO visits DEFAULT VALUES"});
+
+  zones_.universe().Partition({});
+  zones_.universe().RunFor(5s);
+  Must(1, "ALTER TABLE visits ALTER code SET DEFAULT 1");
+  EXPECT_EQ(zones_.Ask(4, "INSERT INTO visits DEFAULT VALUES RETURNING code"), "1");
+  EXPECT_EQ(zones_.Ask(4, "SELECT count(title) FROM news"), "0");
+}
+
+TEST_F(CutOffRegion, CanBeGivenUp) {
+  for (const int node : {3, 4, 5}) zones_.world(node).Crash();
+  EXPECT_EQ(zones_.Ask(1, "SELECT isochron.give_up_region('us')"), "22023");
+  Must(1, "SELECT isochron.give_up_region('eu')");
+  Must(1, "ALTER ROLE ada PASSWORD 'new'; DROP VIEW visited");
+}
+
+}  // namespace
+}  // namespace simulation
