@@ -3,7 +3,7 @@ add_floor(
   SOURCES
     arrival.cc
     data_directory.cc
-    directory.cc
+    directory.cc directory_journal.cc neighbours.cc shard_table.cc
     enrolment.cc
     founder.cc
     founding.cc

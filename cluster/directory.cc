@@ -15,25 +15,11 @@ bool Directory::Merge(const NodeRecord& node) {
   return true;
 }
 
-bool Directory::Merge(const ShardRecord& shard) {
-  const auto [at, added] = shards_.try_emplace(shard.group, shard);
-  if (added) return true;
-  ShardRecord& known = at->second;
-  const bool newer_range = shard.descriptor.generation > known.descriptor.generation;
-  const bool newer_members = shard.configured_at > known.configured_at;
-  if (newer_range) known.descriptor = shard.descriptor;
-  if (newer_members) {
-    known.configuration = shard.configuration;
-    known.configured_at = shard.configured_at;
-  }
-  return newer_range || newer_members;
-}
-
 bool Directory::Merge(const Directory& other) {
   bool changed = false;
   for (const runtime::NodeId node : other.removed_) changed |= Remove(node);
   for (const auto& [node, record] : other.nodes_) changed |= Merge(record);
-  for (const auto& [group, record] : other.shards_) changed |= Merge(record);
+  for (const auto& [group, record] : other.shards()) changed |= Merge(record);
   return changed;
 }
 

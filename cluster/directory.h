@@ -11,13 +11,11 @@
 #include <set>
 #include <string>
 
-#include "paxos/kernel/configuration.h"
-#include "paxos/kernel/entry.h"
+#include "cluster/shard_table.h"
 #include "runtime/release.h"
 #include "runtime/strong_id.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "txn/shard/commands.h"
 
 namespace cluster {
 
@@ -35,21 +33,11 @@ struct NodeRecord {
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
 };
 
-struct ShardRecord {
-  storage::GroupId group;
-  txn::ShardDescriptor descriptor = {};
-  paxos::Configuration configuration = {};
-  // The log slot of `configuration`, or 0 for the initial configuration.
-  paxos::Slot configured_at = {};
-
-  friend bool operator==(const ShardRecord&, const ShardRecord&) = default;
-};
-
 class Directory {
  public:
   // Each returns true if the directory changed.
   bool Merge(const NodeRecord& node);
-  bool Merge(const ShardRecord& shard);
+  bool Merge(const ShardRecord& shard) { return table_.Merge(shard); }
   bool Merge(const Directory& other);
   // Removes a node permanently; its later records are ignored. Returns false if it was already
   // removed.
@@ -58,14 +46,15 @@ class Directory {
   // Returns the known nodes, excluding removed ones.
   const std::map<runtime::NodeId, NodeRecord>& nodes() const { return nodes_; }
   const std::set<runtime::NodeId>& removed() const { return removed_; }
-  const std::map<storage::GroupId, ShardRecord>& shards() const { return shards_; }
+  const ShardTable::ByGroup& shards() const { return table_.by_group(); }
+  const ShardTable& table() const { return table_; }
 
   friend bool operator==(const Directory&, const Directory&) = default;
 
  private:
   std::map<runtime::NodeId, NodeRecord> nodes_;
   std::set<runtime::NodeId> removed_;
-  std::map<storage::GroupId, ShardRecord> shards_;
+  ShardTable table_;
 };
 
 }  // namespace cluster

@@ -2,15 +2,18 @@
 //
 // Place:       one per node, on its loop. The gateway and the shards use it for routing. The world
 //              outlives it.
-// Gossip:      every second, each node fetches one peer's updates and sends its own address. A
-//              change reaches all nodes within seconds, without a central server. Refresh() fetches
-//              updates immediately.
+// Gossip:      every second, each node fetches the changes of one neighbour and sends its own
+//              address (SH-GOSSIP). A change reaches all nodes within seconds, without a central
+//              server. Refresh() asks the shard's own nodes immediately.
+// Silence:     a node asks the nodes that its neighbours report as silent, and judges them only by
+//              its own calls.
 // Staleness:   local replicas report their state through Learn(). A stale copy only causes delays,
 //              because each shard refuses keys outside its range.
 // Concurrency: one loop.
 #ifndef CLUSTER_SHARD_DIRECTORY_H_
 #define CLUSTER_SHARD_DIRECTORY_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -19,7 +22,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cluster/directory.h"
+#include "cluster/directory_journal.h"
 #include "runtime/event.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
@@ -37,9 +42,11 @@ class CompareRequest;
 namespace cluster {
 
 struct ShardDirectoryOptions {
-  // The interval between gossip requests. Peers are polled round-robin.
+  // The interval between gossip requests. Neighbours are polled round-robin.
   runtime::Duration ask_every = std::chrono::seconds(1);
   runtime::Duration call_timeout = std::chrono::seconds(1);
+  // The changes that a node remembers for its neighbours, and the shards of one reply.
+  size_t changes_max = 8192;
   // Peer addresses to poll until each has answered once. They let nodes find each other even if all
   // addresses have changed.
   std::vector<std::string> seeds = {};
@@ -51,15 +58,16 @@ class ShardDirectory final : public txn::ShardMap {
   ShardDirectory(runtime::World* world, std::string cluster, NodeRecord self, Directory known,
                  ShardDirectoryOptions options);
 
-  // Polls all peers once, then starts the round-robin polling.
+  // Announces this node to all peers, then starts the round-robin polling.
   void Start();
   runtime::Task<void> Close();
 
   const std::string& cluster() const { return cluster_; }
   const NodeRecord& self() const { return self_; }
-  const Directory& known() const { return known_; }
+  const Directory& known() const { return journal_.known(); }
   // Grows with each change of known().
-  uint64_t revision() const { return revision_; }
+  uint64_t revision() const { return journal_.revision(); }
+  const DirectoryJournal& journal() const { return journal_; }
   // Waits until revision() exceeds `revision`.
   runtime::Task<absl::Status> WaitForNews(uint64_t revision);
 
@@ -68,7 +76,7 @@ class ShardDirectory final : public txn::ShardMap {
   // Marks the node as permanently removed. Gossip spreads the removal.
   void Remove(runtime::NodeId node);
   // Whether others have removed this node.
-  bool removed() const { return known_.removed().contains(self_.node); }
+  bool removed() const { return known().removed().contains(self_.node); }
   // UNAVAILABLE if most voters of some shard did not answer when this node last asked them.
   absl::Status CheckMajorities() const;
 
@@ -84,34 +92,46 @@ class ShardDirectory final : public txn::ShardMap {
     uint64_t revision = 0;
   };
 
-  using ByStart = std::map<storage::Key, storage::GroupId>;
+  struct Search;
+  using Request = isochron::server::CompareRequest;
+  using Reply = isochron::server::CompareReply;
 
   void Changed();
-  const ByStart& by_start() const;
-  // Returns the shard's location, with its range extended to the start of the next known shard.
-  // Requests for keys that were just split off thus go to the old shard, which reports the split.
-  txn::ShardLocation UpToNext(ByStart::const_iterator at) const;
-  // Whether the keys directly after this shard belong to no known shard.
-  bool HasGapBehind(storage::GroupId group) const;
+  absl::Status FindStuckShards() const;
   std::vector<runtime::NodeId> Others() const;
+
+  bool IsOver(const Search& search) const;
+  // Asks `node` for the shard of `search`, `tries` times at most, beginning after `delay`.
+  runtime::Task<void> LookUp(Search* search, runtime::NodeId node, runtime::Duration delay,
+                             int tries);
+
   runtime::Task<void> AskInTurn();
+  void CheckSuspects(const std::set<runtime::NodeId>& neighbours);
   runtime::Task<void> AskSeed(runtime::NodeId called);
-  // Fetches the peer's directory and merges it into the local copy.
-  runtime::Task<absl::Status> Ask(runtime::NodeId node);
-  runtime::Task<void> AskAlone(runtime::NodeId node);
-  runtime::Task<absl::StatusOr<isochron::server::CompareReply>> Answer(
-      isochron::server::CompareRequest request);
+  // Notes whether the node answers `call`.
+  runtime::Task<void> Watch(runtime::NodeId node, runtime::Task<absl::Status> call);
+  runtime::Task<absl::Status> Greet(runtime::NodeId node);
+  // Fetches all that the peer knows and this node does not.
+  runtime::Task<absl::Status> Pull(runtime::NodeId node);
+  // Completes and sends the request, and merges the records of the reply.
+  runtime::Task<absl::StatusOr<Reply>> Ask(runtime::NodeId node, Request request);
+  runtime::Task<absl::StatusOr<Reply>> Answer(Request request);
+  // Returns the records for the reply, and says there whether they are all.
+  Directory Select(const Request& request, Reply* reply) const;
 
   runtime::World& world_;
   const std::string cluster_;
   const NodeRecord self_;
   const ShardDirectoryOptions options_;
-  Directory known_;
-  uint64_t revision_ = 1;
-  mutable std::optional<ByStart>
-      by_start_;  // Built lazily, because thousands of shards may change at once.
+  DirectoryJournal journal_;
+  uint64_t addresses_revision_ = 0;       // The network has the addresses as of this revision.
   std::map<runtime::NodeId, Seen> seen_;  // The last revision fetched from each peer.
-  std::set<runtime::NodeId> unreachable_;
+  std::set<runtime::NodeId> unheard_;     // The first call to them has not ended.
+  std::set<runtime::NodeId> silent_;      // The last call to them has failed.
+  std::set<runtime::NodeId> suspects_;    // A neighbour says that they are silent.
+  runtime::NodeId last_checked_;
+  // The result of CheckMajorities(), until the directory or the silent nodes change.
+  mutable std::optional<absl::Status> majorities_;
   runtime::Event changed_;
   runtime::Network::Registration answering_;
   runtime::TaskScope scope_;

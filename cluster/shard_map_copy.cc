@@ -1,7 +1,6 @@
 #include "cluster/shard_map_copy.h"
 
 #include <utility>
-#include <vector>
 
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -11,28 +10,19 @@ namespace cluster {
 
 using runtime::Task;
 using storage::GroupId;
-using txn::ShardLocation;
 using VersionPtr = ShardMapVersions::VersionPtr;
 
 namespace {
 
-// Making a version takes about a microsecond per shard. This pause, also per shard, keeps a burst
-// of changes from occupying loop 0.
-constexpr runtime::Duration kFollowPause = std::chrono::microseconds(50);
+// Making a version takes some nanoseconds per shard. This pause, also per shard, keeps a burst of
+// changes from occupying loop 0.
+constexpr runtime::Duration kFollowPause = std::chrono::microseconds(5);
 
 }  // namespace
 
 VersionPtr ShardMapVersions::Newest() {
   if (newest_ != nullptr && newest_->revision == directory_.revision()) return newest_;
-  std::vector<ShardLocation> by_key;
-  std::map<GroupId, ShardLocation> by_group;
-  for (const auto& [group, shard] : directory_.known().shards()) {
-    by_group.emplace(group, *directory_.FindGroup(group));
-    std::optional<ShardLocation> routed = directory_.Find(shard.descriptor.range.start);
-    if (routed && routed->group == group) by_key.push_back(*std::move(routed));
-  }
-  newest_ = std::make_shared<const Version>(
-      Version{directory_.revision(), txn::StaticShardMap(std::move(by_key)), std::move(by_group)});
+  newest_ = std::make_shared<const Version>(directory_.revision(), directory_.known().table());
   return newest_;
 }
 
@@ -43,7 +33,8 @@ Task<absl::StatusOr<VersionPtr>> ShardMapVersions::After(uint64_t known) {
 
 Task<absl::StatusOr<VersionPtr>> ShardMapVersions::Refresh(uint64_t known, GroupId group,
                                                            uint64_t generation) {
-  if (directory_.revision() == known) {
+  // Without a generation, any newer entry for the shard may be the one that the caller needs.
+  if (generation > 0 || directory_.revision() == known || !directory_.FindGroup(group)) {
     CO_RETURN_IF_ERROR(co_await directory_.Refresh(group, generation));
   }
   co_return Newest();
@@ -54,19 +45,14 @@ ShardMapCopy::ShardMapCopy(ShardMapVersions* source, VersionPtr first)
   following_.Spawn(Follow());
 }
 
-std::optional<ShardLocation> ShardMapCopy::FindGroup(GroupId group) const {
-  const auto found = version_->by_group.find(group);
-  if (found == version_->by_group.end()) return std::nullopt;
-  return found->second;
-}
-
 Task<absl::Status> ShardMapCopy::Refresh(GroupId group, uint64_t generation) {
   return Adopt(source_.Refresh(version_->revision, group, generation));
 }
 
 Task<void> ShardMapCopy::Follow() {
   while ((co_await Adopt(source_.After(version_->revision))).ok()) {
-    if (!(co_await runtime::SleepFor(kFollowPause * std::ssize(version_->by_group))).ok()) break;
+    const runtime::Duration pause = kFollowPause * std::ssize(version_->shards.by_group());
+    if (!(co_await runtime::SleepFor(pause)).ok()) break;
   }
 }
 

@@ -6,7 +6,6 @@
 #define CLUSTER_SHARD_MAP_COPY_H_
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -24,8 +23,7 @@ class ShardMapVersions {
  public:
   struct Version {
     uint64_t revision;
-    txn::StaticShardMap by_key;
-    std::map<storage::GroupId, txn::ShardLocation> by_group;
+    ShardTable shards;  // Shares its memory with the directory.
   };
   using VersionPtr = std::shared_ptr<const Version>;
 
@@ -52,12 +50,14 @@ class ShardMapCopy final : public txn::ShardMap {
   runtime::Task<void> Close() { return following_.Close(); }
 
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const override {
-    return version_->by_key.Find(key);
+    return version_->shards.Find(key);
   }
   std::optional<txn::ShardLocation> FindBelow(const storage::Key& end) const override {
-    return version_->by_key.FindBelow(end);
+    return version_->shards.FindBelow(end);
   }
-  std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const override;
+  std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const override {
+    return version_->shards.FindGroup(group);
+  }
   runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) override;
 
  private:

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cluster/neighbours.h"
 #include "cluster/records.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
@@ -32,6 +33,10 @@ namespace {
 constexpr Duration kFoundEvery = 500ms;
 // The delay that batches several directory changes into one write.
 constexpr Duration kSavePause = 200ms;
+// The file is only a cache, so a large one is written less often: it waits this long for each
+// shard. A change of the nodes waits less, because a restarted node needs their addresses.
+constexpr Duration kSavePausePerShard = 500us;
+constexpr Duration kSaveNodesPausePerShard = 50us;
 // The delay between attempts to open a full or failing disk.
 constexpr Duration kDiskPause = 1s;
 constexpr Duration kServingPause = 20ms;
@@ -75,7 +80,7 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
       options_(WithHistoryBound(std::move(options))),
       data_(std::move(data)),
       truetime_(&world_, std::move(source), options_.truetime),
-      clock_exchange_(&world_, {}),
+      clock_exchange_(&world_, {}, &truetime_.peers().detector()),
       directory_(&world_, data_->identity().cluster, OwnRecord(&world_, *data_, options_.self),
                  data_->known(), options_.directory),
       loops_(BaseOfLoops(), &directory_),
@@ -120,7 +125,8 @@ Task<absl::Status> Node::Open() {
   truetime_.Start();
   clock_exchange_.Start();
   directory_.Start();
-  scope_.Spawn(FollowDirectory());
+  scope_.Spawn(FollowNodes());
+  scope_.Spawn(SaveDirectory());
   co_await front_.Open();
   absl::Status opened = co_await truetime_.WaitUntilSafe();
   if (opened.ok()) opened = co_await OpenLoops();
@@ -207,33 +213,57 @@ Task<void> Node::Close(Leaving leaving) {
 // --- The directory ---
 
 Task<void> Node::FoundMissing() {
+  uint64_t searched = 0;
   do {
-    const absl::Status made = co_await founder_.MakeMissing(host(), &directory_.known());
-    if (!made.ok()) {
+    const uint64_t revision = directory_.revision();
+    const cluster::Directory news =
+        directory_.journal().ChangesSince(searched).value_or(directory_.known());
+    const absl::Status made = co_await founder_.MakeMissing(host(), &news);
+    if (made.ok()) {
+      searched = revision;
+    } else {
       world_.log().Write(runtime::Severity::kWarning, "server.replicas_not_made",
                          {{"why", made.message()}});
     }
   } while ((co_await runtime::SleepFor(kFoundEvery)).ok());
 }
 
-Task<void> Node::FollowDirectory() {
-  uint64_t saved = 0;
-  while ((co_await directory_.WaitForNews(saved)).ok()) {
-    saved = directory_.revision();
+Task<void> Node::FollowNodes() {
+  uint64_t followed = 0;
+  while ((co_await directory_.WaitForNews(followed)).ok()) {
+    if (std::exchange(followed, directory_.revision()) >= directory_.journal().nodes_revision()) {
+      continue;
+    }
     std::vector<NodeId> nodes;
     for (const auto& [node, record] : directory_.known().nodes()) nodes.push_back(node);
     truetime_.SetClusterNodes(nodes.size());
+    truetime_.SetNeighbours(cluster::NeighboursOf(directory_.known(), world_.node()));
     relay_.SetNodes(nodes);
     clock_exchange_.SetPeers(std::move(nodes));
+    if (!(co_await runtime::SleepFor(kSavePause)).ok()) co_return;
+  }
+}
+
+Task<void> Node::SaveDirectory() {
+  uint64_t saved = 0;
+  while ((co_await directory_.WaitForNews(saved)).ok()) {
+    saved = directory_.revision();
     const absl::Status written = co_await runtime::RunBlocking(
-        &world_.blocking(), [data = data_.get(), bytes = ToBytes(directory_.known())] {
-          return data->SaveDirectory(bytes);
+        &world_.blocking(), [data = data_.get(), known = directory_.known()] {
+          return data->SaveDirectory(ToBytes(known));
         });
     if (!written.ok()) {
       world_.log().Write(runtime::Severity::kWarning, "server.directory_not_saved",
                          {{"why", written.message()}});
     }
-    if (!(co_await runtime::SleepFor(kSavePause)).ok()) co_return;
+    const runtime::MonotonicTime began = runtime::Now();
+    const int64_t shards = std::ssize(directory_.known().shards());
+    Duration per_shard{};
+    do {
+      if (!(co_await runtime::SleepFor(kSavePause)).ok()) co_return;
+      const bool of_nodes = directory_.journal().nodes_revision() > saved;
+      per_shard = of_nodes ? kSaveNodesPausePerShard : kSavePausePerShard;
+    } while (runtime::Now() < began + shards * per_shard);
   }
 }
 

@@ -104,8 +104,10 @@ class Node {
   runtime::Task<absl::Status> OpenLoops();
   // Periodically creates the founding replicas that this node has missed.
   runtime::Task<void> FoundMissing();
-  // Saves the directory after changes, and passes the node list to the components that use it.
-  runtime::Task<void> FollowDirectory();
+  // Passes the node list to the components that use it.
+  runtime::Task<void> FollowNodes();
+  // Saves the directory after changes.
+  runtime::Task<void> SaveDirectory();
 
   NetworkSwitch network_switch_;
   runtime::RelayNetwork relay_;

@@ -17,6 +17,7 @@ add_floor(
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc
+    led_shards.cc
     loop_changer.cc
     master.cc
     master_records.cc

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "cluster/calls.h"
 #include "cluster/records.h"
 #include "cluster/shard_numbers.h"
 #include "paxos/group.h"
+#include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
@@ -20,6 +20,7 @@
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "shardmaster/kernel/decide.h"
+#include "shardmaster/led_shards.h"
 #include "shardmaster/master_records.h"
 #include "shardmaster/node_gauge.h"
 #include "shardmaster/wants.h"
@@ -70,7 +71,29 @@ NodeLoad EstimateLoad(const Picture& picture, NodeId node) {
           .strain = cpu >= kCpuBusy ? NodeLoad::Strain::kBusy : NodeLoad::Strain::kRoom};
 }
 
+struct Plan {
+  std::vector<Order> orders;
+  std::map<GroupId, NodeId> leaders;  // Of the shards that have an order.
+  KnownLoads loads;
+};
+
+Plan MakePlan(Picture picture, KnownLoads loads) {
+  loads.Complete(&picture);
+  Plan plan{.orders = Decide(picture), .leaders = {}, .loads = std::move(loads)};
+  for (const Order& order : plan.orders) plan.leaders.try_emplace(order.group);
+  for (const Picture::Shard& shard : picture.shards) {
+    if (plan.leaders.contains(shard.group)) plan.leaders[shard.group] = shard.leader;
+  }
+  return plan;
+}
+
 }  // namespace
+
+template <typename Job>
+auto ShardMaster::OffLoop(Job job) {
+  // The jobs are short. As background work they would starve on a busy node, which needs them most.
+  return runtime::RunBlocking(&world_.blocking(), std::move(job), runtime::Blocks::kOften);
+}
 
 ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directory,
                          txn::Gateway* gateway, ShardMasterOptions options)
@@ -147,7 +170,6 @@ Task<bool> ShardMaster::LookAfterAll() {
   absl::StatusOr<Picture> picture = co_await TakeWholePicture();
   if (!picture.ok()) co_return true;
   JudgeNodes(&*picture);
-  loads_.Complete(&*picture);
   std::vector<Picture::Move> done;
   for (const Picture::Move& move : picture->moves) {
     if (HasCome(*picture, move)) done.push_back(move);
@@ -156,21 +178,22 @@ Task<bool> ShardMaster::LookAfterAll() {
   // After an error, the next round finds the same work again.
   (co_await ForgetCuts(picture->obsolete_cuts)).IgnoreError();
   (co_await BridgeGap(&*picture)).IgnoreError();
-  std::vector<Order> orders = Decide(*picture);
-  const bool something = !orders.empty();
-  BeginOrders(std::move(orders), *picture);
+  Plan plan = co_await OffLoop([seen = *std::move(picture), loads = std::move(loads_)]() mutable {
+    return MakePlan(std::move(seen), std::move(loads));
+  });
+  loads_ = std::move(plan.loads);
+  const bool something = !plan.orders.empty();
+  BeginOrders(std::move(plan.orders), plan.leaders);
   co_return something;
 }
 
-void ShardMaster::BeginOrders(std::vector<Order> orders, const Picture& picture) {
+void ShardMaster::BeginOrders(std::vector<Order> orders, const std::map<GroupId, NodeId>& leaders) {
   if (scope_.closed()) return;  // Close() was called during this round.
   std::set<OrderKey> wanted;
   for (const Order& order : orders) wanted.emplace(order.group, order.kind);
   std::erase_if(under_way_, [&wanted](const auto& one) {
     return !one.second.waits && !wanted.contains(one.first);
   });
-  std::map<GroupId, NodeId> leaders;
-  for (const Picture::Shard& shard : picture.shards) leaders[shard.group] = shard.leader;
   for (Order& order : orders) {
     const auto [found, added] = under_way_.try_emplace({order.group, order.kind});
     UnderWay& one = found->second;
@@ -179,7 +202,7 @@ void ShardMaster::BeginOrders(std::vector<Order> orders, const Picture& picture)
     one.waits = true;
     one.operation = ToOperation(order, world_.clocks().Realtime());
     one.operation.set_state(said);
-    const NodeId leader = leaders[order.group];
+    const NodeId leader = leaders.at(order.group);
     scope_.Spawn(CarryOut(std::move(order), leader));
   }
 }
@@ -337,9 +360,10 @@ Task<Picture> ShardMaster::TakePicture() {
     nodes.push_back(node);
     asking.push_back(AskLeads(node));
   }
-  const std::vector<absl::StatusOr<wire::LeadsReply>> replies =
+  std::vector<absl::StatusOr<wire::LeadsReply>> replies =
       co_await runtime::WhenAll(std::move(asking));
   Picture picture{.rules = options_.rules, .requests_max = options_.requests_max};
+  std::vector<std::pair<NodeId, wire::LeadsReply>> leaders;
   for (size_t i = 0; i < nodes.size(); ++i) {
     const auto record = directory_.known().nodes().find(nodes[i]);
     if (record == directory_.known().nodes().end()) continue;  // The node was just removed.
@@ -353,27 +377,14 @@ Task<Picture> ShardMaster::TakePicture() {
     if (!answers) continue;
     picture.nodes.back().loops =
         std::clamp(static_cast<int>(replies[i]->loops()), 1, runtime::kHostsMax);
-    for (const wire::LeadsReply::Led& led : replies[i]->shards()) {
-      const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
-      if (!shard.ok()) continue;
-      directory_.Learn(*shard);
-      if (shard->descriptor.range.empty()) continue;  // The shard was merged away.
-      picture.shards.push_back({.group = shard->group,
-                                .range = shard->descriptor.range,
-                                .generation = shard->descriptor.generation,
-                                .configuration = shard->configuration,
-                                .configured_at = shard->configured_at,
-                                .leader = nodes[i],
-                                .load = Decode(led.load()),
-                                .absent = {led.absent().begin(), led.absent().end()},
-                                .outrun = {led.outrun().begin(), led.outrun().end()},
-                                .loop = static_cast<int>(led.loop()),
-                                .scattered = led.scattered()});
-    }
+    leaders.emplace_back(nodes[i], *std::move(replies[i]));
   }
-  std::ranges::sort(picture.shards, {}, [](const Picture::Shard& shard) {
-    return std::tie(shard.range.start, shard.group);
-  });
+  LedShards led = co_await OffLoop(
+      [leaders = std::move(leaders), known = directory_.known().table()]() mutable {
+        return ReadLedShards(std::move(leaders), known);
+      });
+  for (const cluster::ShardRecord& shard : led.news) directory_.Learn(shard);
+  picture.shards = std::move(led.shards);
   co_return picture;
 }
 

@@ -9,7 +9,7 @@
 //              failure detector (shardmaster/kernel/failure_detector.h).
 // Load:        each node's ShardMaster measures that node (node_meter.h). If a reply to a heartbeat
 //              says that a load has begun, the next round starts at once.
-// Concurrency: one loop.
+// Concurrency: one loop. A helper thread reads the leaders' reports and runs Decide().
 #ifndef SHARDMASTER_MASTER_H_
 #define SHARDMASTER_MASTER_H_
 
@@ -115,6 +115,10 @@ class ShardMaster {
     bool heard = false;
   };
 
+  // Returns a task that runs `job` on a helper thread.
+  template <typename Job>
+  auto OffLoop(Job job);
+
   bool AtWork() const;
   runtime::Task<void> Work();
   // Sleeps for `pause`, or until shortly after `news_` is set. `looked` is the duration of the
@@ -122,7 +126,8 @@ class ShardMaster {
   runtime::Task<absl::Status> Rest(runtime::Duration pause, runtime::Duration looked);
   // Runs one round. Returns true if it produced orders.
   runtime::Task<bool> LookAfterAll();
-  void BeginOrders(std::vector<Order> orders, const Picture& picture);
+  void BeginOrders(std::vector<Order> orders,
+                   const std::map<storage::GroupId, runtime::NodeId>& leaders);
   runtime::Task<void> CarryOut(Order order, runtime::NodeId leader);
   // Deletes the stored requests for completed moves.
   runtime::Task<void> EndMoves(std::vector<Picture::Move> done);

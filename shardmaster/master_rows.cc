@@ -45,7 +45,7 @@ Task<absl::Status> Change(txn::Transaction* transaction,
   co_return transaction->Put(WishesKey(), wishes.SerializeAsString());
 }
 
-Task<absl::Status> Append(txn::Transaction* transaction, Operation operation) {
+Task<absl::Status> Append(txn::Transaction* transaction, std::vector<Operation> operations) {
   CO_ASSIGN_OR_RETURN(
       const txn::ScanPage last,
       co_await transaction->Scan({.range = OperationRange(), .backward = true, .rows_max = 1},
@@ -55,12 +55,14 @@ Task<absl::Status> Append(txn::Transaction* transaction, Operation operation) {
     CO_ASSIGN_OR_RETURN(const Operation newest, Parse<Operation>(last.rows[0].value));
     number = newest.number() + 1;
   }
-  operation.set_number(number);
-  if (number > kOperationsMax) {
-    CO_RETURN_IF_ERROR(transaction->Delete(OperationKey(number - kOperationsMax)));
+  for (Operation& operation : operations) {
+    operation.set_number(number);
+    if (number > kOperationsMax) {
+      CO_RETURN_IF_ERROR(transaction->Delete(OperationKey(number - kOperationsMax)));
+    }
+    CO_RETURN_IF_ERROR(transaction->Put(OperationKey(number++), operation.SerializeAsString()));
   }
-  CO_RETURN_IF_ERROR(transaction->Put(sql::SystemPrefix(sql::SystemRows::kLast), ""));
-  co_return transaction->Put(OperationKey(number), operation.SerializeAsString());
+  co_return transaction->Put(sql::SystemPrefix(sql::SystemRows::kLast), "");
 }
 
 }  // namespace
@@ -94,8 +96,12 @@ Task<absl::StatusOr<std::vector<Operation>>> MasterRows::ReadOperations() {
 }
 
 Task<absl::Status> MasterRows::Record(Operation operation) {
-  const txn::Gateway::Body body = [&operation](txn::Transaction* transaction) {
-    return Append(transaction, operation);
+  unrecorded_.push_back(std::move(operation));
+  CO_ASSIGN_OR_RETURN(const paxos::Permits::Permit turn, co_await recording_.Take());
+  if (unrecorded_.empty()) co_return absl::OkStatus();
+  const std::vector<Operation> batch = std::exchange(unrecorded_, {});
+  const txn::Gateway::Body body = [&batch](txn::Transaction* transaction) {
+    return Append(transaction, batch);
   };
   co_return (co_await gateway_.Run(body)).status();
 }

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/master.pb.h"
+#include "paxos/permits.h"
 #include "runtime/task.h"
 #include "txn/gateway/gateway.h"
 
@@ -30,11 +31,14 @@ class MasterRows {
 
   // Returns the recent operations, oldest first.
   runtime::Task<absl::StatusOr<std::vector<Operation>>> ReadOperations();
-  // Appends an operation under the next number, and drops old ones.
+  // Appends an operation under the next number, and drops old ones. Concurrent calls share a
+  // transaction, and only one of them gets its error.
   runtime::Task<absl::Status> Record(Operation operation);
 
  private:
   txn::Gateway& gateway_;
+  std::vector<Operation> unrecorded_;
+  paxos::Permits recording_{1};
 };
 
 }  // namespace shardmaster

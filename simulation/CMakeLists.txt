@@ -18,6 +18,7 @@ add_floor(
           scenarios/leap_scenario.cc scenarios/passing_faults_scenario.cc
           scenarios/load_scenario.cc
           scenarios/cut_off_scenario.cc scenarios/local_reads_scenario.cc servers/node_client.cc
+          scenarios/gossip_scenario.cc scenarios/neighbours_scenario.cc
           scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
           scenarios/history_scenario.cc scenarios/jobs_scenario.cc scenarios/forward_scenario.cc
           scenarios/bulk_scenario.cc

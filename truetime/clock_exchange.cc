@@ -1,5 +1,6 @@
 #include "truetime/clock_exchange.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -17,8 +18,9 @@ runtime::Task<absl::StatusOr<std::string>> Answer(runtime::NodeId, std::string) 
 
 }  // namespace
 
-ClockExchange::ClockExchange(runtime::World* world, ClockExchangeOptions options)
-    : world_(*world), options_(options), scope_(runtime::Executor::Current()) {
+ClockExchange::ClockExchange(runtime::World* world, ClockExchangeOptions options,
+                             const ContradictionDetector* detector)
+    : world_(*world), options_(options), detector_(detector), scope_(runtime::Executor::Current()) {
   answering_ = world_.network().Serve(kWhatTimeIsIt, &runtime::Executor::Current(), Answer);
 }
 
@@ -31,14 +33,23 @@ void ClockExchange::Start() { scope_.Spawn(AskInTurn()); }
 
 runtime::Task<void> ClockExchange::Close() { co_await scope_.Close(); }
 
+std::vector<runtime::NodeId> ClockExchange::Heard() const {
+  std::vector<runtime::NodeId> heard;
+  for (const runtime::NodeId peer : peers_) {
+    if (detector_ == nullptr || detector_->Hears(peer)) heard.push_back(peer);
+  }
+  return heard;
+}
+
 runtime::Task<void> ClockExchange::AskInTurn() {
   while (true) {
-    const auto turns = static_cast<int64_t>(peers_.empty() ? 1 : peers_.size());
+    const int64_t turns = std::max<int64_t>(std::ssize(Heard()), 1);
     if (!(co_await runtime::SleepFor(options_.each_within / turns)).ok()) co_return;
-    if (peers_.empty()) continue;
-    next_ = (next_ + 1) % peers_.size();
+    const std::vector<runtime::NodeId> heard = Heard();
+    if (heard.empty()) continue;
+    next_ = (next_ + 1) % heard.size();
     // Each call is a separate task, so an unresponsive peer does not delay the others.
-    scope_.Spawn(Ask(peers_[next_]));
+    scope_.Spawn(Ask(heard[next_]));
   }
 }
 

@@ -5,7 +5,8 @@
 //              sides. A one-way message, such as a heartbeat, gives only a lower bound. A majority
 //              needs two-sided bounds to identify or clear a faulty clock. Without its own calls, a
 //              node found to be outside the majority could never trust its clock again.
-// Cost:        one small call to each peer per `each_within`, evenly spread.
+// Cost:        one small call per `each_within` to each peer that the detector hears, evenly
+//              spread. Those are the neighbours, or all peers while the node is in doubt.
 // Place:       one per node, created by the owner of the node's TrueTime, which must be the
 //              network's ClockStamper. It runs on the loop that created it.
 #ifndef TRUETIME_CLOCK_EXCHANGE_H_
@@ -19,6 +20,7 @@
 #include "runtime/task_scope.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
+#include "truetime/kernel/contradiction_detector.h"
 
 namespace truetime {
 
@@ -31,8 +33,10 @@ struct ClockExchangeOptions {
 
 class ClockExchange {
  public:
-  // Starts serving the peers' calls. `world` must outlive this object.
-  ClockExchange(runtime::World* world, ClockExchangeOptions options);
+  // Starts serving the peers' calls. The pointers must outlive this object. Without a
+  // `detector`, all peers are called.
+  ClockExchange(runtime::World* world, ClockExchangeOptions options,
+                const ContradictionDetector* detector = nullptr);
 
   // Replaces the set of nodes to call. It may include this node.
   void SetPeers(std::vector<runtime::NodeId> peers);
@@ -41,11 +45,13 @@ class ClockExchange {
   runtime::Task<void> Close();
 
  private:
+  std::vector<runtime::NodeId> Heard() const;
   runtime::Task<void> AskInTurn();
   runtime::Task<void> Ask(runtime::NodeId peer);
 
   runtime::World& world_;
   const ClockExchangeOptions options_;
+  const ContradictionDetector* const detector_;
   std::vector<runtime::NodeId> peers_;
   size_t next_ = 0;
   runtime::Network::Registration answering_;

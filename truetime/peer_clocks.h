@@ -10,6 +10,8 @@
 #include <array>
 #include <atomic>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include "runtime/metrics.h"
 #include "runtime/network.h"
@@ -45,6 +47,7 @@ class PeerClocks {
                                          Interval own);
   ContradictionDetector::Verdict Judge(MonotonicTime now, Interval own);
   void SetClusterNodes(size_t nodes) { detector_.SetClusterNodes(nodes); }
+  void SetNeighbours(std::set<runtime::NodeId> nodes) { detector_.SetNeighbours(std::move(nodes)); }
   // Follows the drift of this node's clock. A lower drift takes effect only after forget_after,
   // when the claims that needed the higher one are gone.
   void FollowDrift(Drift drift, MonotonicTime now);

@@ -29,7 +29,9 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -123,6 +125,8 @@ class TrueTime final : public runtime::ClockStamper {
   // Sets the cluster's size, including this node, for counting majorities. Until it is set, only
   // this node and the peers that have sent stamps count.
   void SetClusterNodes(size_t nodes) { peers_.SetClusterNodes(nodes); }
+  // Sets the peers whose agreement suffices while none of them contradicts (TT-NEIGHBOURS).
+  void SetNeighbours(std::set<runtime::NodeId> nodes) { peers_.SetNeighbours(std::move(nodes)); }
 
   // Gives access to the contradictions, the peers with wrong clocks and the tainted commits.
   const PeerClocks& peers() const { return peers_; }

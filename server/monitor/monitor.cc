@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "cluster/neighbours.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/cluster_level.h"
@@ -13,6 +14,7 @@
 #include "runtime/metrics.h"
 #include "runtime/rpc.h"
 #include "runtime/sleep.h"
+#include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "server/monitor/history.h"
 #include "server/node_builtins.h"
@@ -32,11 +34,17 @@ namespace {
 
 constexpr runtime::Method<wire::FiguresRequest, wire::NodeFigures> kReadFigures{
     "/isochron.server.Node/Figures"};
+constexpr runtime::Method<wire::SurveyRequest, wire::Survey> kReadSurvey{
+    "/isochron.server.Node/Survey"};
+// A surveyor may wait a second for the leaders, and another for the figures.
+constexpr runtime::Duration kSurveyTimeout = 3s;
 constexpr char kHistoryFile[] = "metrics-history";
 constexpr runtime::Duration kSampleEvery = std::chrono::seconds(History::kResolutions[0].step);
 constexpr runtime::Duration kSaveHistoryEvery = 5min;
-// Each further thousand shards skip one sample before the leaders are asked again.
-constexpr size_t kShardsPerSample = 1000;
+// Each further thousand shards skip one sample before the leaders are asked again. A surveyor asks
+// for all nodes, and so can afford more.
+constexpr int64_t kShardsPerSample = 1000;
+constexpr int64_t kShardsPerSharedSample = 10'000;
 
 Task<absl::StatusOr<wire::NodeFigures>> FiguresMessage(NodeId node, std::vector<float> values) {
   if (values.empty()) co_return absl::UnavailableError("the node has no figures yet");
@@ -44,6 +52,42 @@ Task<absl::StatusOr<wire::NodeFigures>> FiguresMessage(NodeId node, std::vector<
   figures.set_node(node.value());
   figures.mutable_values()->Add(values.begin(), values.end());
   co_return figures;
+}
+
+// Returns the shards' part of a survey.
+wire::Survey SumUpShards(const shardmaster::Picture& picture, const cluster::ShardTable& known) {
+  using shardmaster::Picture;
+  std::set<NodeId> live;
+  for (const Picture::Node& node : picture.nodes) {
+    if (node.standing == Picture::Standing::kAlive) live.insert(node.node);
+  }
+  std::map<storage::GroupId, const Picture::Shard*> led;
+  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
+  const auto is_missing = [&live](const paxos::Member& member) {
+    return !member.learner() && !live.contains(member.node);
+  };
+  Heat heat;
+  int leaderless = 0;
+  int incomplete = 0;
+  for (const auto& [group, record] : known.by_group()) {
+    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
+    const Picture::Shard* const shard = led[group];
+    leaderless += shard == nullptr;
+    incomplete += std::ranges::any_of(record.configuration.members(), is_missing) ||
+                  (shard != nullptr && !shard->absent.empty());
+    heat.push_back({record.descriptor.range.start});
+    if (shard == nullptr) continue;
+    heat.back().requests = static_cast<float>(shard->load.requests);
+    heat.back().writes = static_cast<float>(shard->load.writes);
+  }
+  wire::Survey survey;
+  survey.set_silent_nodes(static_cast<uint32_t>(picture.nodes.size() - live.size()));
+  survey.set_shards(heat.size());
+  survey.set_leaderless(leaderless);
+  survey.set_missing_replicas(incomplete);
+  std::ranges::sort(heat, {}, &HeatCell::start);
+  survey.set_heat(EncodeHeat(std::move(heat)));
+  return survey;
 }
 
 }  // namespace
@@ -93,7 +137,8 @@ Monitor::Monitor(runtime::World* world, cluster::ShardDirectory* directory,
       directory_(*directory),
       master_(*master),
       views_(*views),
-      history_(std::make_shared<History>()) {}
+      history_(std::make_shared<History>()),
+      survey_(std::make_unique<Survey>()) {}
 
 Monitor::~Monitor() = default;
 
@@ -102,16 +147,19 @@ void Monitor::Start(MonitorOptions options, sql::Database* database) {
   options_ = std::move(options);
   database_ = database;
   gauges_ = std::make_unique<Gauges>(&world_.metrics());
-  answering_ = runtime::Serve<wire::FiguresRequest, wire::NodeFigures>(
+  answering_.push_back(runtime::Serve<wire::FiguresRequest, wire::NodeFigures>(
       &world_.network(), kReadFigures, &runtime::Executor::Current(),
       [this](NodeId, const wire::FiguresRequest&) {
         return FiguresMessage(world_.node(), figures_);
-      });
+      }));
+  answering_.push_back(runtime::Serve<wire::SurveyRequest, wire::Survey>(
+      &world_.network(), kReadSurvey, &runtime::Executor::Current(),
+      [this](NodeId, const wire::SurveyRequest&) { return OwnSurvey(); }));
   scope_.Spawn(Run());
 }
 
 Task<void> Monitor::Close() {
-  answering_ = {};
+  answering_.clear();
   co_await scope_.Close();
   co_await Save();
 }
@@ -129,8 +177,7 @@ Task<void> Monitor::Run() {
   });
   co_await DeriveFigures();
   runtime::MonotonicTime saved = runtime::Now();
-  Heat heat;
-  for (size_t round = 0;; ++round) {
+  while (true) {
     // All nodes derive their figures at the same moment, and fetch each other's a little later.
     const runtime::Duration now(world_.clocks().Realtime().nanoseconds());
     if (!(co_await runtime::SleepFor(kSampleEvery - now % kSampleEvery + 10ms)).ok()) co_return;
@@ -138,11 +185,13 @@ Task<void> Monitor::Run() {
     co_await MeasureMachine();
     co_await MeasureTransactions();
     co_await DeriveFigures();
-    if (round % (1 + heat.size() / kShardsPerSample) == 0) heat = co_await MeasureShards();
     if (!(co_await runtime::SleepFor(200ms)).ok()) co_return;
-    co_await Record(time, heat);
+    absl::StatusOr<Survey> survey = co_await FetchSurvey();
+    if (!survey.ok()) co_return;
+    co_await Record(time, *std::move(survey));
     if (runtime::Now() - saved < kSaveHistoryEvery) continue;
     saved = runtime::Now();
+    surveyor_ = {};  // The first node may be back.
     co_await Save();
   }
 }
@@ -187,37 +236,61 @@ Task<void> Monitor::MeasureTransactions() {
   gauges_->longest_wait.Set(static_cast<double>(longest) / 1e6);
 }
 
-Task<Heat> Monitor::MeasureShards() {
-  using shardmaster::Picture;
-  const Picture picture = co_await master_.TakePicture();
-  std::set<NodeId> live;
-  for (const Picture::Node& node : picture.nodes) {
-    if (node.standing == Picture::Standing::kAlive) live.insert(node.node);
+// --- Surveys ---
+
+Task<absl::StatusOr<wire::Survey>> Monitor::FetchSurvey() {
+  const auto& nodes = directory_.known().nodes();
+  const auto first = nodes.lower_bound(surveyor_);
+  if (first != nodes.end() && first->first < world_.node() &&
+      !cluster::AllAreNeighbours(directory_.known()) && world_.level().Allows(runtime::Level::k2)) {
+    const NodeId asked = first->first;
+    absl::StatusOr<Survey> survey = co_await runtime::Call(&world_.network(), kReadSurvey, asked,
+                                                           wire::SurveyRequest(), kSurveyTimeout);
+    if (survey.ok()) co_return survey;
+    surveyor_ = NodeId(asked.value() + 1);
   }
-  std::map<storage::GroupId, const Picture::Shard*> led;
-  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
-  const auto is_missing = [&live](const paxos::Member& member) {
-    return !member.learner() && !live.contains(member.node);
-  };
-  Heat heat;
-  int leaderless = 0;
-  int incomplete = 0;
-  for (const auto& [group, record] : directory_.known().shards()) {
-    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
-    const Picture::Shard* const shard = led[group];
-    leaderless += shard == nullptr;
-    incomplete += std::ranges::any_of(record.configuration.members(), is_missing) ||
-                  (shard != nullptr && !shard->absent.empty());
-    heat.push_back({record.descriptor.range.start});
-    if (shard == nullptr) continue;
-    heat.back().requests = static_cast<float>(shard->load.requests);
-    heat.back().writes = static_cast<float>(shard->load.writes);
+  co_return co_await OwnSurvey();
+}
+
+Task<absl::StatusOr<wire::Survey>> Monitor::OwnSurvey() {
+  CO_ASSIGN_OR_RETURN(const paxos::Permits::Permit turn, co_await surveying_.Take());
+  const runtime::MonotonicTime began = runtime::Now();
+  if (began < survey_due_) co_return *survey_;
+  if (began >= shards_due_) co_await SurveyShards();
+  co_await SurveyNodes();
+  // A caller that gave up has cut the calls short, so their silence means nothing.
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  if (cancel != nullptr && cancel->cancelled()) {
+    shards_due_ = began;
+    co_return cancel->reason();
   }
-  gauges_->silent_nodes.Set(static_cast<double>(picture.nodes.size() - live.size()));
-  gauges_->shards.Set(static_cast<double>(heat.size()));
-  gauges_->leaderless.Set(leaderless);
-  gauges_->missing_replicas.Set(incomplete);
-  co_return heat;
+  survey_due_ = began + kSampleEvery / 2;
+  co_return *survey_;
+}
+
+Task<void> Monitor::SurveyShards() {
+  const int64_t per_sample =
+      cluster::AllAreNeighbours(directory_.known()) ? kShardsPerSample : kShardsPerSharedSample;
+  const int64_t skipped = std::ssize(directory_.known().shards()) / per_sample;
+  shards_due_ = runtime::Now() + skipped * kSampleEvery + kSampleEvery / 2;
+  shardmaster::Picture picture = co_await master_.TakePicture();
+  *survey_ = co_await runtime::RunBlocking(
+      &world_.blocking(), [picture = std::move(picture), known = directory_.known().table()] {
+        return SumUpShards(picture, known);
+      });
+}
+
+Task<void> Monitor::SurveyNodes() {
+  std::vector<Task<absl::StatusOr<wire::NodeFigures>>> asking;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    if (node != world_.node() && !world_.level().Allows(runtime::Level::k2)) continue;
+    asking.push_back(
+        runtime::Call(&world_.network(), kReadFigures, node, wire::FiguresRequest(), 1s));
+  }
+  survey_->clear_nodes();
+  for (auto& reply : co_await runtime::WhenAll(std::move(asking))) {
+    if (reply.ok()) *survey_->add_nodes() = *std::move(reply);
+  }
 }
 
 // --- The history ---
@@ -233,25 +306,17 @@ Task<void> Monitor::DeriveFigures() {
   });
 }
 
-Task<void> Monitor::Record(int64_t time, Heat heat) {
-  std::vector<Task<absl::StatusOr<wire::NodeFigures>>> asking;
-  for (const auto& [node, record] : directory_.known().nodes()) {
-    if (node != world_.node() && !world_.level().Allows(runtime::Level::k2)) continue;
-    asking.push_back(
-        runtime::Call(&world_.network(), kReadFigures, node, wire::FiguresRequest(), 1s));
-  }
-  std::vector<wire::NodeFigures> nodes;
-  for (auto& reply : co_await runtime::WhenAll(std::move(asking))) {
-    if (reply.ok()) nodes.push_back(*std::move(reply));
-  }
-  history_ = co_await runtime::RunBlocking(
-      &world_.blocking(),
-      [old = history_, time, nodes = std::move(nodes), heat = std::move(heat)]() mutable {
-        std::ranges::sort(heat, {}, &HeatCell::start);
-        auto longer = std::make_shared<History>(*old);
-        longer->Add(time, nodes, heat);
-        return longer;
-      });
+Task<void> Monitor::Record(int64_t time, Survey survey) {
+  gauges_->silent_nodes.Set(survey.silent_nodes());
+  gauges_->shards.Set(static_cast<double>(survey.shards()));
+  gauges_->leaderless.Set(static_cast<double>(survey.leaderless()));
+  gauges_->missing_replicas.Set(static_cast<double>(survey.missing_replicas()));
+  history_ = co_await runtime::RunBlocking(&world_.blocking(), [old = history_, time,
+                                                                survey = std::move(survey)] {
+    auto longer = std::make_shared<History>(*old);
+    longer->Add(time, {survey.nodes().begin(), survey.nodes().end()}, DecodeHeat(survey.heat()));
+    return longer;
+  });
   unsaved_ = true;
 }
 

@@ -1,7 +1,9 @@
 // Monitor: every five seconds, sets the gauges that no other part of the node owns, and adds the
 // figures of all nodes and the heat of all shards to the history.
 //
-// Each node keeps the history of the whole cluster, so that of a dead node can still be read.
+// Each node keeps the history of the whole cluster, so that of a dead node can still be read. In a
+// large cluster one node, the surveyor, asks all the others, and they fetch its survey. A node whose
+// surveyor fails makes that survey itself, and tries the next node in the following round.
 //
 // Place:       one per node, on loop 0. It computes on helper threads.
 // Crash:       the history is saved every five minutes and by Close(). A crash loses the rest.
@@ -16,6 +18,7 @@
 #include <vector>
 
 #include "cluster/shard_directory.h"
+#include "paxos/permits.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "runtime/world.h"
@@ -24,6 +27,10 @@
 #include "server/monitor/heat.h"
 #include "shardmaster/master.h"
 #include "sql/session/database.h"
+
+namespace isochron::server {
+class Survey;
+}
 
 namespace server {
 
@@ -62,13 +69,18 @@ class Monitor {
 
  private:
   struct Gauges;
+  using Survey = isochron::server::Survey;
 
   runtime::Task<void> Run();
   runtime::Task<void> MeasureMachine();
   runtime::Task<void> MeasureTransactions();
-  runtime::Task<Heat> MeasureShards();
+  runtime::Task<absl::StatusOr<Survey>> FetchSurvey();
+  // Returns this node's survey of the present round, and makes it if need be.
+  runtime::Task<absl::StatusOr<Survey>> OwnSurvey();
+  runtime::Task<void> SurveyShards();
+  runtime::Task<void> SurveyNodes();
   runtime::Task<void> DeriveFigures();
-  runtime::Task<void> Record(int64_t time, Heat heat);
+  runtime::Task<void> Record(int64_t time, Survey survey);
   runtime::Task<void> Save();
 
   runtime::World& world_;
@@ -83,7 +95,12 @@ class Monitor {
   std::vector<float> figures_;  // Empty until there have been two readings.
   std::shared_ptr<const History> history_;
   bool unsaved_ = false;
-  runtime::Network::Registration answering_;
+  runtime::NodeId surveyor_;  // The first node from this number on is asked.
+  std::unique_ptr<Survey> survey_;
+  runtime::MonotonicTime survey_due_ = runtime::MonotonicTime::Min();
+  runtime::MonotonicTime shards_due_ = runtime::MonotonicTime::Min();
+  paxos::Permits surveying_{1};
+  std::vector<runtime::Network::Registration> answering_;
   runtime::TaskScope scope_{runtime::Executor::Current()};
 };
 

@@ -7,7 +7,7 @@
 // among the parts, and a merge adds the loads.
 //
 // Cost:        a copy of the keys where shards begin and end.
-// Concurrency: one loop.
+// Concurrency: no synchronization.
 #ifndef SHARDMASTER_KERNEL_KNOWN_LOADS_H_
 #define SHARDMASTER_KERNEL_KNOWN_LOADS_H_
 

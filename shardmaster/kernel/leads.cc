@@ -33,14 +33,10 @@ bool CanTakeOver(const Ledger& ledger, size_t shard, const Seat& seat) {
          seat.node != ledger.leader(shard);
 }
 
-bool MayHandOverMore(const Ledger& ledger) {
-  return ledger.leads_moved() < ledger.picture().leads_max;
-}
-
 // Whether the shard's use may move its leader in this round.
 bool FollowsUse(const Ledger& ledger, size_t shard) {
   return ledger.demand().complete() && !ledger.busy(shard) && !ledger.shard(shard).held &&
-         MayHandOverMore(ledger);
+         ledger.MayHandOver(shard);
 }
 
 bool Attracts(const Ledger& ledger, size_t shard, const Seat& seat) {
@@ -93,7 +89,7 @@ void GatherTeam(Ledger* ledger, const std::vector<size_t>& team, std::vector<Ord
     };
     const Seat* const best =
         FindBest(*ledger, shard, qualifies, [&led](const Seat& seat) { return led[seat.node]; });
-    if (best == nullptr) continue;
+    if (best == nullptr || !ledger->MayHandOver(shard, best->node)) continue;
     orders->push_back(HandOver(
         ledger, shard, *best,
         absl::StrCat("it is one of ", team.size(), " shards that commit together, and node ",
@@ -133,7 +129,7 @@ std::optional<Order> PlaceLead(Ledger* ledger, size_t shard) {
     return std::tuple(-static_cast<double>(ledger->LeaderRank(shard, seat.node)), node.has_room(),
                       UseNear(*ledger, shard, seat.node).recent, -node.leads);
   });
-  if (best == nullptr || !MayHandOverMore(*ledger)) return std::nullopt;
+  if (best == nullptr || !ledger->MayHandOver(shard, best->node)) return std::nullopt;
   const Ledger::Zone& zone = ledger->zone(ledger->node(best->node).zone);
   const std::string place =
       ledger->wants(shard).rules->placement ? "region " + zone.region : "zone " + zone.name;
@@ -155,7 +151,7 @@ std::optional<Order> FollowClients(Ledger* ledger, size_t shard) {
   const Seat* const best = FindBest(*ledger, shard, qualifies, [&](const Seat& seat) {
     return UseNear(*ledger, shard, seat.node).recent;
   });
-  if (best == nullptr) return std::nullopt;
+  if (best == nullptr || !ledger->MayHandOver(shard, best->node)) return std::nullopt;
   const auto from = [&](runtime::NodeId node) {
     return absl::StrCat(std::lround(ledger->demand().From(shard, node).recent), " at node ",
                         node.value());
@@ -176,7 +172,7 @@ std::vector<Order> GatherTeams(Ledger* ledger) {
 }
 
 std::optional<Order> LevelLead(Ledger* ledger, size_t shard) {
-  if (!MayHandOverMore(*ledger) || !ledger->shard(shard).load.settled ||
+  if (!ledger->MayHandOver(shard) || !ledger->shard(shard).load.settled ||
       ledger->demand().InUse(shard)) {
     return std::nullopt;
   }
@@ -190,7 +186,7 @@ std::optional<Order> LevelLead(Ledger* ledger, size_t shard) {
   const Seat* const best = FindBest(*ledger, shard, qualifies, [ledger](const Seat& seat) {
     return -ledger->node(seat.node).leads;
   });
-  if (best == nullptr) return std::nullopt;
+  if (best == nullptr || !ledger->MayHandOver(shard, best->node)) return std::nullopt;
   const Ledger::Node& to = ledger->node(best->node);
   return HandOver(ledger, shard, *best,
                   absl::StrCat("it is idle; node ", from.id.value(), " leads ", from.leads,

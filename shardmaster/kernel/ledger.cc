@@ -20,7 +20,7 @@ Ledger::Ledger(const Picture* picture) : picture_(*picture), demand_(picture) {
     const Node& node = nodes_[i];
     if (node.takes()) {
       ++taking_;
-      lightest_[node.zone].emplace(node.replicas, i);
+      lightest_[node.zone].insert(RankOf(i));
     }
     mean_replicas_ += node.replicas;
     mean_leads_ += node.leads;
@@ -86,7 +86,9 @@ void Ledger::AddShards() {
       seats_.push_back({&member, at, wants(index).Find(member.role, node.zone),
                         node.gone() || std::ranges::count(shard.outrun, node.id) > 0});
       node.replicas += Weight(index, member.role);
-      copies_ += member.learner() ? 1 : 0;
+      if (!member.learner()) continue;
+      ++node.copies_in;
+      ++nodes_[IndexOf(shard.leader)].copies_out;
     }
   }
   first_seat_.push_back(seats_.size());
@@ -223,24 +225,24 @@ double Ledger::Weight(size_t shard, MemberRole role) const {
 }
 
 std::optional<size_t> Ledger::LightestIn(size_t zone, absl::Span<const Seat> without) const {
-  for (const std::pair<double, size_t>& node : lightest_[zone]) {
-    const bool has = std::any_of(without.begin(), without.end(),
-                                 [&node](const Seat& seat) { return seat.node == node.second; });
-    if (!has) return node.second;
+  for (const Rank& rank : lightest_[zone]) {
+    const size_t node = std::get<size_t>(rank);
+    if (std::ranges::find(without, node, &Seat::node) == without.end()) return node;
   }
   return std::nullopt;
 }
 
-void Ledger::Weigh(size_t node, double change) {
+void Ledger::Weigh(size_t node, double change, size_t new_copies) {
   Node& at = nodes_[node];
-  if (at.takes()) lightest_[at.zone].erase({at.replicas, node});
+  if (at.takes()) lightest_[at.zone].erase(RankOf(node));
   at.replicas += change;
-  if (at.takes()) lightest_[at.zone].emplace(at.replicas, node);
+  at.copies_in += new_copies;
+  if (at.takes()) lightest_[at.zone].insert(RankOf(node));
 }
 
-void Ledger::AddReplica(size_t node, double weight) {
-  ++copies_;
-  Weigh(node, weight);
+void Ledger::AddReplica(size_t shard, size_t node, MemberRole role) {
+  ++nodes_[leaders_[shard]].copies_out;
+  Weigh(node, Weight(shard, role), /*new_copies=*/1);
 }
 
 void Ledger::SetSpare(size_t shard, const Seat* seat) {
@@ -248,8 +250,15 @@ void Ledger::SetSpare(size_t shard, const Seat* seat) {
   RemoveReplica(seat->node, Weight(shard, seat->member->role));
 }
 
+bool Ledger::MayHandOver(size_t shard, size_t node) const {
+  // A node that returns takes its leaders back from this many others at once.
+  constexpr size_t kGivers = 8;
+  return MayHandOver(shard) && nodes_[node].leads_in < kGivers * picture_.leads_max;
+}
+
 void Ledger::MoveLead(size_t shard, size_t to) {
-  ++leads_moved_;
+  ++nodes_[leaders_[shard]].leads_out;
+  ++nodes_[to].leads_in;
   const auto shift = [cost = LeadCost(shard)](Node* node, double sign) {
     node->leads += sign;
     node->cpu += sign * cost;

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,12 @@ class Ledger {
     double cpu = 0;
     double spare = 0;
     NodeLoad::Strain strain = NodeLoad::Strain::kRoom;
+    // The copies in progress, including those ordered in this round. A shard's leader sends them.
+    size_t copies_in = 0;
+    size_t copies_out = 0;
+    // The hand-overs of this round.
+    size_t leads_in = 0;
+    size_t leads_out = 0;
 
     bool alive() const { return standing == Picture::Standing::kAlive; }
     bool gone() const { return standing == Picture::Standing::kGone; }
@@ -123,17 +130,25 @@ class Ledger {
   double Weight(size_t shard, paxos::MemberRole role) const;
 
   // Returns the least loaded node in `zone` that accepts replicas and hosts none of `without`.
+  // Nodes that can receive no further copy in this round come last.
   std::optional<size_t> LightestIn(size_t zone, absl::Span<const Seat> without) const;
 
-  // The number of replica copies in progress, including those ordered in this round.
-  size_t copies() const { return copies_; }
-  void AddReplica(size_t node, double weight);
+  // SH-PACE: whether the shard's leader may send another copy, and `node` receive it.
+  bool MayCopy(size_t shard) const {
+    return nodes_[leaders_[shard]].copies_out < picture_.copies_max;
+  }
+  bool MayCopy(size_t shard, size_t node) const { return MayCopy(shard) && !IsSaturated(node); }
+  void AddReplica(size_t shard, size_t node, paxos::MemberRole role);
   void RemoveReplica(size_t node, double weight) { Weigh(node, -weight); }
   // The member that will be removed once its replacement votes. Its weight is already subtracted
   // from its node; otherwise balancing would copy too many replicas.
   const Seat* spare(size_t shard) const { return spares_[shard]; }
   void SetSpare(size_t shard, const Seat* seat);
-  size_t leads_moved() const { return leads_moved_; }
+  // SH-PACE: whether the shard's leader may hand over another shard, and `node` take it.
+  bool MayHandOver(size_t shard) const {
+    return nodes_[leaders_[shard]].leads_out < picture_.leads_max;
+  }
+  bool MayHandOver(size_t shard, size_t node) const;
   // The index of the node that leads the shard after the orders so far.
   size_t leader(size_t shard) const { return leaders_[shard]; }
   // The share of its leader's CPU that the shard takes, at most: all of that CPU is divided among
@@ -151,14 +166,17 @@ class Ledger {
   void WantInRegion(paxos::MemberRole role, const std::string& region, size_t count,
                     Wants* wants) const;
   Wants WantsOfFirstShard(const Shard& shard) const;
-  void Weigh(size_t node, double change);
+  bool IsSaturated(size_t node) const { return nodes_[node].copies_in >= picture_.copies_max; }
+  using Rank = std::tuple<bool, double, size_t>;
+  Rank RankOf(size_t node) const { return {IsSaturated(node), nodes_[node].replicas, node}; }
+  void Weigh(size_t node, double change, size_t new_copies = 0);
 
   const Picture& picture_;
   const Demand demand_;
   std::vector<Zone> zones_;  // Sorted.
   std::vector<Node> nodes_;  // Sorted by id.
   // For each zone, the nodes that accept replicas, ordered by load.
-  std::vector<std::set<std::pair<double, size_t>>> lightest_;
+  std::vector<std::set<Rank>> lightest_;
   std::vector<Seat> seats_;  // The members of all shards, in shard order.
   std::vector<size_t> first_seat_;
   // The default rules, then one entry per Picture::Place, then those of the first shard.
@@ -171,8 +189,6 @@ class Ledger {
   size_t taking_ = 0;
   double mean_replicas_ = 0;
   double mean_leads_ = 0;
-  size_t copies_ = 0;
-  size_t leads_moved_ = 0;
 };
 
 }  // namespace shardmaster

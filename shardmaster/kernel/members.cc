@@ -38,9 +38,10 @@ Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& sea
           .reason = std::move(reason)};
 }
 
-Order Add(Ledger* ledger, size_t shard, size_t node, MemberRole role, std::string reason) {
-  ledger->AddReplica(node, ledger->Weight(shard, role));
-  return {.kind = Order::Kind::kAddLearner,
+std::optional<Order> Add(Ledger* ledger, size_t shard, size_t node, MemberRole role, std::string reason) {
+  if (!ledger->MayCopy(shard, node)) return std::nullopt;
+  ledger->AddReplica(shard, node, role);
+  return Order{.kind = Order::Kind::kAddLearner,
           .group = ledger->shard(shard).group,
           .node = ledger->node(node).id,
           .role = role,
@@ -218,7 +219,6 @@ std::optional<Order> FillQuota(Ledger* ledger, size_t shard) {
     }
     if (!spot || IsFull(*ledger, shard)) continue;
     ledger->SetBusy(shard);
-    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
     return Add(ledger, shard, spot->node, quota.role, WhyShort(*ledger, shard, quota));
   }
   return std::nullopt;
@@ -368,7 +368,6 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& targ
     const Ledger::Node* const node = ledger->FindNode(id);
     if (node == nullptr || !node->takes()) return std::nullopt;
     if (IsFull(*ledger, shard)) break;
-    if (ledger->copies() >= ledger->picture().copies_max) return std::nullopt;
     return Add(ledger, shard, ledger->IndexOf(id), role, reason);
   }
   for (const Seat& seat : seats) {
@@ -383,7 +382,7 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
   const Ledger::Wants& wants = ledger->wants(shard);
   const Demand::Use total = demand.Total(shard);
   if (!demand.complete() || used.held || !used.load.settled || total.minute < kCopyMinuteMin ||
-      !MayMoveFreely(*ledger, shard) || ledger->copies() >= ledger->picture().copies_max) {
+      !MayMoveFreely(*ledger, shard) || !ledger->MayCopy(shard)) {
     return std::nullopt;
   }
   for (size_t index = 0; index < ledger->nodes(); ++index) {
@@ -412,7 +411,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   // Skip balancing while there are too few nodes for full replication; more will probably join.
   const Ledger::Wants& wants = ledger->wants(shard);
   if (wants.votes + 1 < wants.rules->replicas || !MayMoveFreely(*ledger, shard) ||
-      ledger->copies() >= ledger->picture().copies_max)
+      !ledger->MayCopy(shard))
     return std::nullopt;
   std::optional<Spot> best;
   const Seat* from = nullptr;
@@ -426,7 +425,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
     best = spot;
     from = &seat;
   }
-  if (!best) return std::nullopt;
+  if (!best || !ledger->MayCopy(shard, best->node)) return std::nullopt;
   std::string reason = WhyBetter(*ledger, shard, *from, *best);
   ledger->SetBusy(shard);
   ledger->SetSpare(shard, from);

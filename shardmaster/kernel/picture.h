@@ -104,7 +104,8 @@ struct Picture {
   // Requested cuts whose table was dropped or truncated.
   std::vector<storage::Key> obsolete_cuts = {};
 
-  // Limits on concurrent replica copies and on leader hand-overs per round.
+  // Limits for each node (SH-PACE): the copies that it sends at a time, those that it receives,
+  // and the leaders that it hands over in a round.
   size_t copies_max = 4;
   size_t leads_max = 16;
   // Whether the cluster's level allows witnesses and read-only replicas.

@@ -105,7 +105,7 @@ void Relieve(Ledger* ledger, size_t node, std::vector<size_t> shards, std::vecto
   SortByTies(*ledger, from.id, &shards);
   const size_t before = orders->size();
   for (const size_t shard : shards) {
-    if (ledger->leads_moved() >= kLeadsFactor * ledger->picture().leads_max) return;
+    if (from.leads_out >= kLeadsFactor * ledger->picture().leads_max) return;
     const Outlet outlet = FindOutlet(*ledger, shard);
     if (outlet.seat == nullptr || ledger->LeadCost(shard) > outlet.share) continue;
     orders->push_back(HandOver(ledger, shard, *outlet.seat, busy));

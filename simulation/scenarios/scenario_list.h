@@ -9,6 +9,8 @@ namespace simulation {
 
 void RunTrueTimeScenario(simulated::Universe* universe);
 void RunTrueTimeLiarScenario(simulated::Universe* universe);
+void RunNeighboursScenario(simulated::Universe* universe);
+void RunGossipScenario(simulated::Universe* universe);
 void RunLeapScenario(simulated::Universe* universe);
 void RunRuntimeScenario(simulated::Universe* universe);
 void RunStorageScenario(simulated::Universe* universe);

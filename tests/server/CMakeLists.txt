@@ -1,6 +1,7 @@
 add_isochron_test(
   server_test
   SOURCES
+    directory_test.cc
     local_cluster_test.cc
     monitor_test.cc
     simulated_node.cc
@@ -8,7 +9,8 @@ add_isochron_test(
     node_sizes_test.cc
     node_test.cc
     probation_test.cc
+    scale_test.cc
     shard_loops_test.cc
     transaction_rows_test.cc
-  LINK loop_load server runtime_simulated)
+  LINK large_cluster loop_load server runtime_simulated)
 add_subdirectory(http)

@@ -456,7 +456,7 @@ TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   EXPECT_EQ(AskNode(&universe, NodeId(2), &ShardFunctions::PlanRebalance, {}), rest);
   // Nodes 1 and 4 share a zone, so one of them holds two of the three shards and the other holds
   // one.
-  const auto shards = [&]() -> const std::map<storage::GroupId, cluster::ShardRecord>& {
+  const auto shards = [&]() -> const cluster::ShardTable::ByGroup& {
     return FindNode(&universe, NodeId(2))->node()->directory().known().shards();
   };
   const auto count = [&](NodeId node) {

@@ -9,6 +9,7 @@ add_isochron_test(
     leads_test.cc
     loaded_cluster.cc
     loops_test.cc
+    pace_test.cc
     placements_test.cc
     rest_test.cc
   LINK shardmaster)

@@ -48,7 +48,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         paxos-witness witnesses
         ${transactional}
         hot-row reference large hand-over cycles wound-wait ${steered}
-        truetime-leap
+        truetime-leap truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
@@ -65,6 +65,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST steered)
     set(first 1-24 1-1)
     set(more 25-120 2-5)
+  elseif(scenario MATCHES "^(truetime-neighbours|gossip)$")  # Dozens of nodes.
+    set(first 1-8 1-1)
+    set(more 9-60 2-5)
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)

@@ -53,6 +53,10 @@ ContradictionDetector::Verdict ContradictionDetector::Observe(runtime::NodeId pe
     contradictions_.push_back({peer, claim, own, now});
     if (contradictions_.size() > kContradictionsMax) contradictions_.pop_front();
   }
+  if (!Hears(peer)) {
+    if (peers_.erase(peer) == 0) return {.outside = outside_};
+    return Judge(now, own);
+  }
   auto known = peers_.find(peer);
   if (known == peers_.end() && peers_.size() < options_.peers_max) {
     known = peers_.emplace(peer, Peer()).first;
@@ -69,6 +73,26 @@ ContradictionDetector::Verdict ContradictionDetector::Observe(runtime::NodeId pe
     record.upper.reset();
   }
   return Judge(now, own);
+}
+
+bool ContradictionDetector::AskNeighbours(MonotonicTime now, Interval own) {
+  std::vector<Interval> bounded = {own};
+  bool contradicted = false;
+  for (const runtime::NodeId neighbour : neighbours_) {
+    const auto peer = peers_.find(neighbour);
+    if (peer == peers_.end()) continue;
+    const Interval claim = ClaimAt(peer->second, OnRaw(now));
+    contradicted |= !Intersect(claim, own).has_value();
+    if (peer->second.upper.has_value()) bounded.push_back(claim);
+  }
+  const bool confirmed = Touches(own, MajorityPoints(bounded, neighbours_.size() + 1));
+  unconfirmed_since_ = confirmed ? std::nullopt : std::optional(unconfirmed_since_.value_or(now));
+  if (contradicted || outside_ || now - unconfirmed_since_.value_or(now) >= options_.doubt_after) {
+    doubted_at_ = now;
+  } else if (doubted_at_ && now - *doubted_at_ > options_.forget_after) {
+    doubted_at_.reset();
+  }
+  return confirmed && !doubted_at_;
 }
 
 ContradictionDetector::Verdict ContradictionDetector::Judge(MonotonicTime now, Interval own) {
@@ -119,6 +143,7 @@ ContradictionDetector::Verdict ContradictionDetector::Judge(MonotonicTime now, I
   Verdict verdict;
   verdict.outside = outside_;
   verdict.proven = heard_majority && nodes > 1 && Touches(own, majority);
+  if (judged && HasStrangers()) verdict.proven |= AskNeighbours(now, own);
   verdict.liars_changed = liars != liars_;
   liars_ = std::move(liars);
   return verdict;

@@ -14,6 +14,9 @@
 //                  right, those clocks are wrong. Without a majority, there are no liars.
 //              (3) A proof: this node's interval contains a point shared by a majority. Its
 //                  timestamps so far were then correct, unless the majority is wrong.
+// Neighbours:  in a large cluster, the claims of a few neighbours suffice for a proof if none of
+//              them contradicts. Otherwise the node is in doubt and hears all nodes, since only the
+//              cluster's majority names a liar (TT-NEIGHBOURS).
 // Bounds:      tracks at most peers_max peers and does not classify further ones. Forgets a peer
 //              that has sent nothing for forget_after.
 #ifndef TRUETIME_KERNEL_CONTRADICTION_DETECTOR_H_
@@ -24,6 +27,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "runtime/network.h"
 #include "runtime/strong_id.h"
@@ -38,6 +42,8 @@ struct ContradictionDetectorOptions {
   Duration forget_after = Duration(30'000'000'000);
   // How long this node must agree with the majority before it trusts its clock again.
   Duration inside_for = Duration(2'000'000'000);
+  // How long the neighbours may fail to confirm the clock before the node is in doubt.
+  Duration doubt_after = Duration(15'000'000'000);
 };
 
 // Returns the range of true time that a stamp implies at the moment it arrives.
@@ -59,7 +65,8 @@ class ContradictionDetector {
   struct Verdict {
     // This node disagrees with the majority, or has agreed again for less than inside_for.
     bool outside = false;
-    // This node's interval now overlaps the two-sided claims of a majority.
+    // This node's interval now overlaps the two-sided claims of a majority: of the cluster, or of
+    // the neighbours if the node is not in doubt.
     bool proven = false;
     // liars() has changed since the previous verdict.
     bool liars_changed = false;
@@ -68,6 +75,12 @@ class ContradictionDetector {
   // Sets the cluster's size, including this node. A majority is counted over at least this many
   // nodes, because most of the first few peers to report could be wrong.
   void SetClusterNodes(size_t nodes) { cluster_nodes_ = nodes; }
+  // Until this is called with fewer than all peers, every peer is a neighbour.
+  void SetNeighbours(std::set<runtime::NodeId> neighbours) { neighbours_ = std::move(neighbours); }
+  // Whether the node needs the peer's claims now.
+  bool Hears(runtime::NodeId peer) const {
+    return !HasStrangers() || doubted_at_.has_value() || neighbours_.contains(peer);
+  }
   // Replaces the drift by which claims are carried forward, for the claims already held too.
   void SetDrift(Drift drift) { drift_ = drift; }
 
@@ -92,6 +105,11 @@ class ContradictionDetector {
   };
 
   Interval ClaimAt(const Peer& peer, BaseTime base) const;
+  bool HasStrangers() const {
+    return !neighbours_.empty() && neighbours_.size() + 1 < cluster_nodes_;
+  }
+  // Updates the doubt. Returns whether the neighbours confirm `own`, and there is no doubt.
+  bool AskNeighbours(MonotonicTime now, Interval own);
 
   const ContradictionDetectorOptions options_;
   Drift drift_;
@@ -102,6 +120,9 @@ class ContradictionDetector {
   // Whether this node counts as outside the majority, and since when it has agreed again.
   bool outside_ = false;
   std::optional<MonotonicTime> inside_since_;
+  std::set<runtime::NodeId> neighbours_;
+  std::optional<MonotonicTime> unconfirmed_since_;
+  std::optional<MonotonicTime> doubted_at_;  // The last reason for doubt, until forget_after.
 };
 
 }  // namespace truetime

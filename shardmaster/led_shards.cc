@@ -1,0 +1,40 @@
+#include "shardmaster/led_shards.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "cluster/records.h"
+#include "shardmaster/master_records.h"
+
+namespace shardmaster {
+
+LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>> leaders,
+                        const cluster::ShardTable& known) {
+  LedShards all;
+  for (auto& [leader, whole] : leaders) {
+    const wire::LeadsReply reply = std::move(whole);  // Each is freed as soon as it is read.
+    for (const wire::LeadsReply::Led& led : reply.shards()) {
+      absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
+      if (!shard.ok()) continue;
+      if (known.IsNews(*shard)) all.news.push_back(*shard);
+      if (shard->descriptor.range.empty()) continue;  // The shard was merged away.
+      all.shards.push_back({.group = shard->group,
+                            .range = std::move(shard->descriptor.range),
+                            .generation = shard->descriptor.generation,
+                            .configuration = std::move(shard->configuration),
+                            .configured_at = shard->configured_at,
+                            .leader = leader,
+                            .load = Decode(led.load()),
+                            .absent = {led.absent().begin(), led.absent().end()},
+                            .outrun = {led.outrun().begin(), led.outrun().end()},
+                            .loop = static_cast<int>(led.loop()),
+                            .scattered = led.scattered()});
+    }
+  }
+  std::ranges::sort(all.shards, {}, [](const Picture::Shard& shard) {
+    return std::tie(shard.range.start, shard.group);
+  });
+  return all;
+}
+
+}  // namespace shardmaster
