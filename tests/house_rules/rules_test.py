@@ -351,6 +351,7 @@ class CoroutinesTest(RuleTest):
             "executor->Post([this] { scope_.Spawn(Work(this)); });",
             "auto f = [this] { return [](A* a) -> Task<void> { co_return; }(this); };",
             "Task<void> F() { co_await Run([&] { ++x; }); }",
+            "Task<void> F() { for (auto& [key, value] : all) { co_await G(key); } }",
         ]:
             self.accepts(coroutines.check_capturing_lambdas, good)
 

@@ -161,6 +161,8 @@ def lambdas(code: str) -> Iterator[Lambda]:
                 continue  # A subscript, or an attribute.
         if code[start + 1 : start + 2] == "[":
             continue
+        if re.search(r"\bauto\s*&+$", before[-16:]):
+            continue  # A structured binding.
         end = matching(code, start)
         if end is None:
             continue
