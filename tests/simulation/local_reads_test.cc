@@ -50,7 +50,9 @@ TEST_F(LocalReadTrips, ReadsTakeNoTrip) {
   EXPECT_EQ(zones_.Ask(1, "DELETE FROM prices WHERE id = 3"), "23503");
 
   // A locking clause takes its lock at the leader, but does not wait for the promise to pass.
-  EXPECT_EQ(Trips(1, {"SELECT price FROM prices WHERE id = 3 FOR SHARE"}), 1);
+  for (const std::string mode : {"KEY SHARE", "SHARE", "UPDATE"}) {
+    EXPECT_EQ(Trips(1, {"BEGIN", "SELECT price FROM prices WHERE id = 3 FOR " + mode}), 1) << mode;
+  }
 
   // A write waits for the promise: a trip and 50 to 150 ms. Then every replica has it.
   const double write = Trips(2, {"UPDATE prices SET price = 11 WHERE id = 3"});

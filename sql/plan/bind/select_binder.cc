@@ -139,8 +139,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
       binding_.CountVolatileCall();  // A second run would find other rows.
     } else if (select_.lock_wait == Wait::kError) {
       scan->lock = update ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
-    } else if (update) {
-      scan->lock = RowLock::kExclusive;
+    } else {
+      scan->lock = update ? RowLock::kExclusive : RowLock::kShared;
     }
   }
   return unlocked;
