@@ -128,6 +128,18 @@ TEST(Nearest, PrefersANearbyReplica) {
   EXPECT_THAT(Order(nearest, 10s), ElementsAre(1, 3, 2));
 }
 
+TEST(Nearest, TriesTheReplicasOfItsOwnRegionFirst) {
+  Nearest nearest;
+  nearest.SetDistant({NodeId(2), NodeId(3)});
+  const Nearest::Question question{.group = kLedgerGroup,
+                                   .nodes = {NodeId(2), NodeId(3), NodeId(4)},
+                                   .self = NodeId(1),
+                                   .leader = NodeId(2),
+                                   .ago = 10s,
+                                   .farthest = 80ms};
+  EXPECT_EQ(nearest.Order(question, kNow).front().node, NodeId(4));
+}
+
 TEST(Nearest, PrefersASlightlyLaggingFollowerToADistantLeader) {
   Nearest nearest;
   nearest.Answered(NodeId(3), 100ms, kNow);

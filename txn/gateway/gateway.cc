@@ -94,6 +94,8 @@ void Gateway::LearnLeader(storage::GroupId group, NodeId leader) {
   core_->caller().Learn(group, leader);
 }
 
+void Gateway::SetDistant(std::set<NodeId> nodes) { core_->replicas().SetDistant(std::move(nodes)); }
+
 void Gateway::SetLocalReads(std::function<bool(const Key&)> has_local_reads) {
   core_->SetLocalReads(std::move(has_local_reads));
 }

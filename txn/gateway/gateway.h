@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -131,6 +132,8 @@ class Gateway {
   // The node that last proved to lead the group, if any has. LearnLeader() passes on such a hint.
   std::optional<NodeId> KnownLeader(storage::GroupId group) const;
   void LearnLeader(storage::GroupId group, NodeId leader);
+  // Tells which nodes are in other regions, so that reads try the replicas of this one first.
+  void SetDistant(std::set<NodeId> nodes);
   // Sets the test for the keys whose leaders promise safe time ahead (TX-LOCAL-READS). It may be
   // null. A wrong answer costs only time.
   void SetLocalReads(std::function<bool(const Key&)> has_local_reads);

@@ -13,7 +13,7 @@ using storage::GroupId;
 
 namespace {
 
-// An unmeasured node is assumed to be near, so that it gets tried.
+// An unmeasured node of this region is assumed to be near, so that it gets tried.
 constexpr Duration kRoundTripAssumed = 1ms;
 // The lag assumed for an unmeasured replica. Staler reads simply go to the nearest replica.
 constexpr Duration kLagAssumed = 1s;
@@ -63,8 +63,9 @@ std::vector<Nearest::Candidate> Nearest::Order(const Question& question, Monoton
     candidate.all = candidate.wait;
     if (node != question.self) {
       const auto round_trip = round_trips_.find(node);
-      candidate.all +=
-          round_trip == round_trips_.end() ? kRoundTripAssumed : round_trip->second->value;
+      const Duration assumed =
+          kRoundTripAssumed + (distant_.contains(node) ? question.farthest : Duration(0));
+      candidate.all += round_trip == round_trips_.end() ? assumed : round_trip->second->value;
     }
     const auto silent = silent_.find(node);
     const bool is_silent = silent != silent_.end() && now - silent->second <= kSilenceKept;

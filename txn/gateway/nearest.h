@@ -9,6 +9,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,8 @@ class Nearest {
     runtime::Timestamp at = runtime::Timestamp::Max();  // The read timestamp.
   };
 
+  // Tells which nodes are in other regions. They count as far until they are measured.
+  void SetDistant(std::set<runtime::NodeId> nodes) { distant_ = std::move(nodes); }
   // Records a measured round trip.
   void Answered(runtime::NodeId node, runtime::Duration round_trip, runtime::MonotonicTime now);
   // Records that the node did not answer.
@@ -62,6 +65,7 @@ class Nearest {
 
   static void Mix(runtime::Duration value, runtime::MonotonicTime now, std::optional<Guess>* guess);
 
+  std::set<runtime::NodeId> distant_;
   std::map<runtime::NodeId, std::optional<Guess>> round_trips_;
   std::map<runtime::NodeId, runtime::MonotonicTime> silent_;
   std::map<Replica, std::optional<Guess>> lags_;

@@ -14,6 +14,7 @@
 #define TXN_GATEWAY_REPLICA_CALLER_H_
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -51,6 +52,7 @@ class ReplicaCaller {
                                                               storage::GroupId group,
                                                               KeyRange range,
                                                               runtime::Timestamp at);
+  void SetDistant(std::set<runtime::NodeId> nodes) { nearest_.SetDistant(std::move(nodes)); }
 
  private:
   using Candidates = std::vector<Nearest::Candidate>;

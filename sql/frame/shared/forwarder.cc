@@ -1,6 +1,7 @@
 #include "sql/frame/shared/forwarder.h"
 
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "runtime/cluster_level.h"
@@ -29,9 +30,15 @@ void Forwarder::Open(uint32_t loop) {
 void Forwarder::SetRegions(RegionsOfNodes regions) {
   regions_ = std::move(regions);
   neighbours_.clear();
+  std::set<NodeId> distant;
   for (const auto& [node, region] : regions_) {
-    if (node != self() && region == RegionOf(self())) neighbours_.push_back(node);
+    if (region != RegionOf(self())) {
+      distant.insert(node);
+    } else if (node != self()) {
+      neighbours_.push_back(node);
+    }
   }
+  gateway_.SetDistant(std::move(distant));
 }
 
 bool Forwarder::active() const {
