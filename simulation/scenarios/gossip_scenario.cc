@@ -6,7 +6,7 @@
 // Phase 2: a shard splits. A node with a stale map must find both halves by asking the shard's own
 // nodes alone, although another node is paused.
 //
-// Phase 3: two of a shard's three nodes stop. Every other node must notice, and notice their return.
+// Phase 3: two of a shard's three nodes stop. The others must notice that, and their return.
 #include <algorithm>
 #include <functional>
 #include <memory>

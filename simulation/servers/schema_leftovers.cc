@@ -23,6 +23,7 @@ constexpr int kCleanUpSeconds = 120;
 
 Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  const storage::Key anchors = sql::IndexPrefix(table->id, sql::kNoIndex) + "!";  // SC-REGION
   for (std::optional rest = sql::TableRange(table->id); rest;) {
     const txn::ScanQuery query{.range = *rest};
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
@@ -31,7 +32,7 @@ Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
       const auto owns = [&](const sql::Index& index) {
         return row.key.starts_with(sql::IndexPrefix(table->id, index.id));
       };
-      if (std::ranges::any_of(table->indexes, owns)) continue;
+      if (std::ranges::any_of(table->indexes, owns) || row.key.starts_with(anchors)) continue;
       co_return absl::DataLossError(absl::StrCat("key ", absl::BytesToHexString(row.key), " of ",
                                                  table->name, " belongs to no index"));
     }

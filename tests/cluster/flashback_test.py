@@ -130,6 +130,7 @@ class Flashback(unittest.TestCase):
         self.assertEqual(["5"], self.sql("SELECT id FROM c_p2 WHERE r = 2 AND a = 7"))
         mistake = self.commit("DROP TABLE c; CREATE TABLE p3 PARTITION OF p DEFAULT")
         self.assertRaisesRegex(RuntimeError, 'partitions of "p" have', self.undo, mistake, "c")
+        self.sql("CREATE SCHEMA apart")
         self.undo(mistake, "c", more=", into_schema => 'apart'")
         self.assertEqual(["5"], self.sql("SELECT id FROM apart.c WHERE r = 2 AND a = 7"))
 

@@ -16,6 +16,7 @@ add_isochron_test(
     replica_contents_test.cc
     round_trips_test.cc
     sent_messages_test.cc
+    shop_test.cc
     steering_test.cc
     true_reads_test.cc
     zoned_cluster.cc
@@ -71,7 +72,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|bulk|loops|regions|stream)|hot-row)$")
+  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|bulk|loops|stream)|hot-row)$")
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
@@ -81,13 +82,16 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^sql-(local-reads|cut-off)$")
     set(first 1-3 1-1)
     set(more 4-20 2-3)
+  elseif(scenario MATCHES "^(sql-regions|witnesses)$")  # Up to ten seconds for each seed.
+    set(first 1-3 1-1)
+    set(more 4-20 2-3)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
     set(first 1-2 1-1)
     set(more 3-20 2-3)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|reference|large|hand-over|witnesses)")
+  elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)

@@ -25,12 +25,13 @@ class CutOffRegion : public testing::Test {
          "CREATE TABLE news (id int PRIMARY KEY);"
          "CREATE VIEW visited AS SELECT count(*) FROM visits;"
          "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
-    const std::string unmet = "SELECT count(*) FROM isochron.placements WHERE unmet <> ''";
-    for (int round = 0; round < 20 && (round == 0 || zones_.Ask(1, unmet) != "0"); ++round) {
-      zones_.universe().RunFor(5s);
+    // A shard whose replica is moving has four voters, and needs both sides for its majority.
+    const std::string moves =
+        "SELECT count(*) FROM isochron.operations WHERE began > now() - interval '10s'";
+    for (int round = 0; round < 20 && (round == 0 || zones_.Ask(1, moves) != "0"); ++round) {
+      zones_.universe().RunFor(10s);
     }
-    EXPECT_EQ(zones_.Ask(1, unmet), "0");
-    zones_.universe().RunFor(10s);
+    EXPECT_EQ(zones_.Ask(1, "SELECT count(*) FROM isochron.placements WHERE unmet <> ''"), "0");
     const auto id = [](uint32_t number) { return runtime::NodeId(number); };
     zones_.universe().Partition({{id(1), id(2)}, {id(3), id(4), id(5)}});
     zones_.universe().RunFor(12s);
