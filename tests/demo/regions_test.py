@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -112,11 +113,45 @@ class QuickTest(RegionsTest):
 
 
 class LongTest(RegionsTest):
+    NODES = ("us", "eu", "asia")  # The regions of the first nodes.
+    STATEMENTS = (
+        "SELECT name FROM products WHERE id = 1",
+        "SELECT name FROM customers WHERE region = %(region)s AND id = %(id)s",
+        "INSERT INTO orders (region, customer, product) VALUES (%(region)s, %(id)s, 1)",
+    )
+
+    def measure(self, demo, client, customer):
+        """Returns the median milliseconds of each statement."""
+        connection = psycopg2.connect(f"postgresql://isochron@{demo.sql[self.NODES.index(client)]}")
+        connection.autocommit = True
+        values = {"region": customer, "id": self.NODES.index(customer) + 1}
+
+        def run(statement):
+            began = time.monotonic()
+            connection.cursor().execute(statement, values)
+            return 1000 * (time.monotonic() - began)
+
+        with contextlib.closing(connection):
+            return [statistics.median(run(one) for _ in range(11)) for one in self.STATEMENTS]
+
     def test_the_manual(self):
-        demo = self.start("--regions", "us,eu,asia")
+        demo = self.start("--regions", "us,eu,asia", "--nodes", "9")
         page = (pages_test.DOCS / "regions.md").read_text("utf-8")
+        rows = re.findall(r"(?m)^\| (\d)\..*? `(\w+)` \| `(\w+)` \|([\d |]+)\|$", page)
+        step = 0
         for block in re.findall(r"```console\n(.*?)```", page, re.DOTALL):
             pages_test.check(ISOCHRON, demo, block)
+            if not re.search(r"\\(timing|timeline|demo kill)", block):
+                continue
+            step += 1
+            for _, client, customer, figures in (row for row in rows if int(row[0]) == step):
+                medians = self.measure(demo, client, customer)
+                print(f"step {step}, {client}, {customer}:", *map(round, medians), flush=True)
+                # A busy machine adds time, so only the delays between regions are checked here.
+                # tests/simulation/shop_test.cc counts the round trips.
+                for median, figure in zip(medians, figures.split("|"), strict=True):
+                    self.assertGreaterEqual(median, int(figure) - 40)
+        self.assertEqual({int(row[0]) for row in rows}, set(range(1, step + 1)))
 
     def test_the_simulated_bank_survives_lost_regions(self):
         done = self.run_command(
