@@ -22,8 +22,8 @@ struct Unit {
   double nanoseconds;
 };
 // Two-letter units come first, so that "ms" is not taken for "s" or "m".
-constexpr Unit kUnits[] = {{"ns", 1},  {"us", 1e3}, {"ms", 1e6},
-                           {"s", 1e9}, {"m", 6e10}, {"h", 3.6e12}};
+constexpr Unit kDurationUnits[] = {{"ns", 1},  {"us", 1e3}, {"ms", 1e6},
+                                   {"s", 1e9}, {"m", 6e10}, {"h", 3.6e12}};
 constexpr double kYear = 3.6e12 * 24 * 365;
 
 bool IsDecimal(absl::string_view text) {
@@ -41,7 +41,7 @@ absl::StatusOr<Duration> ParseDuration(absl::string_view text) {
   if (absl::StartsWith(text, "-")) {
     return absl::InvalidArgumentError(absl::StrCat("'", text, "' is negative: a duration is not"));
   }
-  for (const Unit& unit : kUnits) {
+  for (const Unit& unit : kDurationUnits) {
     absl::string_view digits = text;
     double number = 0;
     if (!absl::ConsumeSuffix(&digits, unit.name) || !IsDecimal(digits)) continue;

@@ -329,7 +329,7 @@ class Group final : private Applier::Listener {
   absl::Status ToPromiseError(const absl::Status& promised) const;
   runtime::Task<absl::StatusOr<Proposed>> WaitForOutcome(Proposed proposed, Until until);
   // Records the current time in field `what` of all timed proposals through `slot`.
-  void NoteTime(Slot slot, MonotonicTime ProposalTimes::*what);
+  void NoteTime(Slot slot, MonotonicTime ProposalTimes::* what);
   // Reports the outcome to the waiters of all slots through `slot`, the last slot of `chosen`.
   void SettleOutcomes(Until until, Slot slot, const std::vector<Chosen>& chosen);
   // Ends the waits for slots up to `slot`.

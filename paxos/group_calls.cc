@@ -89,7 +89,7 @@ class Group::Timing {
   const std::multimap<Slot, ProposalTimes*>::iterator place_;
 };
 
-void Group::NoteTime(Slot slot, MonotonicTime ProposalTimes::*what) {
+void Group::NoteTime(Slot slot, MonotonicTime ProposalTimes::* what) {
   for (auto& [timed, times] : timed_) {
     if (timed > slot) break;
     if (times->*what == MonotonicTime::Min()) times->*what = In(Duration(0));

@@ -73,7 +73,7 @@ NodeLoad EstimateLoad(const Picture& picture, NodeId node) {
 
 struct Plan {
   std::vector<Order> orders;
-  std::map<GroupId, NodeId> leaders;  // Of the shards that have an order.
+  std::map<GroupId, NodeId> leaders;  // Only the shards that have an order are listed.
   KnownLoads loads;
 };
 

@@ -13,7 +13,7 @@ namespace bench {
 
 struct Traffic {
   double messages = 0;
-  double bytes = 0;  // Of the payloads.
+  double bytes = 0;  // Only payloads count.
 };
 // Requests and replies count under the path of their method, and one-way messages under "".
 using TrafficByMethod = std::map<std::string, Traffic>;

@@ -83,15 +83,12 @@ class CountedNode final : public simulated::NodeProgram {
     if (!open_) universe_.Fail(opened.message());
   }
   Task<absl::Status> Open(const cluster::Founding* plan) {
-    CO_ASSIGN_OR_RETURN(
-        std::unique_ptr<cluster::DataDirectory> data,
-        co_await runtime::RunBlocking(
-            &world_.blocking(),
-            [this, plan]() -> absl::StatusOr<std::unique_ptr<cluster::DataDirectory>> {
-              RETURN_IF_ERROR(
-                  cluster::MakeFoundingNode(&world_.files(), "data", world_.node(), *plan));
-              return cluster::DataDirectory::Open(&world_.files(), "data");
-            }));
+    const auto found = [this, plan]() -> absl::StatusOr<std::unique_ptr<cluster::DataDirectory>> {
+      RETURN_IF_ERROR(cluster::MakeFoundingNode(&world_.files(), "data", world_.node(), *plan));
+      return cluster::DataDirectory::Open(&world_.files(), "data");
+    };
+    CO_ASSIGN_OR_RETURN(std::unique_ptr<cluster::DataDirectory> data,
+                        co_await runtime::RunBlocking(&world_.blocking(), found));
     server::NodeOptions options;
     options.self.address = absl::StrCat("node ", world_.node().value());
     options.self.zone = absl::StrCat("zone ", world_.node().value() % kZones);
@@ -194,7 +191,7 @@ class LargeCluster {
   absl::Status Await(const char* complaint, Duration limit, const std::function<bool()>& done) {
     const runtime::MonotonicTime end = universe_.now() + limit;
     while (universe_.now() < end) {
-      universe_.RunFor(500ms);
+      universe_.RunFor(100ms);
       RETURN_IF_ERROR(universe_.violation());
       if (done()) return absl::OkStatus();
     }
@@ -205,8 +202,9 @@ class LargeCluster {
     int64_t leading = 0;
     for (const NodeId node : plan_.nodes) {
       if (At(node).node() == nullptr) return false;
-      leading += std::ranges::count_if(At(node).node()->host()->groups(),
-                                       [](const auto& group) { return group->leading().has_value(); });
+      leading += std::ranges::count_if(At(node).node()->host()->groups(), [](const auto& group) {
+        return group->leading().has_value();
+      });
     }
     return leading >= std::ssize(plan_.shards);
   }

@@ -23,7 +23,7 @@ struct ScaleFigures {
   Traffic other;
   TrafficByMethod by_method;
 
-  Traffic busiest_other;  // Of the node that sends the most calls and replies.
+  Traffic busiest_other;  // The traffic of the node that sends the most calls and replies.
   double heap_bytes = 0;  // Per node, without the simulated disks.
 
   // A node is lost and removed. These end when all its replicas are rebuilt.

@@ -2,8 +2,8 @@
 // figures of all nodes and the heat of all shards to the history.
 //
 // Each node keeps the history of the whole cluster, so that of a dead node can still be read. In a
-// large cluster one node, the surveyor, asks all the others, and they fetch its survey. A node whose
-// surveyor fails makes that survey itself, and tries the next node in the following round.
+// large cluster one node, the surveyor, asks all the others, and they fetch its survey. A node
+// whose surveyor fails makes that survey itself, and tries the next node in the following round.
 //
 // Place:       one per node, on loop 0. It computes on helper threads.
 // Crash:       the history is saved every five minutes and by Close(). A crash loses the rest.

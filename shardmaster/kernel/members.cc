@@ -38,14 +38,15 @@ Order Make(const Ledger& ledger, size_t shard, Order::Kind kind, const Seat& sea
           .reason = std::move(reason)};
 }
 
-std::optional<Order> Add(Ledger* ledger, size_t shard, size_t node, MemberRole role, std::string reason) {
+std::optional<Order> Add(Ledger* ledger, size_t shard, size_t node, MemberRole role,
+                         std::string reason) {
   if (!ledger->MayCopy(shard, node)) return std::nullopt;
   ledger->AddReplica(shard, node, role);
   return Order{.kind = Order::Kind::kAddLearner,
-          .group = ledger->shard(shard).group,
-          .node = ledger->node(node).id,
-          .role = role,
-          .reason = std::move(reason)};
+               .group = ledger->shard(shard).group,
+               .node = ledger->node(node).id,
+               .role = role,
+               .reason = std::move(reason)};
 }
 
 std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {

@@ -50,7 +50,7 @@ class RegionLease {
     truetime::TrueTime* truetime;
     txn::Gateway* gateway;
     const Builtins* builtins;
-    const LoopLease* schema_lease;  // That of loop 0.
+    const LoopLease* schema_lease;  // The lease of loop 0.
     std::function<void()> changed;  // It runs when term() or end() has changed.
   };
 

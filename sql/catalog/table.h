@@ -104,7 +104,7 @@ struct Index {
   // If not 0, each entry is stored after a row of the table's parent (1), of that table's parent
   // (2), and so on. `columns` then starts with the columns that hold that row's primary key.
   uint32_t interleave_depth = 0;
-  std::string placement = {};     // Its own named placement, if any (placement_uses.h).
+  std::string placement = {};  // Its own named placement, if any (placement_uses.h).
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -257,7 +257,7 @@ struct TableStorage {
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.
   std::optional<Expiry> expiry = {};
-  bool local_reads = false;                       // Read it through local_reads.h.
+  bool local_reads = false;  // Read it through local_reads.h.
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:

@@ -10,8 +10,8 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/expiry.h"
-#include "sql/define/placements.h"
 #include "sql/define/local_reads.h"
+#include "sql/define/placements.h"
 #include "sql/define/storage_hints.h"
 #include "sql/define/storage_parameters.h"
 

@@ -18,7 +18,7 @@ constexpr char kExpireEvery[] = "expire_every";
 absl::StatusOr<Interval> ReadExpiryInterval(const syntax::StorageParameter& parameter) {
   constexpr int32_t kYearsMax = 1000;  // The time that long ago is still a timestamp.
   constexpr int64_t kDay = 86'400'000'000;
-  const absl::StatusOr<Interval> read = ParseInterval({TypeId::kInterval}, parameter.value);
+  absl::StatusOr<Interval> read = ParseInterval({TypeId::kInterval}, parameter.value);
   if (read.ok() && read->months >= 0 && read->days >= 0 && read->microseconds >= 0 &&
       int64_t{read->months} * 30 + read->days + read->microseconds / kDay <=
           int64_t{kYearsMax} * 360) {

@@ -75,7 +75,7 @@ class Build {
   std::unique_ptr<RowJob> job_;
   std::set<TableId> roots_;
   AttachedJob* listed_ = nullptr;  // Shows the progress of Copy(), and may pause or cancel it.
-  RowAccess* target_ = nullptr;    // That of the last CatchUp().
+  RowAccess* target_ = nullptr;    // The last CatchUp() wrote here.
   std::shared_ptr<txn::ReadOnly> snapshot_;
 };
 

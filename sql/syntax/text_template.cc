@@ -62,8 +62,9 @@ bool AddParameter(std::string_view constant, TextTemplate* result) {
   if (negative && std::string_view(" (,").find(result->text.back()) == std::string_view::npos)
     return false;
   if (constant.size() > kIntegerDigitsMax + (negative ? 1 : 0)) return false;
-  const char* const end = constant.data() + constant.size();
-  if (std::from_chars(constant.data(), end, result->values.emplace_back()).ptr != end) return false;
+  const char* const end = constant.end();
+  if (std::from_chars(constant.begin(), end, result->values.emplace_back()).ptr != end)
+    return false;
   absl::StrAppend(&result->text, "$", result->values.size());
   return true;
 }

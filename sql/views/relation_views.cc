@@ -49,8 +49,8 @@ bool HasTriggers(const Catalog& catalog, const Table& table) {
 Array ExpiryOptions(const Table& table) {
   const Expiry& expiry = *table.expiry;
   return Array{{Datum("expire_column=" + table.columns[*table.FindColumn(expiry.column)].name),
-             Datum("expire_after=" + IntervalText(expiry.after)),
-             Datum("expire_every=" + IntervalText({.microseconds = expiry.every}))}};
+                Datum("expire_after=" + IntervalText(expiry.after)),
+                Datum("expire_every=" + IntervalText({.microseconds = expiry.every}))}};
 }
 
 Datum RelationOptions(const Table& table) {

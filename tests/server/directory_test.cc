@@ -47,7 +47,8 @@ TEST(ChunkedMapTest, ActsLikeAMapAndLeavesItsCopiesAlone) {
 }
 
 ShardRecord ShardAt(uint64_t group, uint64_t generation, storage::KeyRange range) {
-  return {.group = GroupId(group), .descriptor = {.range = range, .generation = generation}};
+  return {.group = GroupId(group),
+          .descriptor = {.range = std::move(range), .generation = generation}};
 }
 
 TEST(ShardTableTest, RoutesAcrossGapsAndMerges) {

@@ -220,8 +220,8 @@ class ForwardedTrips : public RegionalCluster {
   void CreateShop(const std::string& kind, const std::string& parameters) {
     for (const char* const text :
          {"CREATE TABLE accounts_$k (id int PRIMARY KEY, v int) WITH ($p)",
-          "CREATE TABLE orders_$k (id int PRIMARY KEY, code int UNIQUE, day int, "
-          "account int REFERENCES accounts_$k) WITH ($p)",
+          ("CREATE TABLE orders_$k (id int PRIMARY KEY, code int UNIQUE, day int, "
+           "account int REFERENCES accounts_$k) WITH ($p)"),
           "CREATE INDEX ON orders_$k (day)",
           "INSERT INTO accounts_$k SELECT generate_series(1, 50), 0",
           "INSERT INTO orders_$k SELECT i, i, i, i FROM generate_series(1, 50) i",

@@ -453,7 +453,7 @@ TEST_F(Protocol, InvalidRequestsAreRefused) {
   for (const absl::Status& refused :
        {calls.Prepare(caller, 2, 2, {Put("k", "1")}),
         calls.Prepare(caller, 2, 1, {Put("l", "1"), Put("k", "1")}),
-        calls.Commit(caller, 1, {}, {2}).status(),
+        calls.Commit(caller, 1, {}, {}, {2}).status(),
         calls.Commit(caller, 1, {Put("a", "1")}, {1}).status(),
         calls.Lock(&caller, 1, {{{"c", "b"}, LockMode::kShared}}).status(),
         calls.Lock(&caller, 1, {}, 1s, {"b"}).status()}) {

@@ -226,6 +226,7 @@ absl::Status ChangePlanner::AddDefaults(Values* values) {
 
 std::vector<Query::Column> ChangePlanner::Named(const Values& values) const {
   std::vector<Query::Column> columns;
+  columns.reserve(values.size());
   for (size_t i = 0; i < values.size(); ++i)
     columns.push_back({table().columns[i].name, values[i]});
   return columns;
@@ -293,6 +294,7 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
     return PlanValues(insert, source.values);
   ASSIGN_OR_RETURN(Query query, BindQuery(&binding_, source, nullptr, &with_));
   std::vector<int> positions;
+  positions.reserve(query.columns.size());
   for (const Query::Column& column : query.columns) positions.push_back(column.value->position);
   ASSIGN_OR_RETURN(const std::vector<size_t> columns, InsertColumns(insert, positions));
   Values row(table().columns.size());
