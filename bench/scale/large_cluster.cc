@@ -235,12 +235,12 @@ class LargeCluster {
 
 }  // namespace
 
-absl::StatusOr<ScaleFigures> MeasureCluster(ClusterSize size) {
+absl::StatusOr<ScaleFigures> MeasureCluster(ClusterSize size, bool only_idle) {
   LargeCluster cluster(size);
   RETURN_IF_ERROR(cluster.Start());
   ScaleFigures figures;
   cluster.MeasureIdle(&figures);
-  RETURN_IF_ERROR(cluster.MeasureRepair(&figures));
+  if (!only_idle) RETURN_IF_ERROR(cluster.MeasureRepair(&figures));
   return figures;
 }
 

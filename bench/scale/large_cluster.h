@@ -32,8 +32,8 @@ struct ScaleFigures {
   double gossip_bytes_per_replica = 0;  // What one node sends for each of them.
 };
 
-// Fails if the shards find no leaders, or are not repaired.
-absl::StatusOr<ScaleFigures> MeasureCluster(ClusterSize size);
+// Fails if the shards find no leaders, or are not repaired. With `only_idle`, no node is lost.
+absl::StatusOr<ScaleFigures> MeasureCluster(ClusterSize size, bool only_idle = false);
 
 }  // namespace bench
 

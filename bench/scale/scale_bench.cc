@@ -27,25 +27,29 @@ struct Figure {
 };
 
 std::vector<Figure> ListFigures(const ScaleFigures& of) {
-  return {{"partners", "nodes", of.partners},
-          {"Paxos messages", "/s", of.paxos.messages},
-          {"Paxos messages for each partner", "/s", of.paxos.messages / of.partners, 1.15},
-          {"Paxos payload", "B/s", of.paxos.bytes},
-          {"other messages", "/s", of.other.messages, 1.15},
-          {"other payload", "B/s", of.other.bytes},
-          {"other messages of the busiest node", "/s", of.busiest_other.messages},
-          {"other payload of the busiest node", "B/s", of.busiest_other.bytes},
-          {"heap", "MB", of.heap_bytes / 1e6, 1.5},
-          {"replicas of the lost node", "", of.repaired_replicas},
-          {"repair", "s", of.repair_seconds, 1},
-          {"gossip for each repaired replica", "B", of.gossip_bytes_per_replica}};
+  std::vector<Figure> figures = {
+      {"partners", "nodes", of.partners},
+      {"Paxos messages", "/s", of.paxos.messages},
+      {"Paxos messages for each partner", "/s", of.paxos.messages / of.partners, 1.15},
+      {"Paxos payload", "B/s", of.paxos.bytes},
+      {"other messages", "/s", of.other.messages, 1.15},
+      {"other payload", "B/s", of.other.bytes},
+      {"other messages of the busiest node", "/s", of.busiest_other.messages},
+      {"other payload of the busiest node", "B/s", of.busiest_other.bytes},
+      {"heap", "MB", of.heap_bytes / 1e6, 1.5}};
+  if (of.repaired_replicas == 0) return figures;
+  figures.insert(figures.end(),
+                 {{"replicas of the lost node", "", of.repaired_replicas},
+                  {"repair", "s", of.repair_seconds, 1},
+                  {"gossip for each repaired replica", "B", of.gossip_bytes_per_replica}});
+  return figures;
 }
 
-int Measure(const std::vector<ClusterSize>& sizes, Report* report) {
+int Measure(const std::vector<ClusterSize>& sizes, bool only_idle, Report* report) {
   std::vector<Figure> first;
   for (const ClusterSize& size : sizes) {
     const std::string name = absl::StrCat(size.nodes, "x", size.shards_per_node);
-    const absl::StatusOr<ScaleFigures> measured = bench::MeasureCluster(size);
+    const absl::StatusOr<ScaleFigures> measured = bench::MeasureCluster(size, only_idle);
     if (!measured.ok()) {
       std::fprintf(stderr, "%s: %s\n", name.c_str(), measured.status().ToString().c_str());
       return 2;
@@ -88,9 +92,12 @@ std::optional<ClusterSize> ParseSize(const char* text) {
 int main(int argc, char** argv) {
   std::vector<ClusterSize> sizes;
   std::vector<char*> flags;
+  bool only_idle = false;
   for (int i = 0; i < argc; ++i) {
     if (const std::optional<ClusterSize> size = ParseSize(argv[i])) {
       sizes.push_back(*size);
+    } else if (std::string(argv[i]) == "--idle") {
+      only_idle = true;
     } else {
       flags.push_back(argv[i]);
     }
@@ -98,6 +105,6 @@ int main(int argc, char** argv) {
   if (sizes.empty()) sizes = {{10, 100}, {30, 100}, {100, 100}};
   return bench::Main(static_cast<int>(flags.size()), flags.data(),
                      "What a node costs in simulated clusters. Name their sizes like 30x1000: at "
-                     "least 6 nodes, and the shards for each node.",
-                     [&sizes](Report* report) { return Measure(sizes, report); });
+                     "least 6 nodes, and the shards for each node. --idle leaves out the repair.",
+                     [&](Report* report) { return Measure(sizes, only_idle, report); });
 }
