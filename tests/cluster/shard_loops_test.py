@@ -98,7 +98,7 @@ class OldData(Base):
         script = Path(self.folder, "script")
         script.write_text("\\set id random(1, 300)\nSELECT * FROM spread WHERE id = :id;\n")
         load = ["pgbench", "-n", "-M", "prepared", "-c", "4", "-T", str(LIMIT), "-f", script,
-                "-h", node.host, "-p", str(node.sql_port), "-U", "isochron"]
+                "-h", node.host, "-p", str(node.sql_port), "-U", "isochron", "isochron"]
         with subprocess.Popen(load, stdout=subprocess.DEVNULL) as clients:
             until("a shard on loop 1", every=1, condition=lambda: node.sql(
                 "SELECT 1 FROM isochron.shard_loops WHERE loop = 1 AND leaders > 0"))
