@@ -197,10 +197,13 @@ class RegionalCluster : public testing::Test {
                      "}'::text[]) t WHERE NOT EXISTS (",
                      "SELECT FROM isochron.shards WHERE tables = t AND leader IN (2, 4, 5) AND ",
                      "(tables NOT LIKE '%inside') = (nodes::text ~ '[13]'))");
+    // A statement stays at home while its shard changes its leader.
+    const std::string moves =
+        "SELECT count(*) FROM isochron.operations WHERE began > now() - interval '10s'";
     for (int seconds = 0, calm = 0; calm < 4; ++seconds) {
       ASSERT_LT(seconds, 120) << Ask("TABLE isochron.shards");
       universe_.RunFor(1s);
-      calm = Ask(misplaced) == "0\nSELECT 1\n" ? calm + 1 : 0;
+      calm = Ask(misplaced) == "0\nSELECT 1\n" && Ask(moves) == "0\nSELECT 1\n" ? calm + 1 : 0;
     }
     for (const std::string& table : tables) {
       for (const int node : {1, 2, 4, 5})

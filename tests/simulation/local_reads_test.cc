@@ -52,6 +52,7 @@ TEST_F(LocalReadTrips, ReadsTakeNoTrip) {
   // A locking clause takes its lock at the leader, but does not wait for the promise to pass.
   for (const std::string mode : {"KEY SHARE", "SHARE", "UPDATE"}) {
     EXPECT_EQ(Trips(1, {"BEGIN", "SELECT price FROM prices WHERE id = 3 FOR " + mode}), 1) << mode;
+    zones_.universe().RunFor(100ms);  // The lock is released.
   }
 
   // A write waits for the promise: a trip and 50 to 150 ms. Then every replica has it.
