@@ -24,6 +24,13 @@ using storage::GroupId;
 
 namespace {
 
+// A replica reports a durable slot only once it has the state.
+bool IsFilling(const paxos::Replica& leader, const paxos::Member& member) {
+  if (member.role != paxos::MemberRole::kReadOnly) return false;
+  const paxos::Peer* const peer = leader.FindPeer(member.replica);
+  return peer == nullptr || peer->durable_through == storage::Slot();
+}
+
 Task<absl::Status> Carry(cluster::ShardLoop* loop, wire::ChangeRequest request) {
   const std::shared_ptr<paxos::Group> group = loop->FindGroup(GroupId(request.group()));
   if (group == nullptr) co_return paxos::NoSuchGroup(GroupId(request.group()));
@@ -96,6 +103,9 @@ wire::LeadsReply ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
     Encode(GaugeOf(loop).LoadOf(group.get()), led->mutable_load());
     for (const NodeId node : group->absent()) led->add_absent(node.value());
     for (const NodeId node : group->outrun()) led->add_outrun(node.value());
+    for (const paxos::Member& member : group->replica().configuration().members()) {
+      if (IsFilling(group->replica(), member)) led->add_filling(member.node.value());
+    }
     led->set_loop(loop->number());
     led->set_scattered(loop->host()->IsScattered(group.get()));
   }

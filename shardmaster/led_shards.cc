@@ -1,6 +1,7 @@
 #include "shardmaster/led_shards.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "cluster/records.h"
@@ -10,6 +11,8 @@ namespace shardmaster {
 
 LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>> leaders,
                         const cluster::ShardTable& known) {
+  std::set<runtime::NodeId> live;
+  for (const auto& [leader, reply] : leaders) live.insert(leader);
   LedShards all;
   for (auto& [leader, whole] : leaders) {
     const wire::LeadsReply reply = std::move(whole);  // Each is freed as soon as it is read.
@@ -29,6 +32,9 @@ LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>
                             .outrun = {led.outrun().begin(), led.outrun().end()},
                             .loop = static_cast<int>(led.loop()),
                             .scattered = led.scattered()});
+      for (const uint32_t node : led.filling()) {
+        if (live.contains(runtime::NodeId(node))) all.shards.back().filling.emplace_back(node);
+      }
     }
   }
   std::ranges::sort(all.shards, {}, [](const Picture::Shard& shard) {

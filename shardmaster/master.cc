@@ -75,6 +75,7 @@ struct Plan {
   std::vector<Order> orders;
   std::map<GroupId, NodeId> leaders;  // Only the shards that have an order are listed.
   KnownLoads loads;
+  bool awaits_copy = false;  // A read-only replica is filling, and no order will report its end.
 };
 
 Plan MakePlan(Picture picture, KnownLoads loads) {
@@ -83,6 +84,7 @@ Plan MakePlan(Picture picture, KnownLoads loads) {
   for (const Order& order : plan.orders) plan.leaders.try_emplace(order.group);
   for (const Picture::Shard& shard : picture.shards) {
     if (plan.leaders.contains(shard.group)) plan.leaders[shard.group] = shard.leader;
+    plan.awaits_copy |= !shard.filling.empty();
   }
   return plan;
 }
@@ -182,7 +184,7 @@ Task<bool> ShardMaster::LookAfterAll() {
     return MakePlan(std::move(seen), std::move(loads));
   });
   loads_ = std::move(plan.loads);
-  const bool something = !plan.orders.empty();
+  const bool something = !plan.orders.empty() || plan.awaits_copy;
   BeginOrders(std::move(plan.orders), plan.leaders);
   co_return something;
 }

@@ -98,8 +98,9 @@ absl::Status CheckZoneCanGo(const Picture& picture, const Picture::Node& last, c
     return Refuse(is_last + ", the leader_zone of a table: change that, or add a node there first");
   }
   if (!allowed(last.zone) || left.size() >= rules.replicas) return absl::OkStatus();
-  return Refuse(absl::StrCat(is_last, ", which would leave ", left.size(), " zones for ",
-                             rules.replicas, " replicas: add a node there first"));
+  return Refuse(absl::StrCat(is_last, ", which would leave ", left.size(),
+                             left.size() == 1 ? " zone for " : " zones for ", rules.replicas,
+                             " replicas: add a node there first"));
 }
 
 // Refuses a move that the master would undo.

@@ -22,11 +22,26 @@ Ledger::Ledger(const Picture* picture) : picture_(*picture), demand_(picture) {
       ++taking_;
       lightest_[node.zone].insert(RankOf(i));
     }
-    mean_replicas_ += node.replicas;
     mean_leads_ += node.leads;
   }
-  mean_replicas_ /= static_cast<double>(std::max<size_t>(taking_, 1));
   mean_leads_ /= static_cast<double>(std::max<size_t>(taking_, 1));
+  AddMeanLoads();
+}
+
+void Ledger::AddMeanLoads() {
+  std::vector<double> weights(zones_.size());
+  for (const Node& node : nodes_) weights[node.zone] += node.replicas;
+  for (Wants& wants : wants_) {
+    for (Quota& quota : wants.quotas) {
+      size_t taking = 0;
+      for (size_t zone = 0; zone < zones_.size(); ++zone) {
+        if (!quota.zones[zone]) continue;
+        quota.mean_replicas += weights[zone];
+        taking += lightest_[zone].size();
+      }
+      quota.mean_replicas /= static_cast<double>(std::max<size_t>(taking, 1));
+    }
+  }
 }
 
 void Ledger::AddNodes() {
@@ -86,7 +101,10 @@ void Ledger::AddShards() {
       seats_.push_back({&member, at, wants(index).Find(member.role, node.zone),
                         node.gone() || std::ranges::count(shard.outrun, node.id) > 0});
       node.replicas += Weight(index, member.role);
-      if (!member.learner()) continue;
+      Seat& seat = seats_.back();
+      seat.copying =
+          member.learner() || (std::ranges::count(shard.filling, node.id) > 0 && !Leaving(seat));
+      if (!seat.copying) continue;
       ++node.copies_in;
       ++nodes_[IndexOf(shard.leader)].copies_out;
     }
@@ -215,7 +233,7 @@ bool Ledger::IsSettled(size_t shard) const {
   const auto is_filled = [&](const Quota& quota) { return CountIn(shard, quota) == quota.count; };
   return seats(shard).size() == wants(shard).members &&
          std::ranges::all_of(wants(shard).quotas, is_filled) &&
-         std::ranges::none_of(seats(shard), &paxos::Member::learner, &Seat::member);
+         std::ranges::none_of(seats(shard), &Seat::copying);
 }
 
 double Ledger::Weight(size_t shard, MemberRole role) const {

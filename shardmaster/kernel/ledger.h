@@ -62,6 +62,7 @@ class Ledger {
     size_t count = 0;
     std::vector<bool> zones = {};  // By zone index.
     std::string region = {};       // Set if the zones are those of one region.
+    double mean_replicas = 0;      // The mean load of the nodes there that accept replicas.
   };
   // A member of a shard.
   struct Seat {
@@ -69,6 +70,7 @@ class Ledger {
     size_t node;
     const Quota* quota = nullptr;  // The one for its role and zone, if any.
     bool gone = false;             // Its node is dead, or it lags beyond the witnesses' logs.
+    bool copying = false;  // It is a learner, or a read-only replica that waits for its rows.
   };
   // A number of a shard's votes in a region, and in one of its zones. Fewer is better.
   using Crowd = std::pair<size_t, size_t>;
@@ -96,9 +98,8 @@ class Ledger {
   size_t zones() const { return zones_.size(); }
   const Zone& zone(size_t index) const { return zones_[index]; }
   bool spans_regions() const { return !zones_.back().region.empty(); }
-  // The number of nodes that accept replicas, and their mean loads.
+  // The number of nodes that accept replicas, and the mean of the shards that they lead.
   size_t taking() const { return taking_; }
-  double mean_replicas() const { return mean_replicas_; }
   double mean_leads() const { return mean_leads_; }
   // The node must be in the ledger.
   size_t IndexOf(runtime::NodeId id) const;
@@ -121,7 +122,7 @@ class Ledger {
   // These count only members that are not leaving. Learners count too.
   size_t CountIn(size_t shard, const Quota& quota) const;
   Crowd CrowdAt(size_t shard, size_t zone) const;
-  // Whether the shard has exactly the members of its quotas, and no learner.
+  // Whether the shard has exactly the members of its quotas, and none is still copying.
   bool IsSettled(size_t shard) const;
   size_t LeaderRank(size_t shard, size_t node) const {
     return wants(shard).leader_ranks[nodes_[node].zone];
@@ -160,6 +161,7 @@ class Ledger {
   void AddNodes();
   void AddShards();
   void AddLeaders();
+  void AddMeanLoads();
   Wants MakeWants(const Rules& rules) const;
   void WantReplicas(const Rules& rules, Wants* wants) const;
   void WantPlacement(const sql::NamedPlacement& placement, Wants* wants) const;
@@ -187,7 +189,6 @@ class Ledger {
   std::vector<double> lead_costs_;
   std::vector<const Seat*> spares_;
   size_t taking_ = 0;
-  double mean_replicas_ = 0;
   double mean_leads_ = 0;
 };
 

@@ -95,7 +95,7 @@ bool LoopScales::MustWait(size_t shard) const {
   return ledger_.busy(shard) || !ledger_.shard(shard).absent.empty() ||
          std::ranges::any_of(ledger_.seats(shard), [this](const Ledger::Seat& seat) {
            const Ledger::Node& node = ledger_.node(seat.node);
-           return occupied_[seat.node] || seat.member->learner() || !node.takes() || !node.can_lead;
+           return occupied_[seat.node] || seat.copying || !node.takes() || !node.can_lead;
          });
 }
 

@@ -49,7 +49,16 @@ std::optional<Order> Add(Ledger* ledger, size_t shard, size_t node, MemberRole r
                .reason = std::move(reason)};
 }
 
+// A read-only replica serves reads until the one that replaces it has the rows.
+bool AwaitsSuccessor(const Ledger& ledger, size_t shard, const Seat& seat) {
+  return seat.member->role == MemberRole::kReadOnly && !seat.gone &&
+         std::ranges::any_of(ledger.seats(shard), [&seat](const Seat& other) {
+           return &other != &seat && other.quota == seat.quota && other.copying;
+         });
+}
+
 std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
+  if (AwaitsSuccessor(*ledger, shard, seat)) return std::nullopt;
   // A majority of the remaining voters must be alive, and one of these must have the rows.
   size_t voters = 0;
   size_t alive = 0;
@@ -139,6 +148,11 @@ bool MayGo(const Ledger& ledger, size_t shard, const Seat& seat) {
   });
 }
 
+// The votes around a member that is in `zone`. They do not matter to a read-only replica.
+Ledger::Crowd CrowdAround(const Ledger& ledger, size_t shard, const Seat& seat, size_t zone) {
+  return seat.member->role == MemberRole::kReadOnly ? Ledger::Crowd() : ledger.CrowdAt(shard, zone);
+}
+
 // Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
 // then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
 // go before voters, so that they remain a minority.
@@ -146,9 +160,9 @@ const Seat& FindSpare(const Ledger& ledger, size_t shard) {
   const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);
     const bool leaving = ledger.Leaving(seat);
-    return std::tuple(!seat.member->learner(), MayGo(ledger, shard, seat), seat.gone, leaving,
+    return std::tuple(!seat.copying, MayGo(ledger, shard, seat), seat.gone, leaving,
                       !seat.member->has_rows(),
-                      leaving ? Ledger::Crowd() : ledger.CrowdAt(shard, node.zone),
+                      leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
                       !ledger.demand().IsMainClient(shard, node.id), node.replicas,
                       node.id != ledger.shard(shard).leader, node.id);
   };
@@ -251,31 +265,33 @@ bool HasWitnessIn(const Ledger& ledger, size_t shard, size_t zone) {
   });
 }
 
-// Whether a voter or witness may move by choice. Its old replica must then be removable.
+// Whether a member may move by choice. Its old replica must then be removable.
 bool MayMoveFreely(const Ledger& ledger, size_t shard) {
-  return !IsFull(ledger, shard) &&
+  return !IsFull(ledger, shard) && std::ranges::none_of(ledger.seats(shard), &Seat::copying) &&
          (!ledger.wants(shard).rules->placement || ledger.IsSettled(shard));
 }
 
 // Returns the best node to move a member to, if the move would spread the votes or ease its node.
 std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Seat& seat) {
   const Ledger::Node& node = ledger.node(seat.node);
-  const Ledger::Crowd dense = ledger.CrowdAt(shard, node.zone);
+  const Ledger::Crowd dense = CrowdAround(ledger, shard, seat, node.zone);
   const std::string& region = ledger.zone(node.zone).region;
   // Fast path: most replicas are neither in a crowded place nor on an overloaded node.
   const bool crowded =
       dense.second > 1 || (dense.first > 1 && ledger.spans_regions() && seat.quota->region.empty());
-  if (!crowded && node.replicas < ledger.mean_replicas()) return std::nullopt;
-  const double margin = std::max(kMarginMin, kMarginShare * ledger.mean_replicas());
+  if (!crowded && node.replicas < seat.quota->mean_replicas) return std::nullopt;
+  const double margin = std::max(kMarginMin, kMarginShare * seat.quota->mean_replicas);
   const double most = node.replicas - ledger.Weight(shard, seat.member->role) - margin;
   std::optional<Spot> best;
   for (size_t zone = 0; zone < ledger.zones(); ++zone) {
     if (!seat.quota->zones[zone]) continue;
     const std::optional<size_t> other = ledger.LightestIn(zone, ledger.seats(shard));
     if (!other) continue;
-    Spot spot{ledger.CrowdAt(shard, zone), ledger.node(*other).replicas, *other};
-    spot.crowd.first += ledger.zone(zone).region == region ? 0 : 1;
-    spot.crowd.second += zone == node.zone ? 0 : 1;
+    Spot spot{CrowdAround(ledger, shard, seat, zone), ledger.node(*other).replicas, *other};
+    if (seat.member->voter) {
+      spot.crowd.first += ledger.zone(zone).region == region ? 0 : 1;
+      spot.crowd.second += zone == node.zone ? 0 : 1;
+    }
     const bool eases = ledger.shard(shard).load.settled && spot.weight <= most;
     if (spot.crowd > dense || (spot.crowd == dense && !eases)) continue;
     if (!best || spot < *best) best = spot;
@@ -286,7 +302,7 @@ std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Sea
 std::string WhyBetter(const Ledger& ledger, size_t shard, const Seat& from, const Spot& to) {
   const Ledger::Node& node = ledger.node(from.node);
   const Ledger::Node& other = ledger.node(to.node);
-  const Ledger::Crowd here = ledger.CrowdAt(shard, node.zone);
+  const Ledger::Crowd here = CrowdAround(ledger, shard, from, node.zone);
   const Ledger::Crowd there = ledger.CrowdAt(shard, other.zone);
   if (to.crowd.first < here.first) {
     return absl::StrCat("region ", ledger.zone(node.zone).region, " has ", here.first,
@@ -393,10 +409,10 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
         use.seconds < kCopySeconds || used.configuration.FindNode(node.id) != nullptr) {
       continue;
     }
-    if (!node.takes() || !node.can_lead || !node.has_room() ||
-        wants.Find(MemberRole::kFull, node.zone) == nullptr ||
+    const Quota* const quota = wants.Find(MemberRole::kFull, node.zone);
+    if (!node.takes() || !node.can_lead || !node.has_room() || quota == nullptr ||
         ledger->LeaderRank(shard, index) > 0 || HasWitnessIn(*ledger, shard, node.zone) ||
-        node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * ledger->mean_replicas()) {
+        node.replicas + ReplicaWeight(used.load) > kCopyWeightMax * quota->mean_replicas) {
       continue;
     }
     ledger->SetBusy(shard);
@@ -417,10 +433,7 @@ std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {
   std::optional<Spot> best;
   const Seat* from = nullptr;
   for (const Seat& seat : ledger->seats(shard)) {
-    if (!seat.member->voter || seat.quota == nullptr ||
-        ledger->demand().IsMainClient(shard, seat.member->node)) {
-      continue;
-    }
+    if (seat.quota == nullptr || ledger->demand().IsMainClient(shard, seat.member->node)) continue;
     const std::optional<Spot> spot = FindBetterSpot(*ledger, shard, seat);
     if (!spot || (best && !(*spot < *best))) continue;
     best = spot;

@@ -70,6 +70,8 @@ struct Picture {
     // Silent nodes whose full voter lags beyond the witnesses' logs. Such a replica is no longer a
     // second copy of the rows, and is replaced without waiting (PX-WITNESS-LOG).
     std::vector<runtime::NodeId> outrun = {};
+    // Live nodes whose read-only replica is still receiving its copy of the rows.
+    std::vector<runtime::NodeId> filling = {};
     // None of its keys belongs to an existing table or index.
     bool unused = false;
     // An operator has just moved its leader or a replica, so its load does not move it.

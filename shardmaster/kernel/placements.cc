@@ -18,7 +18,7 @@ std::string FindShortQuota(const Ledger& ledger, size_t shard) {
   for (const Ledger::Quota& quota : wants.quotas) {
     const auto staying = static_cast<size_t>(
         std::ranges::count_if(ledger.seats(shard), [&](const Ledger::Seat& seat) {
-          return seat.quota == &quota && !seat.member->learner() && !ledger.Leaving(seat);
+          return seat.quota == &quota && !seat.copying && !ledger.Leaving(seat);
         }));
     if (staying >= quota.count) continue;
     if (quota.region.empty())

@@ -189,6 +189,73 @@ TEST(NamedPlacementTest, RequestsByHandRespectThePlacement) {
   EXPECT_NE(picture.shards[1].configuration.FindNode(NodeId(5)), nullptr);
 }
 
+TEST(NamedPlacementTest, ARegionIsBalancedAlthoughOthersCarryMore) {
+  Picture picture = InRegions({"us"}, 3, /*shards=*/85);
+  AddRegion("eu", 3, &picture, /*zones=*/1);
+  for (Picture::Shard& shard : picture.shards) shard.load.settled = true;
+  PlaceAll(Derived({.regions = "us"}), &picture);
+  picture.places[0].range.end = KeyOf(61);
+  picture.places.push_back({{KeyOf(61), "z"}, {.placement = Derived({.regions = "eu"})}});
+  FollowAll(&picture);
+  AddRegion("eu", 1, &picture);
+  FollowAll(&picture);
+  EXPECT_NEAR(ReplicaWeights(picture)[NodeId(7)], 18, 2);
+}
+
+// Follows the orders until there is none. New read-only replicas do not get their rows meanwhile.
+// Returns the shards with such a replica.
+std::vector<size_t> FollowUntilCopiesWait(Picture* picture) {
+  std::vector<size_t> waiting;
+  for (std::vector<Order> orders; !(orders = Decide(*picture)).empty();) {
+    for (const Order& order : orders) {
+      Follow(order, picture);
+      if (order.kind != Order::Kind::kAddLearner || order.role != MemberRole::kReadOnly) continue;
+      waiting.push_back(order.group.value() - 1);
+      picture->shards[waiting.back()].filling.push_back(order.node);
+    }
+  }
+  return waiting;
+}
+
+TEST(ReadOnlyPlacementTest, CopiesArePacedAndAwaited) {
+  Picture picture = InRegions({"us"}, 3, /*shards=*/30);
+  AddRegion("eu", 1, &picture);
+  PlaceAll(Derived({.regions = "us"}), &picture);
+  FollowAll(&picture);
+  PlaceAll(Derived({.regions = "us, eu"}), &picture);
+  size_t copied = 0;
+  for (std::vector<size_t> waiting; !(waiting = FollowUntilCopiesWait(&picture)).empty();) {
+    EXPECT_LE(waiting.size(), picture.copies_max);
+    EXPECT_THAT(ListProgress(picture)["p"].unmet, HasSubstr("0 of 1 read-only replicas"));
+    for (const size_t shard : waiting) picture.shards[shard].filling.clear();
+    copied += waiting.size();
+  }
+  EXPECT_EQ(copied, 29);
+  EXPECT_EQ(ListProgress(picture)["p"].unmet, "");
+}
+
+TEST(ReadOnlyPlacementTest, ReplicasSpreadToNewNodesAndServeUntilTheyAreReplaced) {
+  Picture picture = InRegions({"us"}, 3, /*shards=*/31);
+  AddRegion("eu", 1, &picture);
+  for (Picture::Shard& shard : picture.shards) shard.load.settled = true;
+  PlaceAll(Derived({.regions = "us, eu"}), &picture);
+  FollowAll(&picture);
+  const auto follow = [&picture] {
+    for (std::vector<size_t> waiting; !(waiting = FollowUntilCopiesWait(&picture)).empty();) {
+      for (const size_t shard : waiting) {
+        EXPECT_EQ(MembersText(picture, shard), "eu:read-only eu:read-only us us us");
+        picture.shards[shard].filling.clear();
+      }
+    }
+  };
+  AddRegion("eu", 1, &picture);
+  follow();
+  EXPECT_NEAR(ReplicaWeights(picture)[NodeId(5)], 15, 2);
+  NodeAt(&picture, NodeId(4)).drained = true;
+  follow();
+  EXPECT_EQ(ReplicaWeights(picture)[NodeId(4)], 0);
+}
+
 // Returns the placement's voters, witnesses, read-only replicas and leaders, or its refusal.
 std::string Judged(sql::PlacementRequest request) {
   Picture picture = InRegions({"us", "eu", "asia", "sa"}, 3);
