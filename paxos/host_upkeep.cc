@@ -1,4 +1,4 @@
-// The host's background work: it truncates logs and collects garbage.
+// The host's background work: it syncs the store, truncates logs and collects garbage.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -14,17 +14,24 @@ namespace {
 
 using runtime::Task;
 
+// After a power failure, a replica knows only the slots in its store to be chosen. If it then finds
+// no leader, it serves reads of a state that is at most this much older than the failure.
+constexpr Duration kUnsyncedMax = std::chrono::seconds(10);
+
 }  // namespace
 
 // --- The log's length ---
 
 Task<void> Host::Core::CutLogs() {
   Duration rest = options_.cut_period;
+  MonotonicTime synced_at = executor_.Now();
   while ((co_await runtime::SleepFor(rest)).ok()) {
     const MonotonicTime begin = executor_.Now();
     shelf_.DropIdle();
     std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts = FindCuts();
     rest = runtime::RestAfter(begin, options_.cut_period);
+    if (cuts.empty() && begin < synced_at + kUnsyncedMax) continue;
+    synced_at = begin;
     // The next round retries a failed truncation.
     (co_await Cut(std::move(cuts))).IgnoreError();
   }
@@ -45,7 +52,7 @@ std::vector<std::pair<std::shared_ptr<Group>, Slot>> Host::Core::FindCuts() cons
 }
 
 Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts) {
-  if (cuts.empty() || store() == nullptr) co_return absl::OkStatus();
+  if (store() == nullptr) co_return absl::OkStatus();
   // PX-SNAPSHOT: truncate only entries whose effects are durable in the store.
   CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
   std::vector<storage::LogWrite> writes;
@@ -56,6 +63,7 @@ Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>,
     writes.push_back({.group = group->id(), .truncate_before = before});
     group->WasCut(before);
   }
+  if (writes.empty()) co_return absl::OkStatus();
   instruments_.cuts.Add(static_cast<double>(writes.size()));
   co_return co_await disk_.log().Write(std::move(writes));
 }

@@ -32,10 +32,6 @@ class CutOffRegion : public testing::Test {
       zones_.universe().RunFor(10s);
     }
     EXPECT_EQ(zones_.Ask(1, "SELECT count(*) FROM isochron.placements WHERE unmet <> ''"), "0");
-    without_first_shard_ =
-        std::stoi(zones_.Ask(1,
-                             "SELECT max(n) FROM generate_series(3, 5) n, isochron.shards "
-                             "WHERE shard = 1 AND n <> ALL (nodes)"));
     const auto id = [](uint32_t number) { return runtime::NodeId(number); };
     zones_.universe().Partition({{id(1), id(2)}, {id(3), id(4), id(5)}});
     zones_.universe().RunFor(12s);
@@ -52,7 +48,6 @@ class CutOffRegion : public testing::Test {
   }
 
   ZonedCluster zones_{200ms, {"us", "asia", "eu", "eu", "eu"}};
-  int without_first_shard_ = 0;  // A node in eu.
 };
 
 TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
@@ -75,13 +70,18 @@ TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
     EXPECT_TRUE(refused.status.message().find("is cut off") != std::string::npos) << refused.status;
     EXPECT_EQ(zones_.TripsOf(refused), 0) << text;
   }
+}
 
-  // The node takes its catalog from its neighbour's replica of the first shard.
-  zones_.world(without_first_shard_).Crash();
-  zones_.world(without_first_shard_).Restart();
+// The nodes take their catalog from the region's replica of the first shard, which has no leader.
+TEST_F(CutOffRegion, ServesItsRowsAfterAPowerFailure) {
+  for (const int node : {3, 4, 5}) zones_.world(node).Crash();
+  for (const int node : {3, 4, 5}) zones_.world(node).Restart();
   zones_.universe().RunFor(15s);
-  EXPECT_EQ(zones_.Ask(without_first_shard_, "INSERT INTO visits (code) VALUES (1) RETURNING code"),
-            "1");
+  for (const int node : {3, 4, 5}) {
+    const std::string code = std::to_string(node);
+    EXPECT_EQ(zones_.Ask(node, "INSERT INTO visits (code) VALUES (" + code + ") RETURNING code"),
+              code);
+  }
 }
 
 TEST_F(CutOffRegion, HoldsUpOnlyChangesOfWhatItKeeps) {
