@@ -192,10 +192,10 @@ Task<void> Sequences::Close() {
   recalls_ = {};
 }
 
-Task<absl::StatusOr<Sequences::Drawn>> Sequences::Next(SequenceRules rules,
-                                                       std::shared_ptr<Block> block) {
-  if (const auto value = Take(rules, block.get())) co_return Drawn{*value, std::move(block)};
-  co_return co_await runtime::RunOn(&home_, NextAtHome(std::move(rules)));
+Task<absl::StatusOr<Sequences::Drawn>> Sequences::Next(SequenceRules rules, Drawn last) {
+  if (const auto value = Take(rules, last, last.block.get()))
+    co_return Drawn{*value, std::move(last.block)};
+  co_return co_await runtime::RunOn(&home_, NextAtHome(std::move(rules), std::move(last)));
 }
 
 Task<absl::Status> Sequences::Set(SequenceRules rules, SequencePosition position) {
@@ -212,20 +212,26 @@ Task<absl::StatusOr<SequencePosition>> Sequences::Read(SequenceRules rules) {
   return runtime::RunOn(&home_, ReadAtHome(std::move(rules)));
 }
 
-std::optional<int64_t> Sequences::Take(const SequenceRules& rules, Block* block) const {
+std::optional<int64_t> Sequences::Take(const SequenceRules& rules, const Drawn& last,
+                                       Block* block) const {
   if (block == nullptr || block->reservation().rules != rules) return std::nullopt;
   if (!truetime_.Before(block->reservation().until)) return std::nullopt;
+  if (last.elsewhere) {
+    // The other node's block may be the later one. Only a new reservation is sure to follow it.
+    const int64_t taken = block->last_taken();
+    if (rules.increment > 0 ? taken < last.value : taken > last.value) return std::nullopt;
+  }
   return block->Take();
 }
 
-Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules) {
+Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules, Drawn last) {
   // A block stays in use while it is refilled.
   if (const auto found = supplies_.find(rules.key); found != supplies_.end()) {
     const std::shared_ptr<Block>& block = found->second->block;
-    if (const auto value = Take(rules, block.get())) co_return Drawn{*value, block};
+    if (const auto value = Take(rules, last, block.get())) co_return Drawn{*value, block};
   }
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
-  if (const auto value = Take(rules, supply->block.get())) {
+  if (const auto value = Take(rules, last, supply->block.get())) {
     supply->Release();
     co_return Drawn{*value, supply->block};
   }

@@ -10,6 +10,7 @@
 // Ahead:       where a reservation crosses a long distance, a node keeps a block ready and renews
 //              it in the background (SQ-AHEAD). Another node that needs a value recalls that block
 //              first, so slow use still counts 1, 2, 3.
+// Order:       a session's values follow each other, even if it draws them on several nodes.
 // Gaps:        the unused rest of a block is returned, unless another node has reserved since.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_COORDINATION_SEQUENCES_H_
@@ -57,6 +58,7 @@ class Sequences {
   struct Drawn {
     int64_t value = 0;
     std::shared_ptr<Block> block = {};
+    bool elsewhere = false;  // A forwarded statement has carried the value from another node.
   };
 
   // The arguments must outlive this object.
@@ -64,8 +66,8 @@ class Sequences {
   // Returns the blocks that are kept ready, if their counters answer soon.
   runtime::Task<void> Close();
 
-  // Implements nextval(). `block` is from an earlier result, or null.
-  runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, std::shared_ptr<Block> block);
+  // Implements nextval(). `last` is the session's last result, if it has one.
+  runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, Drawn last);
   // Implements setval(). Fails with 22003 if the value is out of bounds.
   runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position);
   // Returns a position at or after every value handed out. It is exact unless another node holds a
@@ -77,10 +79,10 @@ class Sequences {
   struct Update;
   using Edit = std::function<absl::Status(SequenceCounter*)>;
 
-  std::optional<int64_t> Take(const SequenceRules& rules, Block* block) const;
+  std::optional<int64_t> Take(const SequenceRules& rules, const Drawn& last, Block* block) const;
 
   // These run on `home_`.
-  runtime::Task<absl::StatusOr<Drawn>> NextAtHome(SequenceRules rules);
+  runtime::Task<absl::StatusOr<Drawn>> NextAtHome(SequenceRules rules, Drawn last);
   runtime::Task<absl::Status> SetAtHome(SequenceRules rules, SequencePosition position);
   runtime::Task<absl::StatusOr<SequencePosition>> ReadAtHome(SequenceRules rules);
   // Waits until this node is not changing the sequence's counter.

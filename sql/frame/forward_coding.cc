@@ -102,7 +102,9 @@ void Decode(const proto::ForwardedDraws& in, SessionState* session) {
   std::map<TableId, Sequences::Drawn> old = std::exchange(session->sequences.drawn, {});
   for (const auto& current : in.current()) {
     const TableId sequence(current.sequence());
-    session->sequences.drawn[sequence] = {current.value(), std::move(old[sequence].block)};
+    Sequences::Drawn& drawn = session->sequences.drawn[sequence] = std::move(old[sequence]);
+    drawn.elsewhere |= drawn.value != current.value();
+    drawn.value = current.value();
   }
   session->sequences.last = TableId(in.last_sequence());
   StepInputs::Record& inputs = session->route->inputs();

@@ -81,10 +81,9 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
   }
   absl::Status status = CheckSequenceWritable(*frame, *self, *sequence);
   if (status.ok()) {
-    std::shared_ptr<Sequences::Block> block =
-        own.drawn.contains(id) ? own.drawn.at(id).block : nullptr;
+    Sequences::Drawn last = own.drawn.contains(id) ? own.drawn.at(id) : Sequences::Drawn();
     const absl::StatusOr<Sequences::Drawn> drawn =
-        co_await SequencesOf(*frame).Next(RulesOfSequence(*sequence), std::move(block));
+        co_await SequencesOf(*frame).Next(RulesOfSequence(*sequence), std::move(last));
     status = drawn.status();
     if (drawn.ok()) {
       own.drawn[own.last = id] = *drawn;

@@ -391,6 +391,27 @@ TEST_F(Forwarding, LeavesAtHomeWhatNeedsTheSessionsNode) {
   EXPECT_EQ(CountOf("sql.forward_declined"), declined + 2);
 }
 
+TEST_F(Forwarding, KeepsTheSequenceValuesOfASessionInOrder) {
+  for (const std::string increment : {"1", "-1"}) {
+    const std::string name = "s" + std::to_string(increment.size());
+    // Returns true if the values of a statement follow the session's last one.
+    const std::string draw =
+        absl::StrCat("SELECT bool_and((value - last) * ", increment, " > 0) FROM (SELECT currval('",
+                     name, "') AS last OFFSET 0) l, LATERAL (SELECT nextval('", name,
+                     "') AS value FROM generate_series(1, 50 + 0 * last)");
+    Script script{{absl::StrCat("CREATE SEQUENCE ", name, " INCREMENT ", increment),
+                   absl::StrCat("SELECT nextval('", name, "')")}};
+    for (int round = 0; round < 3; ++round) {
+      script.statements.push_back(draw + ") d");
+      script.statements.push_back(draw + ", notes WHERE code < 3) d");
+    }
+    const Played played = Play(script);
+    EXPECT_EQ(played.forwarded, 3);
+    EXPECT_THAT(played.all, testing::Not(HasSubstr("\nf\n")));
+    EXPECT_EQ(played.last, "t\nSELECT 1\n");
+  }
+}
+
 TEST_F(Forwarding, ShowsInTheTimelineAndInExplain) {
   const std::string update = "UPDATE notes SET body = 'b' WHERE code = 1";
   EXPECT_THAT(Play({{"SET isochron.keep_timeline = on", update,
