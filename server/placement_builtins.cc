@@ -51,7 +51,10 @@ template <auto kEdit>
 Task<absl::StatusOr<Datum>> DefinePlacement(const sql::Function*, sql::Row arguments,
                                             sql::Frame* frame) {
   constexpr size_t kArguments = 7;
-  arguments.resize(kArguments, Datum(""));
+  arguments.resize(kArguments);
+  for (Datum& argument : arguments) {
+    if (argument.is_null()) argument = Datum("");
+  }
   CO_ASSIGN_OR_RETURN(
       const sql::NamedPlacement placement,
       sql::DerivePlacement({arguments[0].text(), arguments[1].text(), arguments[2].text(),
@@ -76,10 +79,10 @@ constexpr unsigned kEditsPlacements = sql::kInTransaction | sql::kReadsRows | sq
 constexpr sql::FunctionEntry kPlacementFunctions[] = {
     {"create_placement(name text, regions text = '', survive text = '', voters text = '', "
      "witnesses text = '', read_only text = '', leaders text = '') text",
-     DefinePlacement<&sql::CreatePlacement>, kEditsPlacements},
+     DefinePlacement<&sql::CreatePlacement>, kEditsPlacements | sql::kTakesNulls},
     {"alter_placement(name text, regions text = '', survive text = '', voters text = '', "
      "witnesses text = '', read_only text = '', leaders text = '') text",
-     DefinePlacement<&sql::AlterPlacement>, kEditsPlacements},
+     DefinePlacement<&sql::AlterPlacement>, kEditsPlacements | sql::kTakesNulls},
     {"drop_placement(name text) text", DropNamedPlacement, kEditsPlacements},
 };
 

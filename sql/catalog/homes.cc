@@ -178,7 +178,6 @@ Task<absl::Status> HomeFence::Raise(txn::Transaction* transaction, truetime::Tru
           {.sqlstate = sqlstate::kCannotConnectNow,
            .message = absl::StrCat("cannot change ", *kept, " while region \"", region,
                                    "\" is out of reach: its nodes may be serving their tables"),
-           .detail = std::string(anchor.status().message()),
            .hint = absl::StrCat("If all its nodes are dead, run SELECT isochron.give_up_region('",
                                 region, "').")});
     }

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "absl/strings/numbers.h"
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/errors.h"
@@ -18,6 +19,11 @@ constexpr char kExpireEvery[] = "expire_every";
 absl::StatusOr<Interval> ReadExpiryInterval(const syntax::StorageParameter& parameter) {
   constexpr int32_t kYearsMax = 1000;  // The time that long ago is still a timestamp.
   constexpr int64_t kDay = 86'400'000'000;
+  // As an interval, 30 is 30 seconds. A user who meant days would lose rows.
+  if (double number = 0; absl::SimpleAtod(parameter.value, &number) && number != 0) {
+    return Error(sqlstate::kInvalidParameter, parameter.name, " needs a unit, as in '",
+                 parameter.value, " days'");
+  }
   absl::StatusOr<Interval> read = ParseInterval({TypeId::kInterval}, parameter.value);
   if (read.ok() && read->months >= 0 && read->days >= 0 && read->microseconds >= 0 &&
       int64_t{read->months} * 30 + read->days + read->microseconds / kDay <=

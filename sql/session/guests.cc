@@ -34,7 +34,7 @@ struct SenderAddress {
   uint64_t ticket;
 };
 
-// Fails if the sender waits no longer, or stays silent.
+// Fails if the sender has given the statement up, or does not answer for some seconds.
 Task<absl::Status> TellSender(SenderAddress to, std::string news) {
   forward::Progress progress;
   progress.set_loop(to.loop);

@@ -57,9 +57,14 @@ Task<absl::StatusOr<Datum>> StartBulkDml(const Function* self, Row arguments, Fr
                        absl::StrCat("batch_rows must be from 1 to ", kRowsMax));
   }
   const std::string text = arguments[0].text();
-  CO_ASSIGN_OR_RETURN(const PlannedStatement plan, PlanBatchText(*frame, text));
-  CO_RETURN_IF_ERROR(CheckRightsOf(plan, *frame));
-  const BulkJob job{plan.targets.front(),
+  const absl::StatusOr<PlannedStatement> plan = PlanBatchText(*frame, text);
+  if (!plan.ok()) {
+    ErrorReport report = ReportOf(plan.status());
+    report.position = -1;  // The client would look for it in the calling statement.
+    co_return SqlError(std::move(report));
+  }
+  CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
+  const BulkJob job{plan->targets.front(),
                     static_cast<size_t>(rows),
                     {frame->catalog().scope().database, text, SettingsOfBulkJob(*frame)}};
   JobSpec spec{BulkJob::kKind, text, frame->user(), job.Encode()};

@@ -48,6 +48,9 @@ TEST_F(NamedPlacements, AreTransactionalAndCannotBeDroppedInUse) {
   EXPECT_EQ(Ask("SELECT isochron.alter_placement('p', 'us', 'nothing')"), "42704");
   EXPECT_EQ(Ask("SELECT isochron.create_placement('eu', 'us', 'nothing')"), "42710");
   EXPECT_EQ(Ask("SELECT isochron.create_placement('p', 'us')"), "22023");
+  EXPECT_EQ(Ask("SELECT isochron.create_placement(NULL, 'us', 'nothing')"), "22023");
+  EXPECT_EQ(Ask("SELECT isochron.alter_placement('us', 'us', 'nothing', witnesses => NULL)"),
+            "voters us=1; leaders us; survives nothing");
 
   Must(
       "CREATE TABLE t (id int PRIMARY KEY, v int) WITH (placement = 'eu');"
