@@ -241,10 +241,12 @@ void TransactionCluster::LoseEachDataCentre() {
   simulated::NodeWorld& lagging = universe_.node(NodeId(first_lags ? 1 : 2));
   simulated::NodeWorld& lost = universe_.node(NodeId(first_lags ? 2 : 1));
   simulated::NodeWorld& witness = universe_.node(NodeId(3));
+  simulated::NodeWorld& read_only = universe_.node(NodeId(4));
   universe_.RunFor(kDataCentreDown);
   lagging.Crash();
   universe_.RunFor(kDataCentreDown);
   lost.Crash();
+  read_only.Crash();  // It could supply the entries too.
   lagging.Restart();
   const auto leads_all = [&lagging] {
     TransactionNode* const node = FindTransactionNode(lagging);
@@ -262,6 +264,7 @@ void TransactionCluster::LoseEachDataCentre() {
     frame_.FailLiveness("PX-WITNESS-LOG: a full voter does not catch up from the witness");
   }
   lost.Restart();
+  read_only.Restart();
 }
 
 void TransactionCluster::Chaos(std::vector<Harm> harms, Duration length) {
