@@ -4,6 +4,7 @@
 // Each stamped row has the timestamp of its commit (TX-STAMP). Each bulk UPDATE changes each row
 // once (BULK-ONCE). No row is deleted before it has expired, although clients renew rows just as
 // the job reaches them (EXPIRY-CURRENT), and in the end the expired rows are gone.
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -33,16 +34,6 @@ class BulkClients {
   explicit BulkClients(simulated::Universe* universe) : universe_(*universe) {
     connector_.BeSteady();
   }
-
-  using Step = Task<void> (BulkClients::*)();
-  Task<absl::Status> Repeat(Step step, runtime::Duration pause) {
-    while (!stopped_) {
-      co_await (this->*step)();
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
-    }
-    co_return absl::OkStatus();
-  }
-  void Stop() { stopped_ = true; }
 
   Task<absl::Status> Create() {
     co_return (co_await Run(absl::Substitute(
@@ -178,7 +169,6 @@ class BulkClients {
   int last_id_ = 0;
   std::map<std::string, std::string> commits_;  // By id, in microseconds since 2000.
   std::set<std::string> renewed_;
-  bool stopped_ = false;
 };
 
 }  // namespace
@@ -189,16 +179,16 @@ void RunSqlBulkScenario(simulated::Universe* universe) {
   cluster.Open();
   cluster.Begin(clients.Create());
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
-  cluster.Begin(clients.Repeat(&BulkClients::Stamp, 400ms));
-  cluster.Begin(clients.Repeat(&BulkClients::StartBulkUpdate, 500ms));
-  cluster.Begin(clients.Repeat(&BulkClients::AddLease, 100ms));
-  cluster.Begin(clients.Repeat(&BulkClients::Reshape, 1s));
+  cluster.Repeat(std::bind_front(&BulkClients::Stamp, &clients), 400ms);
+  cluster.Repeat(std::bind_front(&BulkClients::StartBulkUpdate, &clients), 500ms);
+  cluster.Repeat(std::bind_front(&BulkClients::AddLease, &clients), 100ms);
+  cluster.Repeat(std::bind_front(&BulkClients::Reshape, &clients), 1s);
   universe->RunFor(5s);
   cluster.Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
                        DiskHarms(universe), LeadHarms(universe)}),
                 15s);
   cluster.Settle();
-  clients.Stop();
+  cluster.StopRepeating();
   cluster.DemandEnd("a client waits for an answer long after all has healed");
   cluster.Begin(clients.Check());
   cluster.DemandEnd("a job does not end, or expired rows stay, long after all has healed");

@@ -3,6 +3,7 @@
 //
 // A read of any time returns exactly the rows of that time, or is refused (TX-STALE). It is never
 // refused under a hold, nor in an open snapshot while the cluster is healthy (TX-HOLD).
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,16 +38,6 @@ class HistoryReaders {
   HistoryReaders(simulated::Universe* universe, int nodes) : universe_(*universe), nodes_(nodes) {
     connector_.BeSteady();
   }
-
-  using Step = Task<void> (HistoryReaders::*)();
-  Task<absl::Status> Repeat(Step step, runtime::Duration pause) {
-    while (!stopped_) {
-      co_await (this->*step)();
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
-    }
-    co_return absl::OkStatus();
-  }
-  void Stop() { stopped_ = true; }
 
   Task<absl::Status> Create() {
     co_return (co_await Run("CREATE TABLE churn (k int PRIMARY KEY, round int);"
@@ -159,7 +150,6 @@ class HistoryReaders {
   SessionConnector connector_{&universe_};
   std::map<runtime::MonotonicTime, runtime::Timestamp>
       holds_;  // By the time until which they last.
-  bool stopped_ = false;
 };
 
 }  // namespace
@@ -172,20 +162,20 @@ void RunSqlHistoryScenario(simulated::Universe* universe) {
   cluster.Open();
   cluster.Begin(readers.Create());
   cluster.DemandEnd("the table cannot be made although nothing has happened");
-  cluster.Begin(readers.Repeat(&HistoryReaders::WriteRound, 250ms));
-  cluster.Begin(readers.Repeat(&HistoryReaders::Reshape, 500ms));
+  cluster.Repeat(std::bind_front(&HistoryReaders::WriteRound, &readers), 250ms);
+  cluster.Repeat(std::bind_front(&HistoryReaders::Reshape, &readers), 500ms);
   cluster.Begin(readers.KeepSnapshotOpen());
   universe->RunFor(10s);
-  cluster.Begin(readers.Repeat(&HistoryReaders::ReadWithoutHold, 100ms));
+  cluster.Repeat(std::bind_front(&HistoryReaders::ReadWithoutHold, &readers), 100ms);
   universe->RunFor(5s);
-  cluster.Begin(readers.Repeat(&HistoryReaders::TakeHold, 3s));
-  cluster.Begin(readers.Repeat(&HistoryReaders::ReadAtOldestHold, 300ms));
+  cluster.Repeat(std::bind_front(&HistoryReaders::TakeHold, &readers), 3s);
+  cluster.Repeat(std::bind_front(&HistoryReaders::ReadAtOldestHold, &readers), 300ms);
   cluster.Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
                        DiskHarms(universe), LeadHarms(universe)}),
                 15s);
   cluster.Settle();
   universe->RunFor(5s);
-  readers.Stop();
+  cluster.StopRepeating();
   cluster.DemandEnd("a client waits for an answer long after all has healed");
 }
 

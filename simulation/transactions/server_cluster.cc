@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
 #include "runtime/sleep.h"
+#include "runtime/status_macros.h"
 #include "simulation/frame/drawn_options.h"
 #include "simulation/frame/pending_work.h"
 #include "simulation/frame/region_harms.h"
@@ -139,6 +140,19 @@ void ServerCluster::Begin(Task<absl::Status> work) {
   if (!universe_.violation().ok()) return;
   ++under_way_;
   universe_.Spawn(Judge(std::move(work)));
+}
+
+void ServerCluster::Repeat(std::function<Task<void>()> step, runtime::Duration pause) {
+  Begin(RunRepeatedly(std::move(step), pause));
+}
+
+Task<absl::Status> ServerCluster::RunRepeatedly(std::function<Task<void>()> step,
+                                                runtime::Duration pause) {
+  while (repeating_) {
+    co_await step();
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
+  }
+  co_return absl::OkStatus();
 }
 
 Task<void> ServerCluster::Judge(Task<absl::Status> work) {

@@ -11,6 +11,7 @@
 #ifndef SIMULATION_TRANSACTIONS_SERVER_CLUSTER_H_
 #define SIMULATION_TRANSACTIONS_SERVER_CLUSTER_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,9 @@ class ServerCluster {
   // Starts client work on the universe's loop. If it fails, UNAVAILABLE counts as a liveness
   // violation, and any other error as a violation of SQL's guarantees.
   void Begin(runtime::Task<absl::Status> work);
+  // Begins work that runs `step` with a pause after each run, until StopRepeating().
+  void Repeat(std::function<runtime::Task<void>()> step, runtime::Duration pause);
+  void StopRepeating() { repeating_ = false; }
   // Requires all work started by Begin() to finish in time. `what` is the failure message.
   void DemandEnd(absl::string_view what);
   // Injects `harms` for `length`, then heals them.
@@ -77,6 +81,8 @@ class ServerCluster {
   bool AtFullStrength() const;
   void DrawOptions(Master master);
   runtime::Task<void> Judge(runtime::Task<absl::Status> work);
+  runtime::Task<absl::Status> RunRepeatedly(std::function<runtime::Task<void>()> step,
+                                            runtime::Duration pause);
   std::string PendingWork() const;
 
   simulated::Universe& universe_;
@@ -85,6 +91,7 @@ class ServerCluster {
   LockWatcher locks_{&universe_, LockWatcher::Faults::kTolerated};
   ClusterFrame frame_{&universe_};
   int under_way_ = 0;
+  bool repeating_ = true;
 };
 
 }  // namespace simulation
