@@ -97,5 +97,27 @@ TEST_F(ShopAcrossRegions, TakesTheRoundTripsOfTheManual) {
   EXPECT_EQ(Trips({"SET isochron.read_staleness = '2s'", Read("us")}), 0);
 }
 
+TEST(FamilyTest, CommitsInOneGroupUnlessAnIndexLiesElsewhere) {
+  ZonedCluster cluster(4ms, {"us", "eu", "asia"});
+  const auto groups_after = [&cluster](const char* change, int customer) {
+    EXPECT_EQ(cluster.Run(1, {change}).status, absl::OkStatus()) << change;
+    cluster.universe().RunFor(10s);
+    return cluster
+        .Run(1, {"SET isochron.keep_timeline = on", "BEGIN",
+                 absl::StrCat("INSERT INTO customers VALUES (", customer, ")"),
+                 absl::StrCat("INSERT INTO orders VALUES (", customer, ", 1, 'a')"), "COMMIT",
+                 "SELECT count(DISTINCT shard) FROM isochron.timeline"})
+        .value;
+  };
+  EXPECT_EQ(groups_after(R"(
+      CREATE TABLE customers (id int PRIMARY KEY) WITH (split_at = '(10), (20)');
+      CREATE TABLE orders (customer int REFERENCES customers, number int, code text,
+        PRIMARY KEY (customer, number)) WITH (interleave_in = 'customers');
+      CREATE UNIQUE INDEX ON orders (customer, code) WITH (interleave_in = 'customers'))",
+                         11),
+            "1");
+  EXPECT_EQ(groups_after("CREATE INDEX ON orders (customer, code)", 12), "2");
+}
+
 }  // namespace
 }  // namespace simulation
