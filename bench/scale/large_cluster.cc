@@ -176,6 +176,7 @@ class LargeCluster {
       return std::ranges::all_of(plan_.nodes, [&](NodeId node) { return IsRid(node, lost); });
     }));
     figures->repair_seconds = std::chrono::duration<double>(universe_.now() - began).count();
+    universe_.RunFor(kSettleFor);  // The news is still spreading.
     for (const NodeId node : plan_.nodes) {
       figures->gossip_bytes_per_replica += At(node).sent[cluster::kCompare.path].bytes /
                                            (size_.nodes - 1) / figures->repaired_replicas;
