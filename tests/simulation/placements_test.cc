@@ -1,9 +1,11 @@
 // Tests named placements in SQL, on complete simulated nodes (SH-PLACE).
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "sql/types/error.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {
@@ -80,6 +82,8 @@ TEST_F(NamedPlacements, WrongUsesAreRefused) {
   Must(
       "CREATE TABLE t (id int PRIMARY KEY) WITH (placement = 'eu');"
       "CREATE TABLE c (id int PRIMARY KEY) WITH (interleave_in = 't')");
+  EXPECT_THAT(sql::ReportOf(cluster_.Run(1, {"SELECT isochron.add_placement('p')"}).status).hint,
+              testing::HasSubstr("has the functions alter_placement, await_job, "));
   EXPECT_EQ(Ask("ALTER TABLE c SET (placement = 'us')"), "42809");
   EXPECT_EQ(Ask("ALTER INDEX t_pkey SET (placement = 'us')"), "42809");
   EXPECT_EQ(Ask("ALTER TABLE t SET (leader_zone = 'us')"), "22023");

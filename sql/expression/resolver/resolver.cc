@@ -1,6 +1,7 @@
 // Resolves calls, operators, parameters and casts. Constructs that need a common type are in
 // resolver_common.cc.
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -270,17 +271,14 @@ bool IsComparison(FunctionLibrary::List operators) {
   return !operators.empty() && operators[0]->comparison != Comparison::kNone;
 }
 
-// Lists the built-in functions of a schema, such as "There are isochron.drain(node), ...".
+// Names the built-in functions of a schema, or returns "" if it has none.
 std::string FunctionsHint(const FunctionLibrary& library, absl::string_view schema) {
-  std::vector<std::string> calls;
+  std::set<std::string> names;
   for (const Function* const function : library.numbered()) {
-    if (function->schema != schema) continue;
-    const std::string names = absl::StrJoin(
-        function->parameters, ", ",
-        [](std::string* out, const Function::Parameter& parameter) { *out += parameter.name; });
-    calls.push_back(absl::StrCat(QualifiedName(*function), "(", names, ")"));
+    if (function->schema == schema) names.insert(function->name);
   }
-  return calls.empty() ? "" : absl::StrCat("There are ", absl::StrJoin(calls, ", "), ".");
+  if (names.empty()) return "";
+  return absl::StrCat("Schema ", schema, " has the functions ", absl::StrJoin(names, ", "), ".");
 }
 
 }  // namespace
