@@ -154,14 +154,14 @@ absl::Status ShardDirectory::FindStuckShards() const {
   for (const auto& [group, shard] : known().shards()) {
     if (shard.descriptor.range.empty()) continue;  // The shard was merged away.
     ++shards;
-    const paxos::Configuration& members = shard.configuration;
     std::vector<uint32_t> silent;
-    for (const paxos::Member& member : members.members()) {
-      const bool down = silent_.contains(member.node) || unheard_.contains(member.node) ||
-                        !known().nodes().contains(member.node);
-      if (member.voter && down) silent.push_back(member.node.value());
-    }
-    if (members.voters() - silent.size() >= members.majority()) continue;
+    const auto answers = [&](const paxos::Member& voter) {
+      const bool down = silent_.contains(voter.node) || unheard_.contains(voter.node) ||
+                        !known().nodes().contains(voter.node);
+      if (down) silent.push_back(voter.node.value());
+      return !down;
+    };
+    if (shard.configuration.HasMajorityOf(answers)) continue;
     // A stale record may have lost its keys to another shard.
     if (Find(shard.descriptor.range.start)->group != group) continue;
     stuck.push_back(group);

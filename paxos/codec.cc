@@ -282,6 +282,7 @@ void EncodeConfiguration(const Configuration& configuration, wire::Configuration
     encoded.set_node(member.node.value());
     encoded.set_voter(member.voter);
     encoded.set_role(static_cast<wire::Member::Role>(member.role));
+    encoded.set_paired(member.paired);
   }
   out->set_next_replica(configuration.next_replica().value());
 }
@@ -293,8 +294,8 @@ absl::StatusOr<Configuration> DecodeConfiguration(const wire::Configuration& in)
   std::vector<Member> members;
   for (const wire::Member& member : in.members()) {
     ASSIGN_OR_RETURN(const MemberRole role, DecodeRole(member.role()));
-    members.push_back(
-        {ReplicaId(member.replica()), runtime::NodeId(member.node()), member.voter(), role});
+    members.push_back({ReplicaId(member.replica()), runtime::NodeId(member.node()), member.voter(),
+                       role, member.paired()});
   }
   Configuration configuration(std::move(members), ReplicaId(in.next_replica()));
   if (const absl::Status valid = configuration.Validate(); !valid.ok()) {

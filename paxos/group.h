@@ -158,8 +158,10 @@ class Group final : private Applier::Listener {
   runtime::Task<absl::StatusOr<ReplicaId>> AddLearner(runtime::NodeId node,
                                                       std::optional<Slot> since = std::nullopt,
                                                       MemberRole role = MemberRole::kFull);
-  // Makes a learner a voter, once it has caught up.
-  runtime::Task<absl::Status> Promote(ReplicaId learner, std::optional<Slot> since = std::nullopt);
+  // Makes a learner a voter, once it has caught up. From level 2 it is paired with `replaced`, if
+  // that is set (Configuration::Promote()).
+  runtime::Task<absl::Status> Promote(ReplicaId learner, std::optional<Slot> since = std::nullopt,
+                                      ReplicaId replaced = ReplicaId());
   // A leader asked to remove itself hands over instead, and returns NotLeader(the successor).
   runtime::Task<absl::Status> Remove(ReplicaId replica, std::optional<Slot> since = std::nullopt);
 

@@ -111,10 +111,12 @@ absl::Status Group::CheckSpace() const {
   if (ended_) return absl::OkStatus();  // Propose() reports that the group has ended.
   const Configuration& configuration = replica_.configuration();
   std::vector<uint32_t> full;
-  for (const Member& member : configuration.members()) {
-    if (member.voter && home_.HasFullDisk(member.node)) full.push_back(member.node.value());
-  }
-  if (configuration.voters() - full.size() >= configuration.majority()) return absl::OkStatus();
+  const auto has_room = [&](const Member& voter) {
+    if (!home_.HasFullDisk(voter.node)) return true;
+    full.push_back(voter.node.value());
+    return false;
+  };
+  if (configuration.HasMajorityOf(has_room)) return absl::OkStatus();
   std::ranges::sort(full);
   return DiskTrouble(absl::ResourceExhaustedError(
       absl::StrCat(storage::kDiskFullPhrase, " on node ", absl::StrJoin(full, " and node "))));
@@ -405,9 +407,11 @@ runtime::Task<absl::StatusOr<ReplicaId>> Group::AddLearner(runtime::NodeId node,
   co_return member->replica;
 }
 
-runtime::Task<absl::Status> Group::Promote(ReplicaId learner, std::optional<Slot> since) {
+runtime::Task<absl::Status> Group::Promote(ReplicaId learner, std::optional<Slot> since,
+                                           ReplicaId replaced) {
+  if (!home_.world().level().Allows(runtime::Level::k2)) replaced = ReplicaId();
   const absl::Status done = co_await ChangeMembers(
-      since, [learner](Configuration* configuration) { return configuration->Promote(learner); });
+      since, [learner, replaced](Configuration* next) { return next->Promote(learner, replaced); });
   hold_until_ = MonotonicTime::Min();
   co_return done;
 }

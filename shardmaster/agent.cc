@@ -43,7 +43,7 @@ Task<absl::Status> Carry(cluster::ShardLoop* loop, wire::ChangeRequest request) 
     case wire::ChangeRequest::ADD_LEARNER:
       co_return (co_await group->AddLearner(NodeId(request.node()), since, role)).status();
     case wire::ChangeRequest::PROMOTE:
-      co_return co_await group->Promote(replica, since);
+      co_return co_await group->Promote(replica, since, paxos::ReplicaId(request.replaced()));
     case wire::ChangeRequest::REMOVE:
       co_return co_await group->Remove(replica, since);
     case wire::ChangeRequest::LEAD:

@@ -90,6 +90,7 @@ wire::ChangeRequest ToRequest(const Order& order) {
   request.set_group(order.group.value());
   request.set_node(order.node.value());
   request.set_replica(order.replica.value());
+  request.set_replaced(order.replaced.value());
   request.set_generation(order.generation);
   request.set_loop(order.loop);
   request.set_role(static_cast<isochron::paxos::Member::Role>(order.role));

@@ -12,6 +12,10 @@ namespace {
 
 absl::Status Invalid(const std::string& why) { return absl::InvalidArgumentError(why); }
 
+absl::Status PairMustEndFirst() {
+  return Invalid("one voter is replacing another, and one of the two must be removed first");
+}
+
 }  // namespace
 
 const char* MemberRoleName(MemberRole role) {
@@ -70,9 +74,7 @@ Configuration Configuration::WithoutLearners() const {
 }
 
 bool Configuration::HasMajority(const std::set<ReplicaId>& replicas) const {
-  size_t count = 0;
-  for (const Member& member : members_) count += member.voter && replicas.contains(member.replica);
-  return count >= majority();
+  return HasMajorityOf([&](const Member& member) { return replicas.contains(member.replica); });
 }
 
 absl::Status Configuration::AddLearner(runtime::NodeId node, MemberRole role) {
@@ -88,16 +90,22 @@ absl::Status Configuration::AddLearner(runtime::NodeId node, MemberRole role) {
   return absl::OkStatus();
 }
 
-absl::Status Configuration::Promote(ReplicaId learner) {
+absl::Status Configuration::Promote(ReplicaId learner, ReplicaId replaced) {
+  const Member* const found = Find(learner);
+  if (found == nullptr)
+    return Invalid(absl::StrCat("replica ", learner.value(), " is not a member"));
+  if (found->voter) return Invalid(absl::StrCat("replica ", learner.value(), " is a voter"));
+  if (!found->learner()) return Invalid("a read-only replica never votes");
+  if (joint_) return PairMustEndFirst();
+  const bool pairs = replaced != ReplicaId();
+  if (pairs && (!IsVoter(replaced) || voters_ % 2 == 0))
+    return Invalid("a learner can replace only one of an odd number of voters");
   for (Member& member : members_) {
-    if (member.replica != learner) continue;
-    if (member.voter) return Invalid(absl::StrCat("replica ", learner.value(), " is a voter"));
-    if (!member.learner()) return Invalid("a read-only replica never votes");
-    member.voter = true;
-    CountVoters();
-    return absl::OkStatus();
+    member.voter |= member.replica == learner;
+    member.paired = pairs && (member.replica == learner || member.replica == replaced);
   }
-  return Invalid(absl::StrCat("replica ", learner.value(), " is not a member"));
+  CountVoters();
+  return absl::OkStatus();
 }
 
 absl::Status Configuration::Remove(ReplicaId replica) {
@@ -109,6 +117,10 @@ absl::Status Configuration::Remove(ReplicaId replica) {
   }
   if (MayLead(replica) && std::ranges::count_if(members_, &Member::may_lead) == 1) {
     return Invalid(absl::StrCat("replica ", replica.value(), " is the only voter with rows"));
+  }
+  if (joint_ && IsVoter(replica)) {
+    if (!Find(replica)->paired) return PairMustEndFirst();
+    for (Member& member : members_) member.paired = false;
   }
   std::erase_if(members_, [replica](const Member& member) { return member.replica == replica; });
   CountVoters();
@@ -133,6 +145,25 @@ absl::Status Configuration::CheckStepTo(const Configuration& next) const {
     if (member.replica < next_replica_) return Invalid("replica ids are never given twice");
   }
   if (steps > 1) return Invalid("members change one at a time");
+  return CheckPairStepTo(next);
+}
+
+// The smaller majorities of a joint configuration intersect only those of the configurations that
+// lack one of its pair.
+absl::Status Configuration::CheckPairStepTo(const Configuration& next) const {
+  const auto pair_is_in = [](const Configuration& joint, const Configuration& other) {
+    return std::ranges::all_of(joint.members_, [&other](const Member& member) {
+      return !member.paired || other.IsVoter(member.replica);
+    });
+  };
+  const auto stays_paired = [&next](const Member& member) {
+    const Member* const then = next.Find(member.replica);
+    return !member.paired || (then != nullptr && then->paired);
+  };
+  if (joint_ && next.joint_)
+    return std::ranges::all_of(members_, stays_paired) ? absl::OkStatus() : PairMustEndFirst();
+  if (joint_ && pair_is_in(*this, next)) return PairMustEndFirst();
+  if (next.joint_ && pair_is_in(next, *this)) return Invalid("a pair begins with a promotion");
   return absl::OkStatus();
 }
 
@@ -154,6 +185,11 @@ absl::Status Configuration::Validate() const {
       return Invalid("each member has a node of its own");
     }
   }
+  const auto is_paired_voter = [](const Member& member) { return member.paired && member.voter; };
+  if (joint_ && (std::ranges::count_if(members_, &Member::paired) != 2 ||
+                 std::ranges::count_if(members_, is_paired_voter) != 2 || voters_ % 2 == 1)) {
+    return Invalid("a pair consists of two of an even number of voters");
+  }
   if (next_replica_ <= last) return Invalid("the next replica id was given already");
   return absl::OkStatus();
 }
@@ -161,12 +197,13 @@ absl::Status Configuration::Validate() const {
 void Configuration::CountVoters() {
   voters_ = static_cast<size_t>(std::count_if(members_.begin(), members_.end(),
                                               [](const Member& member) { return member.voter; }));
+  joint_ = std::ranges::any_of(members_, &Member::paired);
 }
 
 std::ostream& operator<<(std::ostream& out, const Configuration& configuration) {
   const char* separator = "";
   for (const Member& member : configuration.members_) {
-    out << separator << (member.learner() ? "learner " : "");
+    out << separator << (member.learner() ? "learner " : "") << (member.paired ? "paired " : "");
     if (member.role != MemberRole::kFull) out << MemberRoleName(member.role) << " ";
     out << member.replica << "@" << member.node;
     separator = ", ";

@@ -1,5 +1,9 @@
 // Configuration: the membership of a group (PX-RECONFIG). It is chosen in the group's own log. A
 // configuration chosen in slot c takes effect at slot c + 1.
+//
+// While one voter replaces another, the two are a *pair*, and the configuration is *joint*. A
+// majority is then any set that is one both without the old voter and without the new one. So the
+// group survives the loss of both, which four equal voters would not.
 #ifndef PAXOS_KERNEL_CONFIGURATION_H_
 #define PAXOS_KERNEL_CONFIGURATION_H_
 
@@ -36,6 +40,7 @@ struct Member {
   // False for a learner and for a read-only replica. Both receive the log.
   bool voter = true;
   MemberRole role = MemberRole::kFull;
+  bool paired = false;
 
   friend bool operator==(const Member&, const Member&) = default;
 };
@@ -61,15 +66,31 @@ class Configuration {
   Configuration WithoutLearners() const;
   // The number of voters, including witnesses.
   size_t voters() const { return voters_; }
+  // Any set of this many voters is a majority. In a joint configuration, some smaller ones are too.
   size_t majority() const { return voters_ / 2 + 1; }
+  bool joint() const { return joint_; }
   // Whether `replicas` includes a majority of the voters.
   bool HasMajority(const std::set<ReplicaId>& replicas) const;
+  // The same for the members for which `counts` returns true. It is called once for each voter.
+  template <typename Counts>
+  bool HasMajorityOf(Counts counts) const {
+    size_t votes = 0;
+    size_t unpaired = 0;
+    for (const Member& member : members_) {
+      if (!member.voter || !counts(member)) continue;
+      ++votes;
+      unpaired += member.paired ? 0 : 1;
+    }
+    return votes >= majority() || (joint_ && unpaired == voters_ / 2);
+  }
 
   // Each change affects one member, so that old and new majorities intersect. An invalid change
   // returns INVALID_ARGUMENT with the reason. Every member begins without a vote, and a read-only
   // replica is never promoted.
   absl::Status AddLearner(runtime::NodeId node, MemberRole role = MemberRole::kFull);
-  absl::Status Promote(ReplicaId learner);
+  // If `replaced` is set, the learner and that voter become a pair, which needs an odd number of
+  // voters before. The next change of the voters must remove one of the two.
+  absl::Status Promote(ReplicaId learner, ReplicaId replaced = ReplicaId());
   absl::Status Remove(ReplicaId replica);
 
   // Returns OK if `next` differs by at most one of the changes above. Configurations from the disk
@@ -82,10 +103,12 @@ class Configuration {
 
  private:
   void CountVoters();
+  absl::Status CheckPairStepTo(const Configuration& next) const;
 
   std::vector<Member> members_;
   ReplicaId next_replica_;
   size_t voters_ = 0;
+  bool joint_ = false;
 };
 
 }  // namespace paxos

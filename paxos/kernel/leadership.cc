@@ -1,6 +1,5 @@
 #include "paxos/kernel/leadership.h"
 
-#include <bit>
 #include <utility>
 
 namespace paxos {
@@ -27,12 +26,10 @@ bool Leadership::HasMajority(const Configuration& configuration, Slot slot) cons
   if (slot < first_open_) return true;
   const uint64_t index = slot.value() - first_open_.value();
   if (index >= accepted_by_.size()) return false;
-  uint32_t voters = 0;
-  for (size_t member = 0; member < configuration.members().size(); ++member) {
-    if (configuration.members()[member].voter) voters |= uint32_t{1} << member;
-  }
-  return static_cast<size_t>(std::popcount(accepted_by_[index] & voters)) >=
-         configuration.majority();
+  const uint32_t accepted = accepted_by_[index];
+  const Member* const first = configuration.members().data();
+  const auto has_accepted = [=](const Member& member) { return accepted >> (&member - first) & 1; };
+  return configuration.HasMajorityOf(has_accepted);
 }
 
 void Leadership::ForgetThrough(Slot chosen_through) {

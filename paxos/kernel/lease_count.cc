@@ -24,14 +24,22 @@ void LeaseCount::CountWith(ReplicaId voter, runtime::Timestamp expiry, const Hel
 }
 
 runtime::Timestamp LeaseCount::End(const Configuration& configuration) const {
-  std::array<runtime::Timestamp, Configuration::kMembersMax> ends;
-  size_t count = 0;
-  for (const auto& [voter, vote] : votes_) {
-    if (configuration.IsVoter(voter)) ends[count++] = vote.End();
-  }
-  if (count < configuration.majority()) return runtime::Timestamp::Min();
-  std::sort(ends.begin(), ends.begin() + count, std::greater<>());
-  return ends[configuration.majority() - 1];
+  // Returns when fewer than `needed` votes remain, with or without those of a pair.
+  const auto end_of = [&](size_t needed, bool with_pair) {
+    std::array<runtime::Timestamp, Configuration::kMembersMax> ends;
+    size_t count = 0;
+    for (const auto& [voter, vote] : votes_) {
+      const Member* const member = configuration.Find(voter);
+      if (member == nullptr || !member->voter || (member->paired && !with_pair)) continue;
+      ends[count++] = vote.End();
+    }
+    if (count < needed) return runtime::Timestamp::Min();
+    std::sort(ends.begin(), ends.begin() + count, std::greater<>());
+    return ends[needed - 1];
+  };
+  const runtime::Timestamp end = end_of(configuration.majority(), /*with_pair=*/true);
+  if (!configuration.joint()) return end;
+  return std::max(end, end_of(configuration.majority() - 1, /*with_pair=*/false));
 }
 
 runtime::Timestamp LeaseCount::FullEnd(const Configuration& configuration) const {

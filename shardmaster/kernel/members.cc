@@ -49,6 +49,10 @@ std::optional<Order> Add(Ledger* ledger, size_t shard, size_t node, MemberRole r
                .reason = std::move(reason)};
 }
 
+bool IsJoint(const Ledger& ledger, size_t shard) {
+  return ledger.shard(shard).configuration.joint();
+}
+
 // A read-only replica serves reads until the one that replaces it has the rows.
 bool AwaitsSuccessor(const Ledger& ledger, size_t shard, const Seat& seat) {
   return seat.member->role == MemberRole::kReadOnly && !seat.gone &&
@@ -59,6 +63,7 @@ bool AwaitsSuccessor(const Ledger& ledger, size_t shard, const Seat& seat) {
 
 std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
   if (AwaitsSuccessor(*ledger, shard, seat)) return std::nullopt;
+  if (IsJoint(*ledger, shard) && seat.member->voter && !seat.member->paired) return std::nullopt;
   // A majority of the remaining voters must be alive, and one of these must have the rows.
   size_t voters = 0;
   size_t alive = 0;
@@ -94,14 +99,21 @@ std::string WhyLeaving(const Ledger& ledger, size_t shard, const Seat& seat) {
 }
 
 // Promotes or removes a learner. It adds no fault tolerance yet, and must not block other copies.
-std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner) {
+// `replaced` is the member that will be removed next, or null.
+std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner,
+                             const Seat* replaced) {
   if (ledger->Leaving(learner)) {
     return Remove(ledger, shard, learner, WhyLeaving(*ledger, shard, learner));
   }
   if (!ledger->node(learner.node).alive()) {
     return Remove(ledger, shard, learner, "its node stopped answering during the copy");
   }
-  return Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
+  Order order = Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
+  if (replaced != nullptr && replaced->member->voter && ledger->picture().roles &&
+      ledger->shard(shard).configuration.voters() % 2 == 1) {
+    order.replaced = replaced->member->replica;
+  }
+  return order;
 }
 
 // A candidate node for a new member, ranked by the votes in its region and zone, then by load.
@@ -153,15 +165,15 @@ Ledger::Crowd CrowdAround(const Ledger& ledger, size_t shard, const Seat& seat, 
   return seat.member->role == MemberRole::kReadOnly ? Ledger::Crowd() : ledger.CrowdAt(shard, zone);
 }
 
-// Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
-// then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
-// go before voters, so that they remain a minority.
+// Picks the member to remove, which must be one of a pair if there is one: a leaving one first, then
+// one in the most crowded region and zone, then the most loaded that is not at the shard's main
+// client. On a tie the leader stays. Witnesses go before voters, so that they remain a minority.
 const Seat& FindSpare(const Ledger& ledger, size_t shard) {
   const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);
     const bool leaving = ledger.Leaving(seat);
-    return std::tuple(!seat.copying, MayGo(ledger, shard, seat), seat.gone, leaving,
-                      !seat.member->has_rows(),
+    return std::tuple(seat.member->paired, !seat.copying, MayGo(ledger, shard, seat), seat.gone,
+                      leaving, !seat.member->has_rows(),
                       leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
                       !ledger.demand().IsMainClient(shard, node.id), node.replicas,
                       node.id != ledger.shard(shard).leader, node.id);
@@ -335,28 +347,49 @@ std::optional<Order> RemoveAbsent(Ledger* ledger, size_t shard) {
   return std::nullopt;
 }
 
+bool IsWanted(const Seat& seat, const Roles& target) {
+  const auto found = target.find(seat.member->node);
+  return found != target.end() && found->second == seat.member->role;
+}
+
+// Returns the member with the highest `rank` among those that `target` lacks, or null.
+template <typename Rank>
+const Seat* FindUnwanted(absl::Span<const Seat> seats, const Roles& target, Rank rank) {
+  const Seat* best = nullptr;
+  for (const Seat& seat : seats) {
+    if (!IsWanted(seat, target) && (best == nullptr || rank(seat) > rank(*best))) best = &seat;
+  }
+  return best;
+}
+
 }  // namespace
 
 void FindSpares(Ledger* ledger) {
   for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
     if (ledger->IsSettled(shard)) continue;
     const Seat& spare = FindSpare(*ledger, shard);
-    if (ledger->seats(shard).size() > ledger->wants(shard).members || MayGo(*ledger, shard, spare))
+    if (ledger->seats(shard).size() > ledger->wants(shard).members || spare.member->paired ||
+        MayGo(*ledger, shard, spare)) {
       ledger->SetSpare(shard, &spare);
+    }
   }
 }
 
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
   if (std::optional<Order> order = RemoveAbsent(ledger, shard)) return order;
   if (ledger->IsSettled(shard)) return std::nullopt;
-  for (const Seat& seat : ledger->seats(shard)) {
-    if (!seat.member->learner()) continue;
-    ledger->SetBusy(shard);
-    return EndCopy(ledger, shard, seat);
-  }
-  if (std::optional<Order> order = FillQuota(ledger, shard); ledger->busy(shard)) return order;
   const Seat* const spare = ledger->spare(shard);
-  if (spare == nullptr || !MayGo(*ledger, shard, *spare)) return RemoveIrreplaceable(ledger, shard);
+  if (!IsJoint(*ledger, shard)) {
+    const bool may_go = spare != nullptr && MayGo(*ledger, shard, *spare);
+    for (const Seat& seat : ledger->seats(shard)) {
+      if (!seat.member->learner()) continue;
+      ledger->SetBusy(shard);
+      const bool replaces = may_go || (spare != nullptr && spare->quota == seat.quota);
+      return EndCopy(ledger, shard, seat, replaces ? spare : nullptr);
+    }
+    if (std::optional<Order> order = FillQuota(ledger, shard); ledger->busy(shard)) return order;
+    if (!may_go) return RemoveIrreplaceable(ledger, shard);
+  }
   ledger->SetBusy(shard);
   return Remove(ledger, shard, *spare, WhySpare(*ledger, shard, *spare));
 }
@@ -369,16 +402,26 @@ Roles RolesOf(const paxos::Configuration& configuration) {
 
 std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& target,
                                  const std::string& reason) {
-  const auto wanted = [&target](const Seat& seat) {
-    const auto found = target.find(seat.member->node);
-    return found != target.end() && found->second == seat.member->role;
-  };
   ledger->SetBusy(shard);
   const absl::Span<const Seat> seats = ledger->seats(shard);
+  if (IsJoint(*ledger, shard)) {
+    const Seat* const old =
+        FindUnwanted(seats, target, [](const Seat& seat) { return seat.member->paired; });
+    return Remove(ledger, shard,
+                  old != nullptr && old->member->paired ? *old : FindSpare(*ledger, shard), reason);
+  }
   for (const Seat& seat : seats) {
     if (!seat.member->learner()) continue;
-    if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
-    return EndCopy(ledger, shard, seat);
+    if (!IsWanted(seat, target)) return Remove(ledger, shard, seat, reason);
+    // The learner replaces the voter that is most like it, so that the votes stay spread.
+    const size_t zone = ledger->node(seat.node).zone;
+    const auto likeness = [&](const Seat& other) {
+      const size_t other_zone = ledger->node(other.node).zone;
+      return std::tuple(other.member->voter, other.member->role == seat.member->role,
+                        ledger->zone(other_zone).region == ledger->zone(zone).region,
+                        other_zone == zone);
+    };
+    return EndCopy(ledger, shard, seat, FindUnwanted(seats, target, likeness));
   }
   for (const auto& [id, role] : target) {
     if (ledger->shard(shard).configuration.FindNode(id) != nullptr) continue;
@@ -387,10 +430,10 @@ std::optional<Order> StepTowards(Ledger* ledger, size_t shard, const Roles& targ
     if (IsFull(*ledger, shard)) break;
     return Add(ledger, shard, ledger->IndexOf(id), role, reason);
   }
-  for (const Seat& seat : seats) {
-    if (!wanted(seat)) return Remove(ledger, shard, seat, reason);
-  }
-  return std::nullopt;
+  // A read-only replica goes first. It may be in the way of a voter's successor.
+  const Seat* const old =
+      FindUnwanted(seats, target, [](const Seat& seat) { return !seat.member->voter; });
+  return old == nullptr ? std::nullopt : Remove(ledger, shard, *old, reason);
 }
 
 std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {

@@ -38,6 +38,8 @@ struct Order {
   // For kAddLearner. A witness is then promoted like a full replica, and a read-only replica never.
   // For kPromote and kRemove it only changes the text.
   paxos::MemberRole role = paxos::MemberRole::kFull;
+  // For kPromote: the voter that the learner is paired with, if any (PX-RECONFIG).
+  paxos::ReplicaId replaced = {};
   // A human-readable explanation for the log, with the measured figures.
   std::string reason = {};
   // SH-FENCE: the shard's state in the picture. The order is refused if that has changed.

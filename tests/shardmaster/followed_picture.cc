@@ -93,7 +93,8 @@ void Follow(const Order& order, Picture* picture) {
   }
   if (order.kind == Order::Kind::kAddLearner)
     ASSERT_TRUE(members.AddLearner(order.node, order.role).ok());
-  if (order.kind == Order::Kind::kPromote) ASSERT_TRUE(members.Promote(order.replica).ok());
+  if (order.kind == Order::Kind::kPromote)
+    ASSERT_TRUE(members.Promote(order.replica, order.replaced).ok());
   if (order.kind == Order::Kind::kRemove) ASSERT_TRUE(members.Remove(order.replica).ok());
   if (members.FindNode(shard->leader) == nullptr)
     shard->leader = std::ranges::find_if(members.members(), &Member::may_lead)->node;

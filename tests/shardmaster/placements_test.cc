@@ -412,6 +412,44 @@ void Disturb(runtime::Random* random, Picture* picture) {
   }
 }
 
+// Returns a complaint if a placed shard depends on one region.
+std::string FindVitalRegion(const Picture& picture) {
+  for (size_t shard = 1; shard < picture.shards.size(); ++shard) {
+    const paxos::Configuration& members = picture.shards[shard].configuration;
+    for (const paxos::Member& lost : members.members()) {
+      const auto remains = [&](const paxos::Member& voter) {
+        return RegionAt(picture, voter.node) != RegionAt(picture, lost.node);
+      };
+      if (members.HasMajorityOf(remains)) continue;
+      return absl::StrCat("SH-PLACE: ", MembersText(picture, shard), " does not survive a region");
+    }
+  }
+  return "";
+}
+
+TEST(NamedPlacementWalkTest, ShardsSurviveARegionWhileTheyMoveAndMerge) {
+  tests::WalkSeeds(20, [](uint64_t seed) -> std::string {
+    runtime::Random random(seed);
+    const std::vector<std::string> regions = {"a", "b", "c"};
+    const std::vector<sql::PlacementRequest> requests = {
+        {.voters = "a, b, c"},
+        {.voters = "a, b", .witnesses = "c", .read_only = "c"},
+        {.voters = "a=2, b=2", .witnesses = "c"}};
+    Picture picture = InRegions(regions, 2, random.Uniform(3, 10));
+    for (Picture::Shard& shard : picture.shards) shard.load.settled = shard.load.sized = true;
+    PlaceAll(Derived(requests[seed % requests.size()]), &picture);
+    if (std::string wrong = FollowToRest(&picture); !wrong.empty()) return wrong;
+    for (int event = 0; event < 4; ++event) {
+      AddRegion(regions[random.Uniform(0, 2)], 1, &picture);
+      Picture::Node& node = picture.nodes[random.Uniform(0, std::ssize(picture.nodes) - 1)];
+      node.drained |= CheckDrain(picture, node.node).ok();
+      if (event == 3) picture.cuts = {KeyOf(1)};
+      if (std::string wrong = FollowToRest(&picture, FindVitalRegion); !wrong.empty()) return wrong;
+    }
+    return picture.shards.size() == 2 ? "" : "SH-MERGE: small shards stay apart";
+  });
+}
+
 TEST(NamedPlacementWalkTest, ShardsStayWithinTheirPlacementAndReachIt) {
   tests::WalkSeeds(60, [](uint64_t seed) -> std::string {
     runtime::Random random(seed);

@@ -32,6 +32,66 @@ TEST(Majorities, ASlotNeedsMoreThanHalfOfTheVotersEachCountedOnce) {
   EXPECT_FALSE(leader.HasMajority(members, Slot(13)));
 }
 
+TEST(Majorities, AJointConfigurationSurvivesTheLossOfItsPair) {
+  Configuration members =
+      Configuration::Initial({runtime::NodeId(1), runtime::NodeId(2), runtime::NodeId(3)});
+  ASSERT_TRUE(members.AddLearner(runtime::NodeId(4)).ok());
+  ASSERT_TRUE(members.Promote(ReplicaId(4), /*replaced=*/ReplicaId(1)).ok());
+  LeaseCount votes;
+  for (const uint32_t id : {1, 2, 3, 4})
+    votes.Count(ReplicaId(id), Timestamp(id == 1 || id == 4 ? 10 : 10 * id));
+  EXPECT_EQ(votes.End(members), Timestamp(20));
+  EXPECT_TRUE(members.HasMajority({ReplicaId(2), ReplicaId(3)}));
+  EXPECT_FALSE(members.HasMajority({ReplicaId(1), ReplicaId(2)}));
+  EXPECT_FALSE(members.HasMajority({ReplicaId(1), ReplicaId(4)}));
+  EXPECT_FALSE(members.Remove(ReplicaId(2)).ok());
+  EXPECT_TRUE(members.Remove(ReplicaId(1)).ok());
+  EXPECT_FALSE(members.joint());
+}
+
+// Returns all valid configurations of the replicas 1 to 6, each of which is a voter or a learner.
+std::vector<Configuration> AllConfigurations() {
+  std::vector<Configuration> all;
+  for (uint32_t code = 0; code < 3 * 3 * 3 * 3 * 3 * 3; ++code) {
+    std::vector<Member> members;
+    for (uint32_t id = 1, rest = code; id <= 6; ++id, rest /= 3) {
+      members.push_back({.replica = ReplicaId(id),
+                         .node = runtime::NodeId(id),
+                         .voter = rest % 3 > 0,
+                         .paired = rest % 3 == 2});
+    }
+    if (Configuration one(members, ReplicaId(7)); one.Validate().ok()) all.push_back(one);
+  }
+  return all;
+}
+
+TEST(Majorities, IntersectWithinAndAcrossEveryAllowedStep) {
+  const std::vector<Configuration> all = AllConfigurations();
+  const auto has_majority = [](const Configuration& members, uint32_t set) {
+    return members.HasMajorityOf(
+        [set](const Member& one) { return set >> (one.replica.value() - 1) & 1; });
+  };
+  for (const Configuration& before : all) {
+    std::vector<Configuration> after;
+    std::ranges::copy_if(all, std::back_inserter(after),
+                         [&](const Configuration& next) { return before.CheckStepTo(next).ok(); });
+    for (const Member& member : before.members()) {
+      // The voters are removed whether or not Remove() allows it.
+      std::vector<Member> rest = before.members();
+      std::erase(rest, member);
+      for (Member& each : rest) each.paired = false;
+      if (Configuration next(rest, ReplicaId(7)); before.CheckStepTo(next).ok())
+        after.push_back(next);
+    }
+    for (const Configuration& next : after) {
+      for (uint32_t set = 0; set < 64; ++set) {
+        if (has_majority(before, set) && has_majority(next, ~set))
+          FAIL() << "PX-RECONFIG: disjoint majorities in " << before << " and " << next;
+      }
+    }
+  }
+}
+
 TEST(Majorities, ALeaseIgnoresLearnersAndOvertakenVotes) {
   const Configuration members = FourVotersAndALearner();
   LeaseCount votes;

@@ -347,7 +347,10 @@ void Walk::Reconfigure(Host& host) {
     // Each new replica gets its own node, with a fresh number.
     (void)next.AddLearner(runtime::NodeId(next.next_replica().value()));
   } else if (!member.voter) {
-    (void)next.Promote(member.replica);
+    // If the other member cannot be replaced, the learner is promoted without a pair.
+    const auto other = static_cast<size_t>(random_.Uniform(0, std::ssize(members) - 1));
+    if (!next.Promote(member.replica, members[other].replica).ok())
+      (void)next.Promote(member.replica);
   } else if (next.voters() > 1) {
     (void)next.Remove(member.replica);
   }
