@@ -15,8 +15,8 @@ namespace {
 using runtime::Task;
 
 // After a power failure, a replica knows only the slots in its store to be chosen. If it then finds
-// no leader, it serves reads of a state that is at most this much older than the failure.
-constexpr Duration kUnsyncedMax = std::chrono::seconds(10);
+// no leader, it serves reads of a state that is about this much older than the failure.
+constexpr Duration kUnsyncedMax = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -30,7 +30,8 @@ Task<void> Host::Core::CutLogs() {
     shelf_.DropIdle();
     std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts = FindCuts();
     rest = runtime::RestAfter(begin, options_.cut_period);
-    if (cuts.empty() && begin < synced_at + kUnsyncedMax) continue;
+    const bool unsynced = store() != nullptr && store()->has_unsynced();
+    if (cuts.empty() && (!unsynced || begin < synced_at + kUnsyncedMax)) continue;
     synced_at = begin;
     // The next round retries a failed truncation.
     (co_await Cut(std::move(cuts))).IgnoreError();

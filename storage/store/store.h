@@ -130,6 +130,8 @@ class Store {
   runtime::Task<absl::Status> Write(ApplyBatch batch);
   // Makes all earlier writes durable.
   runtime::Task<absl::Status> SyncApplied();
+  // Whether a batch has been written since the last sync began. Bulk writes do not count.
+  bool has_unsynced() const { return unsynced_bytes_ > 0; }
 
   // Returns FAILED_PRECONDITION while the group installs a snapshot. Costs one small lookup.
   absl::StatusOr<View> NewView(GroupId group) const;
