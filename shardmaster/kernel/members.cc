@@ -165,9 +165,9 @@ Ledger::Crowd CrowdAround(const Ledger& ledger, size_t shard, const Seat& seat, 
   return seat.member->role == MemberRole::kReadOnly ? Ledger::Crowd() : ledger.CrowdAt(shard, zone);
 }
 
-// Picks the member to remove, which must be one of a pair if there is one: a leaving one first, then
-// one in the most crowded region and zone, then the most loaded that is not at the shard's main
-// client. On a tie the leader stays. Witnesses go before voters, so that they remain a minority.
+// Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
+// then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
+// go before voters, so that they remain a minority. In a joint configuration it is one of the pair.
 const Seat& FindSpare(const Ledger& ledger, size_t shard) {
   const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);

@@ -147,7 +147,7 @@ void ServerCluster::Repeat(std::function<Task<void>()> step, runtime::Duration p
 }
 
 Task<absl::Status> ServerCluster::RunRepeatedly(std::function<Task<void>()> step,
-                                                runtime::Duration pause) {
+                                                runtime::Duration pause) const {
   while (repeating_) {
     co_await step();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));

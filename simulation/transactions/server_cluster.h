@@ -82,7 +82,7 @@ class ServerCluster {
   void DrawOptions(Master master);
   runtime::Task<void> Judge(runtime::Task<absl::Status> work);
   runtime::Task<absl::Status> RunRepeatedly(std::function<runtime::Task<void>()> step,
-                                            runtime::Duration pause);
+                                            runtime::Duration pause) const;
   std::string PendingWork() const;
 
   simulated::Universe& universe_;
