@@ -194,7 +194,7 @@ std::string NameTablesIn(const Catalog& catalog, const KeyRange& range) {
     }
   }
   if (others > 0) names.push_back(absl::StrCat("and ", others, " more"));
-  return names.empty() ? "keys of no committed table" : absl::StrJoin(names, ", ");
+  return names.empty() ? "keys of a dropped or uncommitted table" : absl::StrJoin(names, ", ");
 }
 
 std::string NameKeysIn(const Catalog& catalog, absl::string_view sentence, bool with_values) {

@@ -78,7 +78,8 @@ TEST_F(KeyNamesTest, AShardsRangeNamesTablesAndNoIds) {
   const storage::Key beyond = TableRange(TableId(30'000)).start;
   EXPECT_EQ(NameTablesIn(catalog_, {"", middle}), "the system's rows, accounts to before (7)");
   EXPECT_EQ(NameKeysIn(catalog_, txn::PrintKeys({middle, beyond})), "accounts from (7)");
-  EXPECT_EQ(NameKeysIn(catalog_, txn::PrintKeys({beyond, ""})), "keys of no committed table");
+  EXPECT_EQ(NameKeysIn(catalog_, txn::PrintKeys({beyond, ""})),
+            "keys of a dropped or uncommitted table");
 }
 
 TEST_F(KeyNamesTest, NamesKeysInTransactionMessages) {
