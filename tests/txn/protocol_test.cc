@@ -392,6 +392,39 @@ TEST_F(ProtocolThatForgets, AForgottenOutcomeIsNeverReportedAsAnAbort) {
   EXPECT_EQ(Row(cluster.AwaitLeader(1), 1, "a", std::nullopt), "1");
 }
 
+// A leader with a stalled disk keeps its lease here, and asks for an outcome only after 2 s.
+class ProtocolWithASlowLeader : public Protocol {
+ protected:
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options;
+    options.host.replica.lease = 10s;
+    options.host.support_length = 10s;
+    options.host.replica.stall_max = 10s;
+    options.shards.calls.attempt_max = 300ms;
+    options.shards.machine.outcome_retention = 300ms;
+    options.shards.participant.inquire_after = 2s;
+    return options;
+  }
+  ProtocolWithASlowLeader() : Protocol(Options()) {}
+};
+
+// The participant's followers apply the commit and acknowledge it, so the coordinator forgets it.
+TEST_F(ProtocolWithASlowLeader, AForgottenCommitThatIsNotYetAppliedIsNoAbort) {
+  if (cluster.AwaitLeader(1) == cluster.AwaitLeader(2)) HandOver(1);
+  const int coordinator = cluster.AwaitLeader(1);
+  const int slow = cluster.AwaitLeader(2);
+  const Caller caller = BeginInBothGroups();
+  ASSERT_TRUE(calls.Prepare(caller, 2, 1, {Put("k", "1")}).ok());
+  calls.AwaitPrepared(caller, 2);
+  cluster.world(slow).disk().Stall(3s);
+  ASSERT_TRUE(calls.Commit(caller, 1, {Put("a", "1")}, {2}).ok());
+  cluster.RunFor(1800ms);
+  ASSERT_EQ(*calls.MachineAt(coordinator, 1).OutcomeOf(caller.id), std::nullopt);
+  ASSERT_EQ(calls.MachineAt(slow, 2).prepared().size(), 1u);
+  cluster.RunFor(5s);
+  EXPECT_EQ(Row(slow, 2, "k", std::nullopt), "1");
+}
+
 // 4.2.1; the write locks of prepared transactions are in the log (TX-EPOCH).
 TEST_F(Protocol, ANewLeaderRestoresTheLocksOfPreparedTransactions) {
   Caller prepared = calls.Begin();

@@ -354,8 +354,10 @@ Task<void> Participant::Inquire(GroupPtr group, TransactionId id, GroupId coordi
   std::optional<Outcome> outcome;
   if (reply.ok() && reply->has_outcome()) outcome = wire::Decode(reply->outcome());
   const std::optional<Refusal> refusal = RefusalOf(reply.status());
-  // A commit is kept until all participants have it, so a forgotten transaction has aborted.
-  if (refusal && refusal->kind == Refusal::Kind::kTooOld) outcome = Outcome::Aborted(refusal->why);
+  // A commit is kept until all participants have it. So a forgotten transaction has aborted if it
+  // is still prepared once this replica has applied all that its group has acknowledged.
+  const bool forgotten = refusal && refusal->kind == Refusal::Kind::kTooOld;
+  if (forgotten && (co_await group->ReadBarrier()).ok()) outcome = Outcome::Aborted(refusal->why);
   if (outcome) {
     (co_await Resolve(&context_, group, id, *std::move(outcome))).IgnoreError();
   }
