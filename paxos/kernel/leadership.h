@@ -74,6 +74,12 @@ class Leadership {
   MonotonicTime renew_at = MonotonicTime::Min();
   // When an entry was last chosen, sent or retransmitted.
   MonotonicTime progress_at = MonotonicTime::Min();
+  // Set while the overdue slots need more messages than the last one that was retransmitted.
+  struct Backlog {
+    Slot first;  // The first slot that did not fit.
+    Slot end;    // Slots from here on were not overdue.
+  };
+  std::optional<Backlog> backlog;
   // The chosen_through last announced to all members, and the deadline for announcing the current
   // value and sending the second wave.
   Slot told_chosen;

@@ -222,6 +222,7 @@ void Replica::ChosenAdvanced(const Moment& moment) {
   if (candidacy_ && !configuration().IsVoter(self())) GiveUp(Duration{}, moment);
   if (!leadership_) return;
   leadership_->progress_at = moment.monotonic;
+  if (leadership_->backlog) wake_ = MonotonicTime::Min();
   leadership_->ForgetThrough(chosen_through());
   if (leadership_->reconfiguring && leadership_->reconfiguring->slot <= chosen_through()) {
     leadership_->reconfiguring.reset();

@@ -128,18 +128,27 @@ void Replica::LoseLead() {
 
 void Replica::Retransmit(const Moment& moment) {
   Leadership& leader = *leadership_;
-  if (Next(chosen_through()) >= leader.unsent_from) return;
+  const Slot first = Next(chosen_through());
+  if (leader.backlog && first >= leader.backlog->end) leader.backlog.reset();
+  if (first >= leader.unsent_from) return;
+  // The next message of a backlog goes as soon as the previous one is chosen.
+  const bool goes_on = leader.backlog && first >= leader.backlog->first;
   const MonotonicTime due = leader.progress_at + RetransmitAfter(moment);
-  if (moment.monotonic < due) return WakeBy(due);
+  if (!goes_on && moment.monotonic < due) return WakeBy(due);
+  const Slot end = goes_on ? leader.backlog->end : leader.unsent_from;
   leader.progress_at = moment.monotonic;
   WakeBy(moment.monotonic + RetransmitAfter(moment));
   Accept accept = NewAccept();
-  accept.first = Next(chosen_through());
+  accept.first = first;
+  leader.backlog.reset();
   size_t bytes = 0;
-  for (Slot slot = accept.first; slot < leader.unsent_from; slot = Next(slot)) {
+  for (Slot slot = first; slot < end; slot = Next(slot)) {
     const Entry& entry = window_.Find(slot)->entry;
     bytes += entry.bytes();
-    if (bytes > options_.message_bytes_max && !accept.entries.empty()) break;
+    if (bytes > options_.message_bytes_max && !accept.entries.empty()) {
+      leader.backlog = {.first = slot, .end = end};
+      break;
+    }
     accept.entries.push_back(entry);
   }
   counts_.retransmitted += accept.entries.size();

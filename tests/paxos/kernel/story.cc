@@ -131,6 +131,8 @@ void Story::Group(const Words& words) {
   for (size_t i = 2; i < words.size(); ++i) {
     if (words[i] == "clocks-lie") {
       honest = false;
+    } else if (words[i] == "small-messages") {
+      options_.message_bytes_max = 1;
     } else {
       SwitchOff(words[i].substr(std::string("without-").size()), &options_.without);
       rule_is_off_ = true;
