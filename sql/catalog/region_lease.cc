@@ -127,8 +127,7 @@ Task<absl::Status> RegionLease::Watch() {
   const LeaseState& state = base_.schema_lease->state();
   const bool in_doubt = state.announced && state.patient_until < runtime::Now();
   const bool is_low = state.end < base_.truetime->Now().latest + kSchemaLeaseLow;
-  const bool may_have_home = !known_ || known_->home;
-  if (!(in_doubt || is_low) || !may_have_home || co_await ReachesFirstShard()) {
+  if (!(in_doubt || is_low) || co_await ReachesFirstShard()) {
     Hold(nullptr, Timestamp::Min());
     co_return absl::OkStatus();
   }
@@ -145,18 +144,25 @@ Task<bool> RegionLease::ReachesFirstShard() const {
 Task<absl::StatusOr<std::shared_ptr<const RegionTerm>>> RegionLease::ChooseTerm() {
   if (term_ != nullptr) co_return term_;
   std::shared_ptr<const LeasedCatalog> catalog = base_.schema_lease->state().catalog;
-  if (!known_ || catalog == nullptr || catalog->version < known_->version) {
-    // The node has restarted, or has missed a change. A replica in its region may know more.
+  const auto is_as_new = [&catalog](const Known& known) {
+    return catalog != nullptr && catalog->version >= known.version;
+  };
+  if (!known_ || !known_->home || !is_as_new(*known_)) {
+    // The node may have restarted, or missed a change, or another node may have registered the
+    // home just before the cut. A replica in the region may know more.
     const std::unique_ptr<txn::ReadOnly> reads =
         base_.gateway->BeginReadOnly(txn::ReadBound::Bounded(kAnyAge));
     CO_ASSIGN_OR_RETURN(Known known, co_await Read(reads.get()));
-    CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> read,
-                        co_await ReadCatalog(reads.get(), known.version, nullptr, base_.builtins));
-    catalog = std::make_shared<const LeasedCatalog>(LeasedCatalog{
-        .version = known.version, .objects = read->objects(), .from = *reads->timestamp()});
+    if (!known.home) co_return nullptr;
+    if (!is_as_new(known)) {
+      CO_ASSIGN_OR_RETURN(
+          const std::shared_ptr<const Catalog> read,
+          co_await ReadCatalog(reads.get(), known.version, nullptr, base_.builtins));
+      catalog = std::make_shared<const LeasedCatalog>(LeasedCatalog{
+          .version = known.version, .objects = read->objects(), .from = *reads->timestamp()});
+    }
     known_ = std::move(known);
   }
-  if (!known_->home) co_return nullptr;
   co_return std::make_shared<const RegionTerm>(RegionTerm{std::move(catalog), *known_->home});
 }
 
