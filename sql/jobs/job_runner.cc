@@ -15,6 +15,7 @@
 #include "sql/jobs/job_rows.h"
 #include "sql/types/error.h"
 #include "storage/faults.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/shard/refusal.h"
 
 namespace sql {
@@ -93,7 +94,9 @@ Task<absl::StatusOr<std::string>> RunOrCleanUp(const JobKind* kind, JobRun* run)
 
 bool MayPass(const absl::Status& error) {
   // A shard is overloaded, or its disk is full.
-  if (absl::IsResourceExhausted(error)) return txn::RefusalOf(error) || storage::IsDiskFull(error);
+  if (absl::IsResourceExhausted(error)) {
+    return txn::IsOverload(error) || txn::RefusalOf(error) || storage::IsDiskFull(error);
+  }
   return absl::IsUnavailable(error) || absl::IsAborted(error) || absl::IsUnknown(error) ||
          absl::IsDeadlineExceeded(error);
 }

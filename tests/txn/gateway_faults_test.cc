@@ -38,6 +38,15 @@ Timestamp MustWrite(TransactionCluster& cluster, int node, const Key& key,
   return **written;
 }
 
+// A job runs again after an overload, but not after a request that is too large.
+TEST(OverloadTest, AnOverloadedShardIsReportedAsOne) {
+  TransactionClusterOptions options;
+  options.shards.coordinator.commits_max = 0;
+  TransactionCluster cluster(1, options);
+  const absl::Status error = cluster.Await(4, WriteOne(cluster.gateway(4), "a", "1"))->status();
+  EXPECT_TRUE(absl::IsResourceExhausted(error) && IsOverload(error)) << error;
+}
+
 struct ReadResult {
   Values values;
   Timestamp at;

@@ -342,8 +342,8 @@ Task<absl::Status> OpenTooMany(Gateway* gateway) {
     open.push_back(gateway->Begin());
   }
   const std::unique_ptr<Transaction> refused = gateway->Begin();
-  EXPECT_TRUE(
-      absl::IsResourceExhausted((co_await refused->Get({"a"}, LockMode::kShared)).status()));
+  const absl::Status error = (co_await refused->Get({"a"}, LockMode::kShared)).status();
+  EXPECT_TRUE(absl::IsResourceExhausted(error) && IsOverload(error)) << error;
   open.pop_back();
   const std::unique_ptr<Transaction> taken = gateway->Begin();
   co_return (co_await taken->Get({"a"}, LockMode::kShared)).status();

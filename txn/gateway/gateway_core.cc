@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/read_write.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/leader/shard_server.h"
 #include "txn/shard/wire.h"
 
@@ -118,9 +119,8 @@ runtime::Task<absl::Status> GatewayCore::WaitUntilAfter(Timestamp time, Monotoni
 TransactionId GatewayCore::NewId(absl::Status* refused) {
   TransactionId id{last_begun_, world_.node(), ++last_sequence_};
   if (open_.size() >= options_.transactions_max) {
-    *refused = absl::ResourceExhaustedError(absl::StrCat("node ", world_.node().value(), " has ",
-                                                         open_.size(),
-                                                         " transactions open, which is its limit"));
+    *refused = OverloadError(absl::StrCat("node ", world_.node().value(), " has ", open_.size(),
+                                          " transactions open, which is its limit"));
     return id;
   }
   const absl::StatusOr<Timestamp> now = NowLatest();

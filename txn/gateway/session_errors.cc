@@ -13,6 +13,7 @@ namespace {
 using Kind = Refusal::Kind;
 
 constexpr absl::string_view kDeadlockPayload = "isochron.txn.deadlock";
+constexpr absl::string_view kOverloadPayload = "isochron.txn.overload";
 
 absl::StatusCode CodeOf(Kind kind) {
   switch (kind) {
@@ -35,6 +36,11 @@ absl::StatusCode CodeOf(Kind kind) {
   return absl::StatusCode::kUnknown;
 }
 
+absl::Status ErrorOf(const Refusal& refusal) {
+  if (refusal.kind == Kind::kOverloaded) return OverloadError(refusal.why);
+  return {CodeOf(refusal.kind), refusal.why};
+}
+
 }  // namespace
 
 absl::Status TransactionError(const absl::Status& error) {
@@ -43,12 +49,12 @@ absl::Status TransactionError(const absl::Status& error) {
   if (refusal->deadlock) return DeadlockError(refusal->why);
   // A retry cures kTooOld and kWrongRange: it has a new id and an updated map.
   const bool again = refusal->kind == Kind::kTooOld || refusal->kind == Kind::kWrongRange;
-  return {again ? absl::StatusCode::kAborted : CodeOf(refusal->kind), refusal->why};
+  return again ? absl::AbortedError(refusal->why) : ErrorOf(*refusal);
 }
 
 absl::Status ReadError(const absl::Status& error) {
   const std::optional<Refusal> refusal = RefusalOf(error);
-  return refusal ? absl::Status(CodeOf(refusal->kind), refusal->why) : error;
+  return refusal ? ErrorOf(*refusal) : error;
 }
 
 absl::Status NoShard(const KeyRange& keys) {
@@ -68,6 +74,16 @@ absl::Status DeadlockError(absl::string_view why) {
 
 bool IsDeadlock(const absl::Status& error) {
   return error.GetPayload(kDeadlockPayload).has_value();
+}
+
+absl::Status OverloadError(absl::string_view why) {
+  absl::Status error = absl::ResourceExhaustedError(why);
+  error.SetPayload(kOverloadPayload, absl::Cord());
+  return error;
+}
+
+bool IsOverload(const absl::Status& error) {
+  return error.GetPayload(kOverloadPayload).has_value();
 }
 
 }  // namespace txn

@@ -29,6 +29,11 @@ bool IsWrongRange(const absl::Status& error);
 absl::Status DeadlockError(absl::string_view why);
 bool IsDeadlock(const absl::Status& error);
 
+// Returns the RESOURCE_EXHAUSTED of a node or shard that has no room for now, which IsOverload()
+// recognises. The same request may succeed later, unlike one that is too large.
+absl::Status OverloadError(absl::string_view why);
+bool IsOverload(const absl::Status& error);
+
 }  // namespace txn
 
 #endif  // TXN_GATEWAY_SESSION_ERRORS_H_
