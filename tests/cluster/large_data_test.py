@@ -71,9 +71,14 @@ class LargeData(unittest.TestCase):
         self.assert_duplicate("(b)=(0)", "CREATE UNIQUE INDEX ON t (b DESC)")
         self.assert_duplicate("(b)=(0)", "ALTER TABLE t ADD UNIQUE (b) DEFERRABLE")
         self.cursor.execute("CREATE UNIQUE INDEX by_a ON t (a)")
-        query = f"SELECT count(*), sum(id) FROM t WHERE a BETWEEN 0 AND {ROWS}"
-        self.assertIn("by_a", "".join(self.node.sql(f"EXPLAIN {query}")))
-        self.assertEqual((ROWS, sum(range(ROWS))), self.row(query))
+        # With statistics, only a narrow range is read by the index.
+        self.cursor.execute("ANALYZE t")
+        ids = {i * 7919 % ROWS: i for i in range(ROWS)}
+        for low in range(0, ROWS, 1000):
+            query = f"SELECT count(*), sum(id) FROM t WHERE a BETWEEN {low} AND {low + 999}"
+            self.cursor.execute(f"EXPLAIN {query}")
+            self.assertIn("by_a", str(self.cursor.fetchall()))
+            self.assertEqual((1000, sum(ids[a] for a in range(low, low + 1000))), self.row(query))
 
     def test_a_build_shows_its_progress_until_it_is_cancelled(self):
         self.start()
