@@ -45,7 +45,9 @@ std::optional<Interval> PeerClocks::NotableClaim(runtime::NodeId peer, runtime::
     contradictions_metric_.Add();
   }
   const Duration period = age_max ? options_.compare_period : options_.compare_one_sided_period;
-  std::atomic<int64_t>& slot = last_compared_[peer.value() % last_compared_.size()];
+  // A peer's call must not hide its reply: only a two-sided claim counts towards a majority.
+  const size_t index = size_t{2} * peer.value() + (age_max ? 1 : 0);
+  std::atomic<int64_t>& slot = last_compared_[index % last_compared_.size()];
   int64_t last = slot.load(std::memory_order_relaxed);
   const int64_t next = at.nanoseconds() * 2 + (contradicts ? 1 : 0);
   while (true) {

@@ -70,9 +70,10 @@ class PeerClocks {
   runtime::Gauge& liars_metric_;
   runtime::Gauge& tainted_metric_;
 
-  // For each peer, 2 * the time at which its last claim went to the kernel, plus 1 if that claim
-  // was a contradiction. Peers that share a slot are merely compared less often.
-  std::array<std::atomic<int64_t>, 256> last_compared_;
+  // Each peer has a slot for one-sided claims and one for two-sided claims. A slot holds 2 * the
+  // time at which its last claim went to the kernel, plus 1 if that claim was a contradiction.
+  // Peers that share a slot are merely compared less often.
+  std::array<std::atomic<int64_t>, 512> last_compared_;
   std::atomic<int64_t> contradictions_{0};
   TaintList taints_;
 

@@ -390,6 +390,15 @@ TEST_F(PeersTest, AContradictionIsComparedAtOnceThoughThePeerWasJustHeard) {
   EXPECT_THAT(world_.fake_log.lines, Contains(HasSubstr("truetime.liars nodes=3 known_nodes=3")));
 }
 
+TEST_F(PeersTest, AReplyCountsThoughThePeerHasJustCalled) {
+  StartScripted();
+  for (const runtime::NodeId peer : {kB, kC}) {
+    Hear(peer, 100ms, std::nullopt);
+    Hear(peer, 100ms);
+  }
+  EXPECT_FALSE(truetime_->TimeSafe());
+}
+
 TEST_F(PeersTest, OutsideTheMajorityThisNodeIsDisruptedAndItsCommitsAreTainted) {
   ScriptedSource* source = StartScripted();
   Hear(kB, 0ms);
