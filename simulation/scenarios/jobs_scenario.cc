@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/experiments.h"
@@ -34,7 +35,7 @@ class SteppingJob {
       const runtime::NodeId id(static_cast<uint32_t>(turn % nodes_ + 1));
       ServerNode* const server = FindServerNode(universe_.node(id));
       if (server != nullptr && server->node() != nullptr) {
-        server->SpawnWhileOpen(Visit(&server->node()->front().database().core(), turn == 0));
+        server->SpawnWhileOpen(Visit(&server->node()->front().database().core()));
       }
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(500ms));
     }
@@ -46,11 +47,15 @@ class SteppingJob {
   void Finish() { finishing_ = true; }
 
  private:
-  Task<void> Visit(sql::LoopShared* node, bool starts) {
+  Task<void> Visit(sql::LoopShared* node) {
     constexpr sql::JobId kId = 1;
     node->job_runner()->Register("steps", {.run = std::bind_front(&SteppingJob::Step, this)});
     sql::Jobs& jobs = node->jobs();
-    if (starts) std::ignore = co_await jobs.Start({.kind = "steps"});
+    if (!std::exchange(started_, true)) {
+      // The starting nodes may fill a small Paxos window. The next visit then tries again.
+      const absl::Status start = (co_await jobs.Start({.kind = "steps"})).status();
+      started_ = start.ok() || absl::IsUnknown(start);
+    }
     const absl::StatusOr<sql::JobRecord> job = co_await jobs.Find(kId);
     if (!job.ok()) co_return;
     if (job->ended()) {
@@ -85,6 +90,7 @@ class SteppingJob {
   const int nodes_;
   std::set<size_t> committed_;
   std::optional<runtime::NodeId> runner_;
+  bool started_ = false;
   bool pausing_ = false;
   bool finishing_ = false;
   bool ended_ = false;

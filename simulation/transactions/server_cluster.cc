@@ -109,6 +109,12 @@ void ServerCluster::DrawOptions(Master master) {
     node_options_.gateway.part_bytes = OneOf<size_t>(&random, {100, 400, 4000});
     node_options_.gateway.lock_bytes_max = OneOf<size_t>(&random, {16 << 10, 1 << 20});
   }
+  if (!universe_.options().geography.empty()) {
+    // A guard must outlast a trip between regions, and each few parts cost such a trip.
+    Duration& guard = node_options_.shards.participant.guard_length;
+    guard = std::max(guard, txn::ParticipantOptions().guard_length);
+    node_options_.gateway.part_bytes = std::max<size_t>(node_options_.gateway.part_bytes, 2000);
+  }
   // The prepare of a staged commit lists the locked ranges, and must fit into the Paxos window.
   node_options_.gateway.lock_bytes_max =
       std::min(node_options_.gateway.lock_bytes_max, window / 4 * txn::kEscalationFactor);
