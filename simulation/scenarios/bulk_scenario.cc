@@ -21,6 +21,7 @@
 #include "simulation/scenarios/scenario_list.h"
 #include "simulation/transactions/server_cluster.h"
 #include "sql/frame/settings/exact_time.h"
+#include "workload/sql_trouble.h"
 
 namespace simulation {
 
@@ -36,7 +37,8 @@ class BulkClients {
   }
 
   Task<absl::Status> Create() {
-    co_return (co_await Run(absl::Substitute(
+    workload::PatientClient client(&connector_, 30s);
+    co_return (co_await client.Run(absl::Substitute(
                    "CREATE TABLE counters (k int PRIMARY KEY, n int);"
                    "INSERT INTO counters SELECT k, 0 FROM generate_series(1, $0) k;"
                    "CREATE TABLE stamps (k int, id int, touched int DEFAULT 0, PRIMARY KEY (k, id),"

@@ -16,7 +16,6 @@
 #include "sql/types/error.h"
 #include "storage/faults.h"
 #include "txn/gateway/session_errors.h"
-#include "txn/shard/refusal.h"
 
 namespace sql {
 
@@ -94,9 +93,7 @@ Task<absl::StatusOr<std::string>> RunOrCleanUp(const JobKind* kind, JobRun* run)
 
 bool MayPass(const absl::Status& error) {
   // A shard is overloaded, or its disk is full.
-  if (absl::IsResourceExhausted(error)) {
-    return txn::IsOverload(error) || txn::RefusalOf(error) || storage::IsDiskFull(error);
-  }
+  if (absl::IsResourceExhausted(error)) return txn::IsOverload(error) || storage::IsDiskFull(error);
   return absl::IsUnavailable(error) || absl::IsAborted(error) || absl::IsUnknown(error) ||
          absl::IsDeadlineExceeded(error);
 }

@@ -83,7 +83,9 @@ absl::Status OverloadError(absl::string_view why) {
 }
 
 bool IsOverload(const absl::Status& error) {
-  return error.GetPayload(kOverloadPayload).has_value();
+  const std::optional<Refusal> refusal = RefusalOf(error);
+  return refusal ? refusal->kind == Kind::kOverloaded
+                 : error.GetPayload(kOverloadPayload).has_value();
 }
 
 }  // namespace txn

@@ -156,7 +156,8 @@ absl::Status WithTableNames(absl::Status error, FailingSession session) {
   const std::string sentence = absl::IsInvalidArgument(error)
                                    ? std::string(error.message())
                                    : NameShardsIn(error.message(), catalog, map);
-  return {error.code(), NameKeysIn(catalog, sentence, /*with_values=*/sees_others)};
+  const std::string named = NameKeysIn(catalog, sentence, /*with_values=*/sees_others);
+  return txn::IsOverload(error) ? txn::OverloadError(named) : absl::Status(error.code(), named);
 }
 
 Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {

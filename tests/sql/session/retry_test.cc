@@ -1,7 +1,10 @@
 // Tests a client's retry, in the same session, of a transaction that was aborted.
 #include <gtest/gtest.h>
 
+#include <string>
+
 #include "tests/sql/session/sql_cluster.h"
+#include "txn/gateway/session_errors.h"
 
 namespace sql {
 namespace {
@@ -39,6 +42,19 @@ TEST(RetryTest, ARetryKeepsItsAgeAfterAnInitiallyUnknownOutcome) {
   EXPECT_FALSE(cluster.client("grace")->running()) << "it waits for a younger one";
   cluster.Run("ada", "ROLLBACK");
   EXPECT_TRUE(cluster.Await("grace"));
+}
+
+// A job that runs statements tells by this whether another run may succeed.
+TEST(OverloadTest, AStatementReportsAnOverloadAsOne) {
+  txn::TransactionClusterOptions options;
+  options.gateway.transactions_max = 8;
+  SqlCluster cluster(1, options);
+  absl::Status error = cluster.Run("ada", "CREATE TABLE t (id int PRIMARY KEY)").status();
+  for (int i = 0; i < 20 && error.ok(); ++i) {
+    const std::string id = std::to_string(i);
+    error = cluster.Run(id, "BEGIN; INSERT INTO t VALUES (" + id + ")").status();
+  }
+  EXPECT_TRUE(txn::IsOverload(error)) << error;
 }
 
 }  // namespace
