@@ -76,7 +76,7 @@ constexpr ClusterView kClusterViews[] = {
     {{15002, "isochron", "shards",
       "shard int8, start_key text, end_key text, tables text, nodes int8[], leader int8, "
       "bytes int8, requests float8, not_split text, witnesses int8[], read_only int8[]",
-      FillFromCluster},
+      FillFromCluster, 0, {}, /*columns_since_level_2=*/2},
      &ShardViews::Shards},
     {{15011, "isochron", "placements",
       "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "

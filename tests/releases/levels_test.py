@@ -116,6 +116,9 @@ class Levels(unittest.TestCase):
         self.assertIn("format: 1\n", identity(joiner))
         view = "CREATE VIEW level AS SELECT level FROM isochron.cluster_level"
         self.assertRaisesRegex(RuntimeError, "needs level 2", nodes[0].sql, view)
+        for column in ("witnesses", "read_only"):
+            self.assertRaisesRegex(RuntimeError, "needs level 2", nodes[0].sql,
+                                   f"CREATE VIEW v AS SELECT {column} FROM isochron.shards")
 
         self.assertEqual((0, "the cluster is now at level 2 (release 0.2.0)\n"), finalize(nodes[1]))
         self.assertEqual(["the cluster is already at level 2 (release 0.2.0)"],
