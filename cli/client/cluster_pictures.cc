@@ -31,11 +31,9 @@ absl::StatusOr<ShardTables> AskShardTables(SqlClient* client) {
   ASSIGN_OR_RETURN(tables.nodes, AskEscaped(client,
                                             "SELECT node, zone, live, drained, leads, requests "
                                             "FROM isochron.nodes ORDER BY node"));
-  ASSIGN_OR_RETURN(tables.shards,
-                   AskEscaped(client,
-                              "SELECT shard, tables, nodes, leader, bytes, requests, "
-                              "not_split, start_key, end_key, witnesses, read_only "
-                              "FROM isochron.shards"));
+  ASSIGN_OR_RETURN(tables.shards, AskEscaped(client, "TABLE isochron.shards"));
+  constexpr size_t kShardColumns = 11;  // The view of release 0.1.0 lacks the last two.
+  for (auto& row : tables.shards.rows) row.resize(kShardColumns, "{}");
   ASSIGN_OR_RETURN(tables.operations,
                    AskEscaped(client,
                               "SELECT state, what, reason FROM "

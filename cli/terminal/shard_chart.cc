@@ -64,10 +64,10 @@ bool ListsNode(const std::string& array, const std::string& node) {
 }
 
 const char* MarkOf(const Cells& shard, const std::string& node) {
-  if (node == Text(shard, 3)) return "●";
+  if (node == Text(shard, 5)) return "●";
   if (ListsNode(Text(shard, 9), node)) return "w";
   if (ListsNode(Text(shard, 10), node)) return "r";
-  return ListsNode(Text(shard, 2), node) ? "○" : "·";
+  return ListsNode(Text(shard, 4), node) ? "○" : "·";
 }
 
 std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
@@ -75,9 +75,9 @@ std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
   for (const Cells& node : nodes.rows) {
     absl::StrAppend(&line, Middle(MarkOf(shard, Text(node, 0)), kNodeWidth));
   }
-  absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 4)), Number(shard, 5)),
-                  NameShardContents(Text(shard, 1), Text(shard, 7), Text(shard, 8)));
-  const std::string whole = Text(shard, 6);
+  absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 6)), Number(shard, 7)),
+                  NameShardContents(Text(shard, 3), Text(shard, 1), Text(shard, 2)));
+  const std::string whole = Text(shard, 8);
   return whole.empty() ? line : absl::StrCat(line, "  (whole: ", whole, ")");
 }
 

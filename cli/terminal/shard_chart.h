@@ -13,7 +13,7 @@ namespace cli {
 // Rows from the views of schema isochron. Each table has the listed columns in that order.
 struct ShardTables {
   ResultTable nodes;  // Columns: node, zone, live, drained, leads, requests.
-  // Columns: shard, tables, nodes, leader, bytes, requests, not_split, start_key, end_key,
+  // Columns: shard, start_key, end_key, tables, nodes, leader, bytes, requests, not_split,
   // witnesses, read_only.
   ResultTable shards;
   ResultTable operations;  // Running and recent operations. Columns: state, what, reason.

@@ -15,10 +15,10 @@ TEST(ShardChartTest, ALineForEachShardAndAColumnForEachNode) {
   tables.nodes.rows = {{"1", "a", "t", "f", "2", "120"},
                        {"2", "b", "t", "t", "0", "0"},
                        {"3", "c", "f", "f", "0", "0"}};
-  tables.shards.rows = {{"1", "accounts", "{1,2}", "1", "3000000", "120", std::nullopt,
-                         "accounts (7)", "table 9", "{}", "{}"},
-                        {"12", "", "{2,3}", std::nullopt, std::nullopt, std::nullopt,
-                         "it is one row", "table 9", "the last key", "{2}", "{3}"}};
+  tables.shards.rows = {{"1", "accounts (7)", "table 9", "accounts", "{1,2}", "1", "3000000", "120",
+                         std::nullopt, "{}", "{}"},
+                        {"12", "table 9", "the last key", "", "{2,3}", std::nullopt, std::nullopt,
+                         std::nullopt, "it is one row", "{2}", "{3}"}};
   tables.operations.rows = {{"done", "shard 1: split", "it was asked for"}};
   const std::vector<std::string> lines = DrawShards(tables, 200);
   EXPECT_EQ(lines[0], "             node 1   node 2   node 3  ");

@@ -137,6 +137,7 @@ class Upgrade(unittest.TestCase):
     def test_up_back_up_finalize(self):
         first, second, third = self.nodes
         self.assertIn(f"runs release {PREVIOUS}", run(NEW, "finalize", first.sql_address)[1])
+        self.assertIn("● leads   ○ has a replica\n", run(NEW, "shards", first.sql_address)[1])
         self.replace(first, NEW)
         self.check_versions(first)
         self.check_refusal(first, second, third)
