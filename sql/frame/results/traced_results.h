@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/frame/results/result_sink.h"
+#include "sql/types/error.h"
 
 namespace sql {
 
