@@ -65,7 +65,7 @@ std::vector<Configuration> AllConfigurations() {
   return all;
 }
 
-TEST(Majorities, IntersectWithinAndAcrossEveryAllowedStep) {
+TEST(Configurations, MajoritiesIntersectWithinAndAcrossEveryAllowedStep) {
   const std::vector<Configuration> all = AllConfigurations();
   const auto has_majority = [](const Configuration& members, uint32_t set) {
     return members.HasMajorityOf(
