@@ -40,6 +40,28 @@ Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
   co_return absl::OkStatus();
 }
 
+// Finds the keys of objects that were dropped, or never published. It skips the tables with
+// dedicated shards, because no shard covers the keys between them.
+Task<absl::Status> CheckOwnersOfKeys(const sql::Catalog* catalog, txn::Gateway* gateway) {
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  const storage::Key end = sql::FoundingRanges(1).front().end;
+  for (storage::Key start = sql::TableRange(sql::TableId(0)).end; start < end;) {
+    const txn::ScanQuery query{.range = {start, end}, .rows_max = 1};
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
+    if (page.rows.empty()) {
+      start = page.rest ? page.rest->start : end;
+      continue;
+    }
+    const storage::Key& key = page.rows.front().key;
+    if (catalog->Find(sql::TableOfKey(key)) == nullptr) {
+      co_return absl::DataLossError(
+          absl::StrCat("key ", absl::BytesToHexString(key), " belongs to no object"));
+    }
+    start = sql::TableRange(sql::TableOfKey(key)).end;
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> CheckLeftovers(server::Node* node) {
   CO_ASSIGN_OR_RETURN(const auto catalog, co_await node->front().database().NewestCatalog());
   for (const auto* table : catalog->tables()) {
@@ -47,6 +69,7 @@ Task<absl::Status> CheckLeftovers(server::Node* node) {
     if (table->build_claim != 0) co_return absl::DataLossError(table->name + " has a claim");
     CO_RETURN_IF_ERROR(co_await CheckKeysOf(table, &node->gateway()));
   }
+  CO_RETURN_IF_ERROR(co_await CheckOwnersOfKeys(catalog.get(), &node->gateway()));
   CO_ASSIGN_OR_RETURN(const auto removals, co_await sql::ReadRemovals(&node->gateway()));
   co_return removals.empty() ? absl::OkStatus() : absl::DataLossError("a removal is pending");
 }
