@@ -259,7 +259,9 @@ void RunSqlBackup(simulated::Universe* universe) {
       .open_store =
           [store = std::make_shared<FlakyStore>(random.Fork())](const auto&) { return store; },
       .file_bytes = static_cast<size_t>(random.Uniform(400, 3000)),
-      .save_every = 0s};
+      .save_every = 0s,
+      // Only with short rounds is a restore of such small tables ever half loaded.
+      .round_size = static_cast<size_t>(random.Uniform(0, 2))};
   BackupClients clients(universe);
   const auto finish = [&cluster](Task<absl::Status> work) {
     cluster.Begin(std::move(work));

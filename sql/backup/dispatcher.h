@@ -45,6 +45,7 @@ class Dispatcher {
 
   // How many steps keep all nodes busy for a while.
   size_t round_size() const {
+    if (base_.options->round_size > 0) return base_.options->round_size;
     return 2 * kStepsPerNode * std::max<size_t>(survey_.nodes.size(), 3);
   }
   // Returns the results in the order of the steps.

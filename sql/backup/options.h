@@ -24,6 +24,8 @@ struct BackupOptions {
   double cores = 1;  // Those of the node.
   // How often a backup saves its progress.
   runtime::Duration save_every = std::chrono::seconds(10);
+  // The steps in a round, after which a job can save its progress. 0 lets the nodes' number decide.
+  size_t round_size = 0;
 };
 
 // A recent look at the cluster. It only steers the work, so it may be out of date.
