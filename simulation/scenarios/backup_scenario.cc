@@ -260,7 +260,7 @@ void RunSqlBackup(simulated::Universe* universe) {
           [store = std::make_shared<FlakyStore>(random.Fork())](const auto&) { return store; },
       .file_bytes = static_cast<size_t>(random.Uniform(400, 3000)),
       .save_every = 0s,
-      // Only with short rounds is a restore of such small tables ever half loaded.
+      // The tables are small, so a restore needs short rounds to be interrupted half-way.
       .round_size = static_cast<size_t>(random.Uniform(0, 2))};
   BackupClients clients(universe);
   const auto finish = [&cluster](Task<absl::Status> work) {

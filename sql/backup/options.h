@@ -24,7 +24,8 @@ struct BackupOptions {
   double cores = 1;  // Those of the node.
   // How often a backup saves its progress.
   runtime::Duration save_every = std::chrono::seconds(10);
-  // The steps in a round, after which a job can save its progress. 0 lets the nodes' number decide.
+  // A job runs its steps in rounds, and can save its progress only between two rounds. This is the
+  // number of steps in a round. If it is 0, the dispatcher derives it from the number of nodes.
   size_t round_size = 0;
 };
 

@@ -207,7 +207,7 @@ TEST_F(CoordinationTest, AWokenStatementDistrustsItsSequenceBlock) {
   ASSERT_EQ(Ask(kGatewayOnly, "SELECT nextval('s')"), "1");
   Begin(kGatewayOnly, "SELECT nextval('s') FROM pg_sleep(0.052)");  // Begin() lets 50 ms pass.
   cluster().cluster().world(kGatewayOnly).Suspend();
-  CutOff(kGatewayOnly);  // A recall that waits for the node would end the block first.
+  CutOff(kGatewayOnly);  // Otherwise the recall from setval() ends the block on waking.
   ASSERT_EQ(Ask(1, "SELECT setval('s', 5000)"), "5000");
   cluster().cluster().world(kGatewayOnly).Wake();
   Pass(std::chrono::milliseconds(10));
