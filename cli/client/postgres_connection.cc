@@ -3,7 +3,9 @@
 #include <libpq-fe.h>
 #include <sys/ioctl.h>
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -12,6 +14,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "runtime/blocking.h"
+#include "runtime/deadline.h"
+#include "runtime/executor.h"
+#include "runtime/format.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/socket_watch.h"
 #include "runtime/status_macros.h"
@@ -36,10 +41,6 @@ struct ClearResult {
 };
 using Answer = std::unique_ptr<PGresult, ClearResult>;
 
-absl::Status Broken(const PGconn* connection) {
-  return ConnectionError(PQerrorMessage(connection));
-}
-
 std::string Field(const PGresult* answer, int field) {
   const char* const text = PQresultErrorField(answer, field);
   return text == nullptr ? "" : text;
@@ -58,16 +59,25 @@ SqlResult ResultOf(PGresult* answer) {
   return result;
 }
 
+enum class Ready : uint8_t { kToRead, kToWrite };
+
+Task<absl::Status> Wait(real::SocketWatch* watch, Ready ready) {
+  if (ready == Ready::kToRead) co_return co_await watch->Readable();
+  co_return co_await watch->Writable();
+}
+
 class PostgresConnection final : public SqlConnection {
  public:
-  explicit PostgresConnection(Handle connection)
+  PostgresConnection(Handle connection, runtime::Duration silence_max)
       : connection_(std::move(connection)),
-        watch_(&real::Loop::Current(), PQsocket(connection_.get())) {}
+        silence_max_(silence_max),
+        watch_(std::in_place, &real::Loop::Current(), PQsocket(connection_.get())) {}
 
-  const absl::Status& status() const { return watch_.status(); }
+  // Call this only before the first request.
+  absl::Status status() const { return watch_->status(); }
 
   Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
-    if (PQsendQuery(connection_.get(), text.c_str()) != 1) co_return Broken(connection_.get());
+    if (PQsendQuery(connection_.get(), text.c_str()) != 1) co_return Broken();
     co_return co_await Results();
   }
 
@@ -78,7 +88,7 @@ class PostgresConnection final : public SqlConnection {
     if (prepared == names_.end()) {
       std::string name = absl::StrCat("s", names_.size());
       if (PQsendPrepare(connection, name.c_str(), statement.c_str(), 0, nullptr) != 1) {
-        co_return Broken(connection);
+        co_return Broken();
       }
       CO_RETURN_IF_ERROR((co_await Results()).status());
       prepared = names_.emplace(std::move(statement), std::move(name)).first;
@@ -88,15 +98,23 @@ class PostgresConnection final : public SqlConnection {
     for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
     if (PQsendQueryPrepared(connection, prepared->second.c_str(), static_cast<int>(values.size()),
                             values.data(), nullptr, nullptr, 0) != 1) {
-      co_return Broken(connection);
+      co_return Broken();
     }
     CO_ASSIGN_OR_RETURN(std::vector<SqlResult> results, co_await Results());
     co_return std::move(results.front());
   }
 
  private:
+  // libpq closes the socket of a broken connection. The watch must end before the task suspends:
+  // later it would remove from epoll whichever connection has the socket's number by then.
+  absl::Status Broken() {
+    watch_.reset();
+    return ConnectionError(PQerrorMessage(connection_.get()));
+  }
+
   // Sends the request and waits for all its results.
   Task<absl::StatusOr<std::vector<SqlResult>>> Results() {
+    if (!watch_) co_return Broken();
     CO_RETURN_IF_ERROR(co_await Flush());
     std::vector<SqlResult> results;
     absl::Status error;
@@ -111,7 +129,7 @@ class PostgresConnection final : public SqlConnection {
         error.Update(ErrorOf(answer.get()));
       }
     }
-    if (PQstatus(connection_.get()) != CONNECTION_OK) co_return Broken(connection_.get());
+    if (PQstatus(connection_.get()) != CONNECTION_OK) co_return Broken();
     if (!error.ok()) co_return error;
     co_return results;
   }
@@ -120,9 +138,9 @@ class PostgresConnection final : public SqlConnection {
     while (true) {
       const int left = PQflush(connection_.get());
       if (left == 0) co_return absl::OkStatus();
-      if (left < 0) co_return Broken(connection_.get());
-      watch_.Filled();
-      CO_RETURN_IF_ERROR(co_await watch_.Writable());
+      if (left < 0) co_return Broken();
+      watch_->Filled();
+      CO_RETURN_IF_ERROR(co_await WaitUntil(Ready::kToWrite));
     }
   }
 
@@ -131,16 +149,26 @@ class PostgresConnection final : public SqlConnection {
     while (PQisBusy(connection_.get()) != 0) {
       int waiting = 0;
       if (ioctl(PQsocket(connection_.get()), FIONREAD, &waiting) == 0 && waiting == 0) {
-        watch_.Drained();
+        watch_->Drained();
       }
-      CO_RETURN_IF_ERROR(co_await watch_.Readable());
-      if (PQconsumeInput(connection_.get()) != 1) co_return Broken(connection_.get());
+      CO_RETURN_IF_ERROR(co_await WaitUntil(Ready::kToRead));
+      if (PQconsumeInput(connection_.get()) != 1) co_return Broken();
     }
     co_return absl::OkStatus();
   }
 
+  Task<absl::Status> WaitUntil(Ready ready) {
+    const runtime::MonotonicTime deadline = runtime::Now() + silence_max_;
+    const absl::Status waited = co_await runtime::WithDeadline(deadline, Wait(&*watch_, ready));
+    if (waited.ok() || runtime::Now() < deadline) co_return waited;
+    watch_.reset();
+    co_return absl::UnavailableError(
+        absl::StrCat("the server was silent for ", runtime::FormatDuration(silence_max_)));
+  }
+
   const Handle connection_;
-  real::SocketWatch watch_;                   // Destroyed before the socket is closed.
+  const runtime::Duration silence_max_;
+  std::optional<real::SocketWatch> watch_;    // Empty once the connection is broken.
   std::map<std::string, std::string> names_;  // Maps prepared statements to their names.
 };
 
@@ -184,16 +212,17 @@ std::string ConnectionInfo(const std::string& address) {
                       " user=isochron dbname=isochron connect_timeout=5");
 }
 
-PostgresConnector::PostgresConnector(runtime::World* world, std::vector<std::string> addresses)
-    : world_(*world), addresses_(std::move(addresses)) {}
+PostgresConnector::PostgresConnector(runtime::World* world, std::vector<std::string> addresses,
+                                     runtime::Duration silence_max)
+    : world_(*world), addresses_(std::move(addresses)), silence_max_(silence_max) {}
 
 Task<absl::StatusOr<std::unique_ptr<SqlConnection>>> PostgresConnector::Connect() {
   const std::string info = ConnectionInfo(addresses_[next_++ % addresses_.size()]);
   Handle made =
       co_await runtime::RunBlocking(&world_.blocking(), [info] { return ConnectNow(info); });
-  if (PQstatus(made.get()) != CONNECTION_OK) co_return Broken(made.get());
-  if (PQsetnonblocking(made.get(), 1) != 0) co_return Broken(made.get());
-  auto connection = std::make_unique<PostgresConnection>(std::move(made));
+  if (PQstatus(made.get()) != CONNECTION_OK || PQsetnonblocking(made.get(), 1) != 0)
+    co_return ConnectionError(PQerrorMessage(made.get()));
+  auto connection = std::make_unique<PostgresConnection>(std::move(made), silence_max_);
   CO_RETURN_IF_ERROR(connection->status());
   co_return connection;
 }

@@ -6,12 +6,14 @@
 #ifndef CLI_CLIENT_POSTGRES_CONNECTION_H_
 #define CLI_CLIENT_POSTGRES_CONNECTION_H_
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/time.h"
 #include "workload/sql_connection.h"
 
 struct pg_result;  // libpq's PGresult.
@@ -25,14 +27,17 @@ namespace cli {
 class PostgresConnector final : public workload::SqlConnector {
  public:
   // Connects to `addresses` round-robin. There must be at least one. Each is "host:port", a libpq
-  // URL or a libpq connection string.
-  PostgresConnector(runtime::World* world, std::vector<std::string> addresses);
+  // URL or a libpq connection string. A connection breaks if a request waits `silence_max` for the
+  // next byte.
+  PostgresConnector(runtime::World* world, std::vector<std::string> addresses,
+                    runtime::Duration silence_max = std::chrono::hours(1));
 
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
 
  private:
   runtime::World& world_;
   const std::vector<std::string> addresses_;
+  const runtime::Duration silence_max_;
   size_t next_ = 0;
 };
 

@@ -31,6 +31,9 @@ using runtime::Duration;
 using runtime::Task;
 using namespace std::chrono_literals;
 
+// How long the bank waits for an answer, and how long it retries one transfer.
+constexpr Duration kPatience = 60s;
+
 struct BankFlags {
   std::string at = kDefaultClientAddress;
   std::string duration = "10s";
@@ -70,7 +73,7 @@ Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random
 // Returns only `address` if the cluster does not list it, as for a proxy or for PostgreSQL.
 Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, std::string address) {
   std::vector<std::string> found = {address};
-  PostgresConnector first(world, found);
+  PostgresConnector first(world, found, kPatience);
   const auto connection = co_await first.Connect();
   if (!connection.ok()) co_return found;
   const auto results =
@@ -202,13 +205,14 @@ int BankCommand::Run() {
     if (addresses->size() > 1 && !flags_.json) absl::PrintF("Using %d nodes.\n", addresses->size());
   }
   WatchForInterrupts();
-  PostgresConnector connector(world->get(), *addresses);
+  PostgresConnector connector(world->get(), *addresses, kPatience);
   checker::HistoryRecorder history;
   workload::SqlBank bank((*world)->RunUntilDone(NewRandom(world->get())), &connector,
                          {.accounts = flags_.accounts,
                           .clients = flags_.clients,
                           .auditors = flags_.auditors,
                           .shards = flags_.shards,
+                          .patience = kPatience,
                           .history = file.is_open() ? &history : nullptr});
   runtime::Timestamp began;
   const absl::Status done =
