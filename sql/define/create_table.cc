@@ -298,7 +298,8 @@ absl::Status Apply(const syntax::CreateTable& written, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
-  ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names));
+  ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names,
+                                                    /*stored=*/written.materialized_view));
   ASSIGN_OR_RETURN(Table* const table, BeginTable(written.table, editor));
   if (table == nullptr) return absl::OkStatus();
   for (Column column : query.columns) {

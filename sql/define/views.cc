@@ -58,9 +58,10 @@ bool ReadsItself(const Editor& editor, const Table& view) {
 }  // namespace
 
 absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::QueryText& written,
-                                          const std::vector<std::string>& names) {
+                                          const std::vector<std::string>& names, bool stored) {
   DefinitionSource source = SourceOf(editor);
   source.parameters = editor.context().parameter_types;
+  source.for_level_1 = stored && !editor.context().stores_trees;
   absl::StatusOr<ResolvedQuery> query =
       ResolveQuery(source, written.text, [&written](const syntax::Name& name) {
         const auto found = written.variables.find(name);
@@ -119,7 +120,8 @@ absl::Status SetViewOptions(const Editor& editor,
 }
 
 absl::Status Apply(const syntax::CreateView& written, Editor* editor) {
-  ASSIGN_OR_RETURN(DefiningQuery query, DefineQuery(*editor, written.query, written.column_names));
+  ASSIGN_OR_RETURN(DefiningQuery query,
+                   DefineQuery(*editor, written.query, written.column_names, /*stored=*/true));
   const std::string& name = written.view.back();
   if (query.temporary && !written.temporary) {
     editor->Notice(absl::StrCat("view ", Quoted(name), " will be a temporary view"));

@@ -16,9 +16,9 @@ struct DefiningQuery {
   std::vector<Column> columns = {};  // They have no ids yet.
   bool temporary = false;            // The query uses a temporary object.
 };
-// `names` replace the names of the first outputs.
+// `names` replace the names of the first outputs. `stored` says that the catalog keeps the query.
 absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::QueryText& written,
-                                          const std::vector<std::string>& names);
+                                          const std::vector<std::string>& names, bool stored);
 absl::Status SetViewOptions(const Editor& editor,
                             const std::vector<syntax::StorageParameter>& options, Table* view);
 // Has the empty table filled from the query.

@@ -222,6 +222,25 @@ class Definitions(unittest.TestCase):
         known = self.accepted(self.old, "PREPARE p AS {}; DEALLOCATE ALL;", stored)
         self.assertEqual([], sorted(set(stored) - set(known)))
 
+    def test_a_star_means_the_columns_of_the_previous_release(self):
+        views = self.old.sql("SELECT oid::regclass FROM pg_class "
+                             "WHERE relnamespace = 'isochron'::regnamespace")
+        self.assertIn("isochron.shards", views)
+        queries = [pattern.format(view) for view in views for pattern in (
+            "TABLE {}", "SELECT v.* FROM {} v", "SELECT (v).* FROM {} v",
+            "SELECT * FROM {0} a NATURAL JOIN (TABLE {0}) b")]
+        columns = "SELECT attname FROM pg_attribute WHERE attrelid = 'v'::regclass AND attnum > 0"
+        for query in queries:
+            expected = self.old.sql(f"BEGIN; CREATE VIEW v AS {query}; {columns}; ROLLBACK")
+            self.assertEqual(expected, self.new.sql(
+                f"BEGIN; CREATE VIEW v AS {query}; {columns}; ROLLBACK"), query)
+        self.new.sql("""CREATE VIEW v AS TABLE isochron.nodes;
+                        CREATE MATERIALIZED VIEW m AS TABLE isochron.nodes""")
+        self.assertEqual(["3|3"], self.old.sql(
+            "REFRESH MATERIALIZED VIEW m; SELECT (SELECT count(*) FROM v), count(*) FROM m"))
+        # A table stores no definition, so it has the columns that a query shows.
+        self.new.sql("CREATE TABLE t AS TABLE isochron.nodes; INSERT INTO t TABLE isochron.nodes")
+
     def test_each_release_follows_the_renames_of_the_other(self):
         self.new.sql("""
             SET timezone = 'Asia/Tokyo'; CREATE SCHEMA a; CREATE TYPE mood AS ENUM ('sad');

@@ -9,6 +9,7 @@
 #include "sql/plan/bind/function_table.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/resolution.h"
+#include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -22,6 +23,13 @@ absl::Status TooManyAliases(std::string_view table, size_t columns, size_t alias
                   absl::StrCat("table \"", std::string(table), "\" has ", columns,
                                " columns available but ", aliases, " columns specified"),
                   position);
+}
+
+// Counts the last columns of a system view that the definition in hand may not use.
+size_t ColumnsTooNew(const Binding& binding, const Table& table) {
+  if (binding.resolution() == nullptr || !binding.resolution()->for_level_1()) return 0;
+  const SystemView* const view = SystemViewOf(binding.catalog(), table);
+  return view == nullptr ? 0 : view->columns_since_level_2;
 }
 
 absl::Status MisplacedRecursion(const std::string& name, const char* within, int position) {
@@ -160,6 +168,7 @@ absl::StatusOr<From> FromBinder::BindRelation(const syntax::TableName& node, int
   } else {
     const Attribute first = binding_.AddTable(*table);
     RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
+    from.scope.RemoveFromStar(ColumnsTooNew(binding_, *table));
     from.relation =
         logical::Make(logical::Scan{.table = binding_.ColumnsOf(*table, first, node.only)});
     if (filtered) {

@@ -26,7 +26,10 @@ class Binding;
 class Resolution {
  public:
   // Numbers the nodes of `tree`, which must outlive this object.
-  explicit Resolution(syntax::Tree* tree);
+  explicit Resolution(syntax::Tree* tree, bool for_level_1 = false);
+
+  // See DefinitionSource::for_level_1.
+  bool for_level_1() const { return for_level_1_; }
 
   // Records that `node` was bound in `scope`. Returns `value`, marked so that NoteCast() knows it.
   ExpressionPtr NoteValue(const syntax::Expression& node, const Scope& scope,
@@ -80,6 +83,7 @@ class Resolution {
   };
 
   syntax::Tree& tree_;
+  const bool for_level_1_;
   std::vector<ValueNote> values_;  // By Expression::serial.
   std::vector<RangeNote> ranges_;  // By FromItem::range.
   std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.

@@ -65,6 +65,12 @@ void Scope::KeepOnly(const std::vector<syntax::RangeColumn>& columns) {
   }
 }
 
+void Scope::RemoveFromStar(size_t count) {
+  for (auto column = columns_.rbegin(); count > 0; ++column) {
+    if (std::exchange(column->in_star, false)) --count;
+  }
+}
+
 void Scope::SetPresence(Attribute presence) {
   for (TableEntry& table : tables_) table.presence = table.presence.value_or(presence);
 }

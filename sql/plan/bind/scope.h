@@ -97,6 +97,8 @@ class Scope {
   void SetRange(uint32_t range);
   // Keeps those of `columns` that still exist, with their names there, and removes all others.
   void KeepOnly(const std::vector<syntax::RangeColumn>& columns);
+  // After this, only their names find the last `count` columns that a star would list.
+  void RemoveFromStar(size_t count);
   // Sets TableEntry::presence for the tables that have none yet.
   void SetPresence(Attribute presence);
   // Appends the tables and columns of `other`. Fails with 42712 on a duplicate table name.
