@@ -29,7 +29,7 @@ struct DefinitionSource {
   // Finds the relation of a regclass literal, which `catalog` may not have yet.
   std::function<absl::StatusOr<CatalogObject>(const syntax::Name&)> find_relation;
   std::vector<Type> parameters = {};  // Only CREATE TABLE AS and a routine's body have any.
-  // Nodes of level 1 must be able to run the query, so a star leaves out the columns that they lack.
+  // Nodes of level 1 must be able to run the query, so a star leaves out columns that they lack.
   bool for_level_1 = false;
 };
 
