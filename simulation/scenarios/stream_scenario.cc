@@ -222,9 +222,11 @@ class StreamWorkload {
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(100ms));
     }
     line->messages_left = 0;
-    if (!line->end || IsExpected(*line->end)) co_return absl::OkStatus();
-    if (!sql::HasState(*line->end, sql::sqlstate::kNotInPrerequisiteState)) co_return *line->end;
-    co_return absl::DataLossError(absl::StrCat("CS-SLOT: ", line->end->message()));
+    if (!line->end) co_return absl::OkStatus();
+    // Test this first, because the errors of class 55 count as passing.
+    if (sql::HasState(*line->end, sql::sqlstate::kNotInPrerequisiteState))
+      co_return absl::DataLossError(absl::StrCat("CS-SLOT: ", line->end->message()));
+    co_return IsExpected(*line->end) ? absl::OkStatus() : *line->end;
   }
 
   simulated::Universe& universe_;
