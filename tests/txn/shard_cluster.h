@@ -50,6 +50,14 @@ struct ShardClusterOptions {
   ShardDescriptor founding = {.range = {"a", "z"}, .generation = 1};
 };
 
+// Versions are kept for a second.
+inline ShardClusterOptions ShortRetention() {
+  ShardClusterOptions options;
+  options.host.collect_period = std::chrono::milliseconds(100);
+  options.shard.version_retention = std::chrono::seconds(1);
+  return options;
+}
+
 class ShardNode final : public simulated::NodeProgram {
  public:
   ShardNode(simulated::Universe* universe, simulated::NodeWorld* world,

@@ -26,13 +26,6 @@ Prepare PrepareOf(ShardCluster& cluster, const Key& key, const std::string& valu
   const TransactionId id = Begins(cluster);
   return {.id = id, .age = Age::Of(id), .coordinator = GroupId(9), .writes = {{key, value}}};
 }
-// Versions are kept for a second.
-ShardClusterOptions ShortRetention() {
-  ShardClusterOptions options;
-  options.host.collect_period = 100ms;
-  options.shard.version_retention = 1s;
-  return options;
-}
 
 // --- Commit wait ---
 

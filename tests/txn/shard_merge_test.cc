@@ -113,6 +113,19 @@ TEST(ShardMergeTest, TheLeftShardHasTheRowsOfBothAndTheirHistory) {
   EXPECT_EQ(cluster.Do(late, Timestamp::Min(), kRight).kind, Kind::kWrongRange);
 }
 
+TEST(ShardMergeTest, TheLeftShardRefusesReadsOfVersionsThatTheRightHasCollected) {
+  ShardCluster cluster(1, ShortRetention());
+  MakeNeighbours(cluster);
+  cluster.RunFor(5s);
+  const Timestamp collected = WriteTo(cluster, "t", "3", kRight);
+  cluster.RunFor(3s);
+  WriteTo(cluster, "t", "4", kRight);
+  cluster.RunFor(3s);
+  MergeKeys(cluster, OfferKeys(cluster));
+  const auto read = cluster.Read(cluster.AwaitLeader(), "t", collected);
+  EXPECT_TRUE(absl::IsOutOfRange(read.status())) << read.value_or(read.status().ToString());
+}
+
 TEST(ShardMergeTest, OfferedKeysAreNeitherWrittenNorReadAboveTheOffer) {
   ShardCluster cluster(1);
   MakeNeighbours(cluster);

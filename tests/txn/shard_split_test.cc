@@ -96,6 +96,17 @@ TEST(ShardSplitTest, EachHalfHasItsRowsAndTheirHistory) {
   EXPECT_EQ(cluster.Do(SplitCommitOf(cluster, "t", "3")).kind, Kind::kWrongRange);
 }
 
+TEST(ShardSplitTest, TheNewShardRefusesReadsOfCollectedVersions) {
+  ShardCluster cluster(1, ShortRetention());
+  const Timestamp collected = cluster.Do(SplitCommitOf(cluster, "t", "1")).timestamp;
+  cluster.RunFor(3s);
+  WriteTo(cluster, "t", "2", kShardGroup);
+  cluster.RunFor(3s);
+  ASSERT_EQ(cluster.Do(SplitAt("m")).kind, Kind::kDone);
+  const auto read = cluster.Read(cluster.AwaitLeader(kChild), "t", collected, kChild);
+  EXPECT_TRUE(absl::IsOutOfRange(read.status())) << read.value_or(read.status().ToString());
+}
+
 // The new shard must not be unavailable for an election timeout.
 TEST(ShardSplitTest, TheOldShardsLeaderLeadsTheNewShardAtOnce) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
