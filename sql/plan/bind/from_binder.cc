@@ -25,7 +25,7 @@ absl::Status TooManyAliases(std::string_view table, size_t columns, size_t alias
                   position);
 }
 
-// Counts the last columns of a system view that the definition in hand may not use.
+// Returns how many of the last columns of a system view a star must leave out below level 2.
 size_t ColumnsTooNew(const Binding& binding, const Table& table) {
   if (binding.resolution() == nullptr || !binding.resolution()->for_level_1()) return 0;
   const SystemView* const view = SystemViewOf(binding.catalog(), table);

@@ -97,7 +97,7 @@ class Scope {
   void SetRange(uint32_t range);
   // Keeps those of `columns` that still exist, with their names there, and removes all others.
   void KeepOnly(const std::vector<syntax::RangeColumn>& columns);
-  // After this, only their names find the last `count` columns that a star would list.
+  // Removes the last `count` columns from the expansion of a star. A query can still name them.
   void RemoveFromStar(size_t count);
   // Sets TableEntry::presence for the tables that have none yet.
   void SetPresence(Attribute presence);
