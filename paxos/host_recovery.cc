@@ -7,6 +7,7 @@
 #include "paxos/host_core.h"
 #include "paxos/records.h"
 #include "runtime/check.h"
+#include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"

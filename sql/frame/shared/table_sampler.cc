@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/blocking.h"
+#include "runtime/clocks.h"
 #include "runtime/cluster_level.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"

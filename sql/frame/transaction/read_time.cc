@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sql/catalog/key_space.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/plan/partition_tree.h"
 
 namespace sql {
