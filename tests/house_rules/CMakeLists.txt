@@ -16,6 +16,16 @@ set_tests_properties(
 set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
                                                     RUN_SERIAL TRUE)
 
+# Sources compile alone: those that changed last, and with --long all.
+set(alone ${Python3_EXECUTABLE} -B ${here}/alone.py ${CMAKE_BINARY_DIR})
+add_test(NAME house_rules.sources COMMAND ${alone} --most 120)
+set_tests_properties(house_rules.sources PROPERTIES LABELS alone TIMEOUT 1800 RUN_SERIAL TRUE)
+foreach(part RANGE 1 3)
+  add_test(NAME house_rules.sources.${part} COMMAND ${alone} --all --part ${part}/3)
+  set_tests_properties(house_rules.sources.${part} PROPERTIES LABELS "alone;long" TIMEOUT 3600
+                                                              RUN_SERIAL TRUE)
+endforeach()
+
 # clang-tidy checks all C++ that is new since the last release.
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
