@@ -166,7 +166,7 @@ Task<absl::Status> ShardLoops::OpenLate(int number) {
   CO_ASSIGN_OR_RETURN(const paxos::Permits::Permit turn, co_await opening_.Take());
   if (std::ranges::count(open_, number, &ShardLoop::number) > 0) co_return absl::OkStatus();
   const runtime::ClusterLevel& level = base_.world->level();
-  if (!level.Allows(runtime::Level::k2)) {
+  if (!level.Allows(runtime::feature::kShardLoops)) {
     co_return absl::FailedPreconditionError("further shard loops need level 2");
   }
   CO_RETURN_IF_ERROR(co_await Recover(number));

@@ -395,7 +395,7 @@ runtime::Task<absl::StatusOr<ReplicaId>> Group::AddLearner(runtime::NodeId node,
                                                            std::optional<Slot> since,
                                                            MemberRole role) {
   if (ended_) co_return NoSuchGroup(id_);
-  if (role != MemberRole::kFull && !home_.world().level().Allows(runtime::Level::k2)) {
+  if (role != MemberRole::kFull && !home_.world().level().Allows(runtime::feature::kMemberRoles)) {
     co_return BadChange(id_, absl::StrCat("a ", MemberRoleName(role), " needs level 2"));
   }
   CO_RETURN_IF_ERROR(co_await ChangeMembers(since, [node, role](Configuration* configuration) {
@@ -409,7 +409,7 @@ runtime::Task<absl::StatusOr<ReplicaId>> Group::AddLearner(runtime::NodeId node,
 
 runtime::Task<absl::Status> Group::Promote(ReplicaId learner, std::optional<Slot> since,
                                            ReplicaId replaced) {
-  if (!home_.world().level().Allows(runtime::Level::k2)) replaced = ReplicaId();
+  if (!home_.world().level().Allows(runtime::feature::kJointConfigurations)) replaced = ReplicaId();
   const absl::Status done = co_await ChangeMembers(
       since, [learner, replaced](Configuration* next) { return next->Promote(learner, replaced); });
   hold_until_ = MonotonicTime::Min();

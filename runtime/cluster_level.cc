@@ -1,15 +1,11 @@
 #include "runtime/cluster_level.h"
 
-#include "absl/strings/str_cat.h"
-
 namespace runtime {
 
-Task<absl::Status> ClusterLevel::Require(Level needed, std::string feature) const {
+Task<absl::Status> ClusterLevel::Require(Level needed, std::string what) const {
   // If the raiser fails, the operator's finalize is the remedy, and says why if it fails too.
-  if (!Allows(needed) && raiser_) (co_await raiser_()).IgnoreError();
-  if (Allows(needed)) co_return absl::OkStatus();
-  co_return absl::FailedPreconditionError(
-      absl::StrCat(feature, " needs ", DescribeLevel(needed), ": run isochron finalize"));
+  if (get() < needed && raiser_) (co_await raiser_()).IgnoreError();
+  co_return get() >= needed ? absl::OkStatus() : LevelTooLow(needed, what);
 }
 
 }  // namespace runtime

@@ -2,8 +2,8 @@
 //
 // Every new file format, log entry, message and stored SQL feature asks here before it is used:
 //
-//   CO_RETURN_IF_ERROR(co_await world.level().Require(Level::k2, "CREATE TRIGGER"));  // A feature.
-//   if (world.level().Allows(Level::k2)) ...                                          // A format.
+//   CO_RETURN_IF_ERROR(co_await world.level().Require(feature::kJobs));  // Refuses a statement.
+//   if (world.level().Allows(feature::kImpliedAge)) ...                  // Chooses a format.
 //
 // Writers ask: the code that creates the bytes, such as a gateway or a leader before it proposes.
 //              Once a level is allowed, every member of the cluster can read it, for good.
@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "runtime/features.h"
 #include "runtime/release.h"
 #include "runtime/task.h"
 
@@ -34,11 +35,14 @@ class ClusterLevel {
     const uint32_t number = number_;
     return number == 0 ? kNewestLevel : Level{number};
   }
-  bool Allows(Level needed) const { return get() >= needed; }
-  // Unless Allows(needed), it calls the raiser. If that does not help, it returns
-  // FAILED_PRECONDITION, which SQL clients see as 55000:
-  // "CREATE TRIGGER needs level 2 (release 0.2.0): run isochron finalize".
-  Task<absl::Status> Require(Level needed, std::string feature) const;
+  bool Allows(const Feature& feature) const { return get() >= feature.level; }
+  // Below the level `needed`, it calls the raiser. If that does not help, it returns
+  // LevelTooLow(), which SQL clients see as 55000.
+  Task<absl::Status> Require(Level needed, std::string what) const;
+  // `what` replaces the feature's name in that sentence.
+  Task<absl::Status> Require(Feature feature, std::string what = {}) const {
+    return Require(feature.level, what.empty() ? feature.name : std::move(what));
+  }
 
   // The raiser finalizes a cluster that needs no operator for that, which is a lone node.
   void SetRaiser(std::function<Task<absl::Status>()> raiser) { raiser_ = std::move(raiser); }

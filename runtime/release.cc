@@ -8,7 +8,7 @@ namespace runtime {
 namespace {
 
 // The release that introduced each level, from level 1 on.
-constexpr const char* kReleaseOfLevel[] = {"0.1.0", "0.2.0"};
+constexpr const char* kReleaseOfLevel[] = {"0.1.0", "0.2.0", "0.3.0"};
 static_assert(std::size(kReleaseOfLevel) == NumberOf(kNewestLevel));
 
 }  // namespace
@@ -21,6 +21,11 @@ std::string DescribeLevel(Level level) {
   const std::string release = ReleaseOf(level);
   if (release.empty()) return absl::StrCat("level ", NumberOf(level));
   return absl::StrCat("level ", NumberOf(level), " (release ", release, ")");
+}
+
+absl::Status LevelTooLow(Level needed, absl::string_view what) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(what, " needs ", DescribeLevel(needed), ": run isochron finalize"));
 }
 
 absl::Status Release::CheckReads(Level level, absl::string_view what) const {

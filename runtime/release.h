@@ -21,11 +21,12 @@ namespace runtime {
 enum class Level : uint32_t {  // NOLINT(performance-enum-size): peers may name any later level.
   k1 = 1,                      // Release 0.1.0.
   k2 = 2,                      // Release 0.2.0.
+  k3 = 3,                      // Release 0.3.0.
 };
 
 // The levels that this build reads.
 inline constexpr Level kOldestLevel = Level::k1;
-inline constexpr Level kNewestLevel = Level::k2;
+inline constexpr Level kNewestLevel = Level::k3;
 
 constexpr uint32_t NumberOf(Level level) { return static_cast<uint32_t>(level); }
 // Converts a number from a file or a message. Release 0.1.0 leaves it out, so 0 means level 1.
@@ -36,6 +37,8 @@ constexpr Level LevelOf(uint32_t number) { return std::max(Level{number}, Level:
 std::string ReleaseOf(Level level);
 // Returns "level 2 (release 0.2.0)", or "level 9" if the release is unknown.
 std::string DescribeLevel(Level level);
+// FAILED_PRECONDITION: "CREATE TRIGGER needs level 2 (release 0.2.0): run isochron finalize".
+absl::Status LevelTooLow(Level needed, absl::string_view what);
 
 // What a node runs. The default is release 0.1.0, which says nothing about itself.
 struct Release {

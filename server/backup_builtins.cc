@@ -232,28 +232,32 @@ Task<absl::Status> FillBackups(sql::Frame* frame, sql::ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-constexpr unsigned kStartsJob =
-    sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls | sql::kSinceLevel2;
+constexpr unsigned kStartsJob = sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls;
 constexpr sql::FunctionEntry kBackupFunctions[] = {
     {"backup(place text, database text = '', tables text[] = {}, incremental bool = false, "
      "hurry bool = false, detached bool = false) text",
-     CallBackup<&BackupCall::Backup>, kStartsJob},
+     CallBackup<&BackupCall::Backup>, kStartsJob, runtime::Level::k2},
     {"schedule_backup(place text, every interval, full_every interval = 1day, "
      "keep interval = 7days, database text = '', tables text[] = {}) text",
-     CallBackup<&BackupCall::Schedule>, kStartsJob},
+     CallBackup<&BackupCall::Schedule>, kStartsJob, runtime::Level::k2},
     {"restore(place text, database text = '', tables text[] = {}, as_of any = '', "
      "before text = '', into_database text = '', into_schema text = '', "
      "detached bool = false) text",
-     CallBackup<&BackupCall::Restore>, kStartsJob},
+     CallBackup<&BackupCall::Restore>, kStartsJob, runtime::Level::k2},
     {"verify_backup(place text, as_of any = '', detached bool = false) text",
-     CallBackup<&BackupCall::Verify>, kStartsJob},
+     CallBackup<&BackupCall::Verify>, kStartsJob, runtime::Level::k2},
 };
 
 constexpr sql::SystemView kBackupViews[] = {
-    {15043, "isochron", "backups",
+    {15043,
+     "isochron",
+     "backups",
      "name text, place text, kind text, scope text, since timestamptz, as_of timestamptz, "
      "finished timestamptz, files int8, rows int8, bytes int8, encrypted bool",
-     FillBackups, sql::kSinceLevel2},
+     FillBackups,
+     0,
+     {},
+     runtime::Level::k2},
 };
 
 }  // namespace

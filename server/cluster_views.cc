@@ -63,30 +63,30 @@ constexpr ClusterView kClusterViews[] = {
       "node int8, address text, sql_address text, zone text, live bool, started timestamptz, "
       "version text, suspicion float8, drained bool, replicas int8, leads int8, requests float8, "
       "region text",
-      FillFromCluster, sql::kForEveryRole, {}, /*columns_since_level_2=*/1},
+      FillFromCluster, sql::kForEveryRole, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
      &ShardViews::Nodes},
     {{15093, "isochron", "round_trips",
       "node int8, region text, to_region text, measured interval, added interval",
-      FillFromCluster, sql::kSinceLevel2 | sql::kForEveryRole},
+      FillFromCluster, sql::kForEveryRole, {}, runtime::Level::k2},
      &NodeViews::RoundTrips},
     {{15032, "isochron", "cluster_level",
       "level int8, release text, newest_level int8, nodes_behind int8[], advice text",
-      FillFromCluster, sql::kSinceLevel2 | sql::kForEveryRole},
+      FillFromCluster, sql::kForEveryRole, {}, runtime::Level::k2},
      &ShardViews::ClusterLevel},
     {{15002, "isochron", "shards",
       "shard int8, start_key text, end_key text, tables text, nodes int8[], leader int8, "
       "bytes int8, requests float8, not_split text, witnesses int8[], read_only int8[]",
-      FillFromCluster, 0, {}, /*columns_since_level_2=*/2},
+      FillFromCluster, 0, {}, runtime::Level::k1, {{2, runtime::Level::k2}}},
      &ShardViews::Shards},
     {{15011, "isochron", "placements",
       "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "
       "unmet text, placement text",
-      FillFromCluster, 0, {}, /*columns_since_level_2=*/1},
+      FillFromCluster, 0, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
      &ShardViews::Placements},
     {{15050, "isochron", "named_placements",
       "name text, survive text, voters text, witnesses text, read_only text, leaders text, "
       "used_by text[], shards int8, met bool, unmet text",
-      FillFromCluster, sql::kSinceLevel2},
+      FillFromCluster, 0, {}, runtime::Level::k2},
      &ShardViews::NamedPlacements},
     {{15012, "isochron", "operations",
       "operation int8, kind text, shard int8, node int8, state text, began timestamptz, "
@@ -101,7 +101,7 @@ constexpr ClusterView kClusterViews[] = {
      &NodeViews::Groups},
     {{15390, "isochron", "shard_loops",
       "node int8, loop int8, shards int8[], leaders int8, failure text",
-      FillFromCluster, sql::kSinceLevel2},
+      FillFromCluster, 0, {}, runtime::Level::k2},
      &NodeViews::Loops},
     {{15004, "isochron", "truetime",
       "node int8, state text, earliest timestamptz, latest timestamptz, epsilon interval, "
@@ -120,7 +120,7 @@ constexpr ClusterView kClusterViews[] = {
     {{15008, "isochron", "sessions",
       "node int8, session int4, user_name text, application_name text, client_address text, "
       "state text, since timestamptz, query text, transaction text, database text, replays int8",
-      FillFromCluster, 0, {}, /*columns_since_level_2=*/1},
+      FillFromCluster, 0, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
      &NodeViews::Sessions},
     {{15005, "isochron", "locks",
       "node int8, shard int8, key text, mode text, transaction text, granted bool",

@@ -26,8 +26,8 @@ namespace {
 using PlacementEdit = std::function<absl::StatusOr<sql::CatalogChanges>(const sql::Catalog&)>;
 
 Task<absl::Status> EditPlacements(sql::Frame* caller, PlacementEdit edit) {
-  CO_RETURN_IF_ERROR(co_await caller->session().database.world().level().Require(
-      runtime::Level::k2, "a named placement"));
+  CO_RETURN_IF_ERROR(
+      co_await caller->session().database.world().level().Require(runtime::feature::kPlacements));
   // The calling query goes on with the catalog that it was planned with.
   sql::Frame frame(caller, nullptr, caller->transaction());
   frame.transaction()->Begin();
@@ -89,7 +89,7 @@ constexpr sql::FunctionEntry kPlacementFunctions[] = {
 }  // namespace
 
 sql::FunctionTable PlacementFunctions() {
-  return {"Schema isochron", kPlacementFunctions, "isochron", {}, sql::kSinceLevel2};
+  return {"Schema isochron", kPlacementFunctions, "isochron", {}, 0, runtime::Level::k2};
 }
 
 }  // namespace server

@@ -118,7 +118,7 @@ Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
   wire::LeadsReply reply;
   for (const wire::LeadsReply& part : parts) reply.MergeFrom(part);
   reply.set_time_unsafe(!truetime_.TimeSafe());
-  if (world_.level().Allows(runtime::Level::k2)) reply.set_loops(loops_.event_loops());
+  if (world_.level().Allows(runtime::feature::kShardLoops)) reply.set_loops(loops_.event_loops());
   for (wire::LeadsReply::Led& led : *reply.mutable_shards()) {
     if (const std::optional<int> target = changer_.TargetOf(GroupId(led.shard().group()))) {
       led.set_loop(*target);

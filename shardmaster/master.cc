@@ -434,7 +434,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
                                                : runtime::Duration(wishes.replace_after());
   for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
   Picture picture = co_await TakePicture();
-  picture.roles = world_.level().Allows(runtime::Level::k2);
+  picture.roles = world_.level().Allows(runtime::feature::kMemberRoles);
   co_await AddNodeLoads(&picture);
   AddWants(wishes, *catalog, world_.clocks().Realtime(), &picture);
   co_return picture;

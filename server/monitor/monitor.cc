@@ -242,7 +242,8 @@ Task<absl::StatusOr<wire::Survey>> Monitor::FetchSurvey() {
   const auto& nodes = directory_.known().nodes();
   const auto first = nodes.lower_bound(surveyor_);
   if (first != nodes.end() && first->first < world_.node() &&
-      !cluster::AllAreNeighbours(directory_.known()) && world_.level().Allows(runtime::Level::k2)) {
+      !cluster::AllAreNeighbours(directory_.known()) &&
+      world_.level().Allows(runtime::feature::kMonitorCalls)) {
     const NodeId asked = first->first;
     absl::StatusOr<Survey> survey = co_await runtime::Call(&world_.network(), kReadSurvey, asked,
                                                            wire::SurveyRequest(), kSurveyTimeout);
@@ -283,7 +284,7 @@ Task<void> Monitor::SurveyShards() {
 Task<void> Monitor::SurveyNodes() {
   std::vector<Task<absl::StatusOr<wire::NodeFigures>>> asking;
   for (const auto& [node, record] : directory_.known().nodes()) {
-    if (node != world_.node() && !world_.level().Allows(runtime::Level::k2)) continue;
+    if (node != world_.node() && !world_.level().Allows(runtime::feature::kMonitorCalls)) continue;
     asking.push_back(
         runtime::Call(&world_.network(), kReadFigures, node, wire::FiguresRequest(), 1s));
   }
@@ -321,7 +322,8 @@ Task<void> Monitor::Record(int64_t time, Survey survey) {
 }
 
 Task<void> Monitor::Save() {
-  if (!std::exchange(unsaved_, false) || !world_.level().Allows(runtime::Level::k2)) co_return;
+  if (!std::exchange(unsaved_, false) || !world_.level().Allows(runtime::feature::kMetricsHistory))
+    co_return;
   const absl::Status written =
       co_await runtime::RunBlocking(&world_.blocking(), [this, history = history_] {
         return storage::WriteWholeFile(&world_.files(), options_.directory, kHistoryFile,

@@ -162,14 +162,13 @@ Task<absl::StatusOr<Datum>> SignalWith(const sql::Function*, sql::Row arguments,
   return SignalAnySession(kSignal, std::move(arguments), frame);
 }
 
-constexpr unsigned kSignals =
-    sql::kLastingEffect | sql::kRecorded | sql::kForEveryRole | sql::kSinceLevel2;
+constexpr unsigned kSignals = sql::kLastingEffect | sql::kRecorded | sql::kForEveryRole;
 constexpr sql::FunctionEntry kMonitorFunctions[] = {
-    {"queryid(text) int8", QueryIdOfText, sql::kForEveryRole | sql::kSinceLevel2},
+    {"queryid(text) int8", QueryIdOfText, sql::kForEveryRole, runtime::Level::k2},
     {"cancel_statement(node int8, session int4) bool", SignalWith<sql::SessionSignal::kCancel>,
-     kSignals},
+     kSignals, runtime::Level::k2},
     {"terminate_session(node int8, session int4) bool", SignalWith<sql::SessionSignal::kTerminate>,
-     kSignals},
+     kSignals, runtime::Level::k2},
 };
 
 // clang-format off
@@ -177,7 +176,7 @@ constexpr sql::SystemView kMonitorViews[] = {
     {15074, "isochron", "tables",
      "relid oid, database text, schema text, name text, rows int8, bytes int8, "
      "index_bytes int8, shards int8[]",
-     FillTablesOfCluster, sql::kSinceLevel2, {{"relid", sql::NoTables}}},
+     FillTablesOfCluster, 0, {{"relid", sql::NoTables}}, runtime::Level::k2},
     {15075, "isochron", "metrics_history",
      "node int8, time timestamptz, step interval, requests float4, commits float4, "
      "aborts float4, errors float4, p50_seconds float4, p99_seconds float4, lock_waits float4, "
@@ -186,7 +185,7 @@ constexpr sql::SystemView kMonitorViews[] = {
      "disk_free_bytes float4, disk_size_bytes float4, data_bytes float4, "
      "log_sync_p99_seconds float4, leaders float4, shards_missing_replicas float4, "
      "epsilon_seconds float4, stream_lag_seconds float4",
-     FillMetricsHistory, sql::kSinceLevel2},
+     FillMetricsHistory, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

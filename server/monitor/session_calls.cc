@@ -163,7 +163,8 @@ void SessionCalls::Start(std::vector<sql::Database*> databases) {
 // --- At the caller's node ---
 
 absl::Status SessionCalls::CheckReach(NodeId node) const {
-  if (node == world_.node() || world_.level().Allows(runtime::Level::k2)) return absl::OkStatus();
+  if (node == world_.node() || world_.level().Allows(runtime::feature::kMonitorCalls))
+    return absl::OkStatus();
   return sql::NotSupported("access to the sessions of other nodes before isochron finalize");
 }
 

@@ -157,9 +157,8 @@ Task<absl::StatusOr<Datum>> ResetStatements(const sql::Function*, sql::Row argum
 
 constexpr sql::FunctionEntry kStatementFunctions[] = {
     {"pg_stat_statements_reset(userid oid = 0, dbid oid = 0, queryid int8 = 0) void",
-     ResetStatements,
-     sql::kLastingEffect | sql::kRecorded | sql::kForSuperusers | sql::kReadsRoles |
-         sql::kSinceLevel2},
+     ResetStatements, sql::kLastingEffect | sql::kRecorded | sql::kForSuperusers | sql::kReadsRoles,
+     runtime::Level::k2},
 };
 
 // clang-format off
@@ -178,15 +177,15 @@ constexpr sql::SystemView kStatementViews[] = {
      "jit_generation_time float8, jit_inlining_count int8, jit_inlining_time float8, "
      "jit_optimization_count int8, jit_optimization_time float8, jit_emission_count int8, "
      "jit_emission_time float8",
-     FillStatStatements, sql::kSinceLevel2},
+     FillStatStatements, 0, {}, runtime::Level::k2},
     {12248, "pg_catalog", "pg_stat_statements_info",
      "dealloc int8, stats_reset timestamptz",
-     FillStatStatementsInfo, sql::kSinceLevel2},
+     FillStatStatementsInfo, 0, {}, runtime::Level::k2},
     {15073, "isochron", "statements",
      "queryid int8, database text, user_name text, query text, calls int8, errors int8, "
      "retries int8, rows int8, total_ms float8, p50_ms float8, p99_ms float8, max_ms float8, "
      "last_call timestamptz, tables oid[], plan text, timeline json",
-     FillStatements, sql::kSinceLevel2, {{"queryid", sql::NoTables}}},
+     FillStatements, 0, {{"queryid", sql::NoTables}}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -49,7 +49,8 @@ RegionLease::RegionLease(Base base, RegionView view)
 
 Task<void> RegionLease::Repeat(Step step, Duration pause) {
   while ((co_await runtime::SleepFor(pause)).ok()) {
-    if (!base_.world->level().Allows(runtime::Level::k2) || !view_.has_other_regions()) continue;
+    if (!base_.world->level().Allows(runtime::feature::kSchemaLeases) || !view_.has_other_regions())
+      continue;
     (co_await (this->*step)()).IgnoreError();
   }
 }

@@ -183,7 +183,7 @@ Task<void> SchemaLease::Holder::RenewForever() {
     if (runtime::Now() < NextRenewal()) {
       wake_.Reset();
       co_await runtime::WithDeadline(NextRenewal(), AwaitWake());
-    } else if (!world_.level().Allows(runtime::Level::k2)) {
+    } else if (!world_.level().Allows(runtime::feature::kSchemaLeases)) {
       if (!(co_await runtime::SleepFor(kRenewalPauseMax)).ok()) co_return;
     } else if ((co_await Renew()).ok()) {
       pause = kRenewalPause;

@@ -329,7 +329,8 @@ std::optional<CommitLease> VersionedCatalog::Core::LeaseCommit(
 }
 
 std::optional<CatalogLease> VersionedCatalog::Core::ShortLease() {
-  if (node_has_lease_ && world_.level().Allows(runtime::Level::k2)) return std::nullopt;
+  if (node_has_lease_ && world_.level().Allows(runtime::feature::kSchemaLeases))
+    return std::nullopt;
   const Timestamp now = truetime_.Now().latest;
   if (std::exchange(last_request_, now) < now - kBusyPauseMax) requests_ = 0;
   requests_ = std::min(requests_ + 1, kBusyRequests);

@@ -41,7 +41,7 @@ SlotKeeper::SlotKeeper(LoopShared* database)
 Task<void> SlotKeeper::Run() {
   constexpr runtime::Duration kInspectEvery = std::chrono::seconds(5);
   while ((co_await runtime::SleepFor(kInspectEvery)).ok()) {
-    if (!database_.world().level().Allows(runtime::Level::k2)) continue;
+    if (!database_.world().level().Allows(runtime::feature::kChangeStreams)) continue;
     (co_await Inspect()).IgnoreError();  // The lag then grows until the next round succeeds.
     const runtime::Timestamp now = database_.Now();
     lag_.Set(std::chrono::duration<double>(now - slowest_.value_or(now)).count());

@@ -71,8 +71,7 @@ Task<absl::Status> StoreOwnSlot(Frame* frame, Slot own) {
 
 Task<absl::Status> CheckMayReplicate(Frame* frame) {
   LoopShared& database = frame->session().database;
-  CO_RETURN_IF_ERROR(
-      co_await database.world().level().Require(runtime::Level::k2, "logical replication"));
+  CO_RETURN_IF_ERROR(co_await database.world().level().Require(runtime::feature::kChangeStreams));
   CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
   if (Rights(*newest.catalog, frame->user()).Has(&Role::Attributes::replicates)) {
     co_return absl::OkStatus();

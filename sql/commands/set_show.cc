@@ -93,8 +93,8 @@ Task<absl::Status> RunSet(Frame* frame, ResultSink* sink) {
   const Settings::Mark before = session.settings.Save();
   CO_RETURN_IF_ERROR(ChangeSetting(frame, set));
   if (set.name == "isochron.isolation_levels" && session.settings.effects().isolation_levels) {
-    const absl::Status allowed =
-        co_await session.database.world().level().Require(runtime::Level::k2, set.name);
+    const absl::Status allowed = co_await session.database.world().level().Require(
+        runtime::feature::kIsolationLevels, set.name);
     if (!allowed.ok()) session.settings.RollBackTo(before);
     CO_RETURN_IF_ERROR(allowed);
   }

@@ -152,7 +152,7 @@ Task<absl::Status> EndBlockOf(runtime::World* world, truetime::TrueTime* truetim
                               Timestamp until, RecallRequest request) {
   std::vector<Task<absl::Status>> ways;
   ways.push_back(truetime->WaitUntilAfter(until));
-  if (world->level().Allows(runtime::Level::k2)) {
+  if (world->level().Allows(runtime::feature::kSequenceRecalls)) {
     const runtime::NodeId holder(static_cast<uint32_t>(node));
     ways.push_back(InsistOnRecall(&world->network(), holder, std::move(request)));
   }
@@ -247,8 +247,8 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* rules,
                                                           Supply* supply) {
-  const bool far =
-      world_.level().Allows(runtime::Level::k2) && world_.network().round_trip() >= kFarRoundTrip;
+  const bool far = world_.level().Allows(runtime::feature::kSequenceRecalls) &&
+                   world_.network().round_trip() >= kFarRoundTrip;
   const runtime::Duration lasted = home_.Now() - supply->received;
   uint64_t wanted = std::max(static_cast<uint64_t>(rules->cache), far ? kAheadMin : 1);
   if (supply->block != nullptr && supply->block->left() == 0) {

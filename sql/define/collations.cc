@@ -112,8 +112,9 @@ absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const synta
   ASSIGN_OR_RETURN(const CollationPtr collation, RequireCollation(name, editor.catalog()));
   RETURN_IF_ERROR(CheckCollatable(type));
   // A record of level 1 has no collations. It needs none for those that compare bytes.
-  const bool implied = collation.compares_bytes() &&
-                       (collation->spec().name == "default" || !editor.context().stores_trees);
+  const bool implied =
+      collation.compares_bytes() && (collation->spec().name == "default" ||
+                                     !editor.context().Allows(runtime::feature::kCollations));
   return implied ? CollationPtr() : collation;
 }
 
@@ -178,7 +179,6 @@ absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
   collation->icu = spec.icu;
   collation->deterministic = spec.deterministic;
   if (written.from.empty()) collation->version = spec.version;
-  editor->result().feature_of_level_2 = "CREATE COLLATION";
   return absl::OkStatus();
 }
 

@@ -304,7 +304,6 @@ absl::StatusOr<Routine*> StoreRoutine(const syntax::Name& name, bool replace, Ro
     return Error(sqlstate::kDuplicateFunction, "function ", Quoted(name.back()),
                  " already exists with same argument types");
   }
-  editor->result().feature_of_level_2 = "a function, a procedure or an aggregate";
   Routine* const routine = object->As<Routine>();
   static_cast<RoutineBody&>(*routine) = std::move(body);
   return routine;

@@ -97,7 +97,7 @@ absl::StatusOr<Table*> BeginTable(const syntax::CreateTable& written, Editor* ed
 
 // Applies the storage parameters, which need the primary key.
 absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Editor* editor) {
-  ASSIGN_OR_RETURN(const auto storage, SetExpiry(written.storage, table, editor));
+  ASSIGN_OR_RETURN(const auto storage, SetExpiry(written.storage, table));
   ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(storage, *table, editor));
   if (written.unlogged) editor->Notice("UNLOGGED has no effect: every table is replicated");
   if (!options.split_at.empty() && !HasPrimaryKey(*table)) {
@@ -323,7 +323,7 @@ absl::Status Apply(const syntax::CreateTableAs& written, Editor* editor) {
 
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor) {
   if (table->kind == Table::Kind::kView) return SetViewOptions(*editor, action.storage, table);
-  ASSIGN_OR_RETURN(const auto storage, SetExpiry(action.storage, table, editor));
+  ASSIGN_OR_RETURN(const auto storage, SetExpiry(action.storage, table));
   ASSIGN_OR_RETURN(const StorageOptions options, ReadStorage(storage, *table, editor));
   if (!options.interleave_in.empty() || !options.split_at.empty()) {
     return NotSupported("changing interleave_in or split_at");

@@ -1,5 +1,6 @@
 #include "sql/define/definitions.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -35,25 +36,42 @@ std::vector<PlacedDefinition> DefinitionsOf(const Table& table) {
   return all;
 }
 
+// Notes the level that the definition needs, and returns it.
+absl::StatusOr<runtime::Level> NoteNeed(const Table& table, const PlacedDefinition& placed,
+                                        Editor* editor) {
+  ASSIGN_OR_RETURN(const LevelNeed need,
+                   NeedOfDefinition(editor->catalog(), *placed.definition,
+                                    PlaceOf(table, placed.kind, placed.name)));
+  editor->result().need.Add(need.level, need.what + " in a definition");
+  return need.level;
+}
+
 // Returns the text that a node of level 1 needs. If there is none, it notes that the statement
 // needs level 2, and returns an empty text.
 absl::StatusOr<std::string> TextForLevel1(const Table& table, const PlacedDefinition& placed,
                                           Editor* editor) {
   const auto& [kind, name, definition] = placed;
-  if (kind == DefinitionKind::kTrigger) return "";  // CREATE TRIGGER has noted it.
+  if (kind == DefinitionKind::kTrigger) return "";  // A trigger needs level 2 itself.
   const Catalog& catalog = editor->catalog();
   ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(catalog, *definition));
   std::string text = PortableText(catalog, &table, tree);
   if (text == definition->text) return text;
-  ASSIGN_OR_RETURN(std::string feature,
-                   NewerFeatureIn(catalog, *definition, PlaceOf(table, kind, name)));
-  if (feature.empty() && !ResolveRecordedText(catalog, table, kind, name, text).ok()) {
-    RETURN_IF_ERROR(runtime::CheckInterrupt());
-    feature = "what text cannot express";
-  }
-  if (feature.empty()) return text;
-  editor->result().feature_of_level_2 = feature + " in a definition";
+  ASSIGN_OR_RETURN(const runtime::Level level, NoteNeed(table, placed, editor));
+  if (level > runtime::Level::k1) return "";
+  if (ResolveRecordedText(catalog, table, kind, name, text).ok()) return text;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  editor->result().need.Add(runtime::feature::kDefinitionTrees.level,
+                            "what text cannot express in a definition");
   return "";
+}
+
+// Whether the table had this definition before the statement.
+bool IsUnchanged(const Table& table, const PlacedDefinition& placed, const Editor& editor) {
+  const Table* const old = editor.original().FindTable(table.id);
+  return old != nullptr &&
+         std::ranges::any_of(DefinitionsOf(*old), [&](const PlacedDefinition& one) {
+           return one.definition->tree == placed.definition->tree;
+         });
 }
 
 // Returns null if the expression calls none.
@@ -140,8 +158,9 @@ absl::Status RecordDefinitions(Editor* editor) {
     concerned.insert(object->id);
     for (const Table* user : editor->UsersOf(object->id)) concerned.insert(user->id);
   }
-  const bool as_text = !editor->context().stores_trees;
-  if (as_text) editor->Publish();
+  const bool as_text = !editor->context().Allows(runtime::feature::kDefinitionTrees);
+  const bool has_older_nodes = editor->context().level < runtime::kNewestLevel;
+  if (has_older_nodes) editor->Publish();
   for (const TableId id : concerned) {
     const Table& table = *editor->Find(id);
     std::vector<std::string> texts;
@@ -152,6 +171,8 @@ absl::Status RecordDefinitions(Editor* editor) {
         text = placed.definition->text;
       } else if (as_text) {
         ASSIGN_OR_RETURN(text, TextForLevel1(table, placed, editor));
+      } else if (has_older_nodes && !IsUnchanged(table, placed, *editor)) {
+        RETURN_IF_ERROR(NoteNeed(table, placed, editor).status());
       }
       differs |= text != placed.definition->text;
     }

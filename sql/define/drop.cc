@@ -272,7 +272,7 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
     if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
     RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
     RenewIndexes(table);
-    if (editor->context().stores_trees) {
+    if (editor->context().Allows(runtime::feature::kChangeStreams)) {
       ++table->replication.truncations;
       table->replication.restarted_identity = written.restart_identity;
     }

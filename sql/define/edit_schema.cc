@@ -64,29 +64,22 @@ absl::Status CheckStorable(const syntax::Statement& statement) {
   return absl::OkStatus();
 }
 
-void NoteFeatureOfLevel2(const Table& changed, define::Editor* editor) {
-  if (changed.view && (changed.view->security_barrier || changed.view->security_invoker)) {
-    editor->result().feature_of_level_2 = "security_barrier or security_invoker";
-  }
+// Notes the levels that no field of the table's record shows.
+void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
+  LevelNeed& need = editor->result().need;
   for (const Column& column : changed.columns) {
-    if (IsOfLevel2(column.type.id))
-      editor->result().feature_of_level_2 = "the type " + TypeName({column.type.id});
-    if (column.type.collation)
-      editor->result().feature_of_level_2 = "the collation " + column.type.collation->spec().name;
-  }
-  for (const Index& index : changed.indexes) {
-    std::string& feature = editor->result().feature_of_level_2;
-    if (index.method > IndexMethod::kGin)
-      feature = absl::StrCat("the index method ", AccessMethodOf(index.method).name);
-    if (index.nulls_not_distinct) feature = "NULLS NOT DISTINCT";
-    if (index.interleave_depth > 0) feature = "an interleaved index";
-    if (index.excludes()) feature = "EXCLUDE";
+    if (SinceOf(column.type.id) > need.level)
+      need.Add(SinceOf(column.type.id), "the type " + TypeName({column.type.id}));
+    if (column.type.collation) {
+      need.Add(runtime::feature::kCollations.level,
+               "the collation " + column.type.collation->spec().name);
+    }
   }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
   tables.push_back(&changed);
   for (const Table* const table : tables) {
     if (define::ReferencesNarrowerType(*editor, *table))
-      editor->result().feature_of_level_2 = "a foreign key to a narrower type";
+      need.Add(runtime::feature::kNarrowForeignKeys);
   }
 }
 
@@ -156,7 +149,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
     RETURN_IF_ERROR(AssignOids(context, table));
     DropOrphanedComments(table);
     DropOrphanedAcls(table);
-    NoteFeatureOfLevel2(*table, &editor);
+    NoteNeedOfTypes(*table, &editor);
   }
   RETURN_IF_ERROR(CheckDefaultsOfChanged(&editor));
   editor.result().changes = editor.Changes();
@@ -164,10 +157,12 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
     if (object == nullptr) continue;
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
     // One unreadable record would make the whole catalog unreadable.
-    if (!DecodeObject(EncodeObject(*object)).ok()) {
+    const std::string record = EncodeObject(*object);
+    if (!DecodeObject(record).ok()) {
       return define::Error(sqlstate::kLimitExceeded, "the definition of ",
                            define::Quoted(object->name), " cannot be stored");
     }
+    if (context.level < runtime::kNewestLevel) editor.result().need.Add(NeedOfRecord(record));
   }
   if (syntax::CommandAs<syntax::PrivilegeStatement>(statement) != nullptr) {
     KeepRevisions(*context.catalog, &editor.result());

@@ -14,7 +14,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/features.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/record_level.h"
 #include "sql/catalog/table.h"
 #include "sql/define/table_placement.h"
 #include "sql/expression/evaluate.h"
@@ -81,8 +83,9 @@ struct SchemaEdit {
   // A routine whose body should be checked in the new catalog.
   std::optional<ObjectId> new_body = {};
   std::vector<ErrorReport> notices = {};
-  // If not empty, names something in `changes` that nodes of level 1 would get wrong.
-  std::string feature_of_level_2 = {};
+  // The level that `changes` need. EditSchema() adds what their records show. A statement adds only
+  // what has no field of its own.
+  LevelNeed need = {};
 };
 
 struct EditContext {
@@ -92,11 +95,8 @@ struct EditContext {
   std::function<absl::StatusOr<TableId>(bool own_shards)> new_id = {};
   // The same for the OID of a role, which is at least `least`.
   std::function<absl::StatusOr<uint32_t>(uint32_t least)> new_role_oid = {};
-  // Whether the counter of a new owned sequence is stored with its table. That needs level 2.
-  bool counters_with_tables = false;
-  // Whether definitions are recorded as trees instead of text. That needs level 2.
-  bool stores_trees = true;
-  std::vector<Type> parameter_types = {};  // For the query of CREATE TABLE AS.
+  runtime::Level level = runtime::kNewestLevel;  // The cluster's.
+  std::vector<Type> parameter_types = {};        // For the query of CREATE TABLE AS.
   // Returns the name of the session's temporary schema. Called only to create a temporary object.
   std::function<std::string()> temporary_schema = {};
   // Other names of the initial database. "*" stands for all names that no database has.
@@ -107,6 +107,8 @@ struct EditContext {
   // The heads of the large objects that the statement concerns. It edits them as if the catalog
   // had them.
   CatalogChanges large_objects = {};
+
+  bool Allows(const runtime::Feature& feature) const { return level >= feature.level; }
 };
 
 // `statement` must hold a syntax::SchemaChange. Errors are those of PostgreSQL.

@@ -48,7 +48,7 @@ absl::StatusOr<int64_t> ReadExpiryPeriod(const syntax::StorageParameter& paramet
 }  // namespace
 
 absl::StatusOr<std::vector<syntax::StorageParameter>> SetExpiry(
-    const std::vector<syntax::StorageParameter>& written, Table* table, Editor* editor) {
+    const std::vector<syntax::StorageParameter>& written, Table* table) {
   std::vector<syntax::StorageParameter> others;
   Expiry expiry = table->expiry.value_or(Expiry{});
   for (const syntax::StorageParameter& parameter : written) {
@@ -69,7 +69,6 @@ absl::StatusOr<std::vector<syntax::StorageParameter>> SetExpiry(
   if (expiry.column == ColumnId())
     return Error(sqlstate::kInvalidParameter, "rows cannot expire without ", kExpireColumn);
   table->expiry = expiry;
-  editor->result().feature_of_level_2 = "the expiry of rows";
   return others;
 }
 

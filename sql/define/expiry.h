@@ -14,7 +14,7 @@ namespace sql::define {
 
 // Applies those of the parameters, and returns the others.
 absl::StatusOr<std::vector<syntax::StorageParameter>> SetExpiry(
-    const std::vector<syntax::StorageParameter>& written, Table* table, Editor* editor);
+    const std::vector<syntax::StorageParameter>& written, Table* table);
 // Ignores other parameters. Without its column, the table has no expiry at all.
 void ResetExpiry(const syntax::StorageParameter& parameter, Table* table);
 

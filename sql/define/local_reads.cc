@@ -25,7 +25,6 @@ absl::Status SetLocalReads(const std::vector<syntax::StorageParameter>& written,
     }
     if (table->temporary()) return NotSupported("local_reads on a temporary table");
     table->local_reads = on->boolean();
-    if (table->local_reads) editor->result().feature_of_level_2 = kLocalReads;
   }
   return absl::OkStatus();
 }

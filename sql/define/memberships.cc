@@ -81,7 +81,7 @@ absl::StatusOr<ObjectId> MakeSuperuser(const std::string& name, Editor* editor) 
 
 absl::Status EnforceRights(Editor* editor) {
   if (editor->FindObject(kDatabaseOwnerRole) != nullptr) return absl::OkStatus();
-  editor->result().feature_of_level_2 = "a privilege statement";
+  editor->result().need.Add(runtime::feature::kRights);
   const Catalog& catalog = editor->original();
   // Nobody may lock themselves out, nor the trusted users who own something and have no role.
   const std::string bootstrap(kBootstrapRole);

@@ -199,8 +199,6 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
     }
   }
   ASSIGN_OR_RETURN(DatabaseDefinition::Locale locale, LocaleOfDatabase(written));
-  if (locale != DatabaseDefinition::Locale())
-    editor->result().feature_of_level_2 = "the locale of a database";
   database->As<DatabaseDefinition>()->set_locale(std::move(locale));
   return absl::OkStatus();
 }
@@ -244,7 +242,8 @@ absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
   }
   ASSIGN_OR_RETURN(const Object* const home,
                    ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));
-  if (!known->always_present) editor->result().feature_of_level_2 = "the extension " + written.name;
+  if (!known->always_present)
+    editor->result().need.Add(runtime::feature::kExtensions.level, "the extension " + written.name);
   // An extension that brings a type gives it its own name.
   if (FindExtensionType(written.name))
     RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, written.name));

@@ -174,7 +174,7 @@ absl::Status CheckNothingDependsOn(const Editor& editor, const Role& role) {
 }
 
 absl::Status Apply(const syntax::AlterLargeObject& written, Editor* editor) {
-  editor->result().feature_of_level_2 = "the owner of a large object";
+  editor->result().need.Add(runtime::feature::kLargeObjectOwners);
   const ObjectId database = editor->catalog().scope().database;
   auto* const head = editor->Edit<Object>(IdOfLargeObject(database, written.oid));
   RETURN_IF_ERROR(editor->rights().RequireOwner(*head));

@@ -379,7 +379,6 @@ absl::Status DefinePartitionKey(const syntax::PartitionKey& written, Table* tabl
   ASSIGN_OR_RETURN(partitioning.row_key,
                    AppendHiddenColumn("isochron_row_key", TypeId::kBytea, table));
   table->partitioning = std::move(partitioning);
-  editor->result().feature_of_level_2 = "a partitioned table";
   return absl::OkStatus();
 }
 

@@ -218,7 +218,6 @@ void RenamePublishedSchema(const std::string& from, const std::string& to, Edito
 }
 
 absl::Status Apply(const ChangePublication& written, Editor* editor) {
-  editor->result().feature_of_level_2 = "a publication";
   ASSIGN_OR_RETURN(Publication* const publication, OpenPublication(written, editor));
   if (written.publish) {
     ASSIGN_OR_RETURN(publication->actions, ReadPublishedActions(*written.publish));
@@ -249,7 +248,7 @@ absl::Status Apply(const AlterTable::SetReplicaIdentity& action, Table* table, E
     return Error(sqlstate::kUndefinedObject, "index ", Quoted(action.index), " for table ",
                  Quoted(table->name), " does not exist");
   }
-  if (!editor->context().stores_trees) {
+  if (!editor->context().Allows(runtime::feature::kChangeStreams)) {
     editor->Notice("REPLICA IDENTITY has no effect until the cluster is at level 2");
     return absl::OkStatus();
   }

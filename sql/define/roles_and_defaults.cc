@@ -229,7 +229,7 @@ absl::Status Apply(const syntax::ChangeRole& written, Editor* editor) {
   if (written.can_login.has_value()) role->can_login = *written.can_login;
   if (written.password.has_value()) role->verifier = editor->context().verifier;
   // A record of level 1 has no attributes, and so its role is a superuser for good.
-  const bool has_attributes = editor->context().stores_trees;
+  const bool has_attributes = editor->context().Allows(runtime::feature::kRolesInRecords);
   if (written.create && has_attributes) role->attributes = Role::Attributes::None();
   RETURN_IF_ERROR(SetAttributes(*editor, written, &role->attributes));
   if (!editor->catalog().enforces_rights()) {
@@ -324,8 +324,9 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
     }
     return absl::OkStatus();
   }
-  editor->result().feature_of_level_2 =
-      written.role || written.database.empty() ? "ALTER ROLE ... SET" : "ALTER DATABASE ... SET";
+  editor->result().need.Add(
+      runtime::feature::kStoredSettings.level,
+      written.role || written.database.empty() ? "ALTER ROLE ... SET" : "ALTER DATABASE ... SET");
   std::vector<StoredSetting>& settings = editor->Edit<DatabaseDefinition>(keeper->id)->settings;
   const auto old = std::ranges::find_if(settings, is_named);
   (old != settings.end() ? *old : settings.emplace_back()) = setting;

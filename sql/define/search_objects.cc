@@ -160,8 +160,6 @@ absl::Status EditMapping(const syntax::SearchCommand& written, Editor* editor,
 
 absl::Status CreateSearchObject(const syntax::SearchCommand& written, Editor* editor) {
   const syntax::Name& name = written.names.front();
-  editor->result().feature_of_level_2 =
-      absl::StrCat("a ", NounOfSearchObject(SearchKindOf(written)));
   ASSIGN_OR_RETURN(const std::string schema, CreationSchema(name, /*temporary=*/false, editor));
   if (const absl::Status free =
           CheckSearchNameFree(*editor, SearchKindOf(written), schema, name.back());

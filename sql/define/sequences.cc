@@ -197,7 +197,7 @@ absl::StatusOr<Table*> AddOwnedSequence(const SequenceOptions& options, const Ta
 }
 
 void PlaceCounter(TableId sequence, Editor* editor) {
-  if (!editor->context().counters_with_tables) return;
+  if (!editor->context().Allows(runtime::feature::kSequenceHomes)) return;
   SequenceDefinition& defined = *editor->Edit(sequence)->sequence;
   // An interleaved table has no keys of its own.
   for (std::optional<TableId> table = defined.owner_table; table;

@@ -284,7 +284,6 @@ absl::Status RenameTriggerOf(const std::string& from, const std::string& to, Tab
 absl::Status Apply(const syntax::CreateTrigger& written, Editor* editor) {
   ASSIGN_OR_RETURN(const Table* const found, ResolveTriggerTable(*editor, written.table));
   ASSIGN_OR_RETURN(Trigger trigger, DefineTrigger(*editor, *found, written));
-  editor->result().feature_of_level_2 = "CREATE TRIGGER";
   return PutTrigger(std::move(trigger), written.replace, editor->Edit(found->id), editor);
 }
 

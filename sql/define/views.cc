@@ -61,7 +61,7 @@ absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::Qu
                                           const std::vector<std::string>& names, bool stored) {
   DefinitionSource source = SourceOf(editor);
   source.parameters = editor.context().parameter_types;
-  source.for_level_1 = stored && !editor.context().stores_trees;
+  if (stored) source.level = editor.context().level;
   absl::StatusOr<ResolvedQuery> query =
       ResolveQuery(source, written.text, [&written](const syntax::Name& name) {
         const auto found = written.variables.find(name);

@@ -110,6 +110,7 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   SetResult(signature.substr(close + 2), element, &function);
   function.body = entry.body;
   function.index = entry.index;
+  function.since = entry.since;
   function.traits = entry.traits | (function.waits() ? kVolatile : 0U);
   function.strict = !function.Has(kTakesNulls) && !function.is_aggregate() && !function.is_window();
   if (function.Has(kStable)) function.volatility = Volatility::kStable;

@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "runtime/release.h"
 #include "runtime/task.h"
 #include "sql/expression/expression.h"
 #include "sql/types/datum.h"
@@ -135,15 +136,12 @@ using AggregateBody = std::unique_ptr<Accumulator> (*)(const Function& self);
 using WindowBody = absl::StatusOr<Datum> (*)(const WindowPlace& at);
 using FunctionBody = std::variant<PlainBody, WaitingBody, SetBody, AggregateBody, WindowBody>;
 
-// How a function differs from the default, which is an immutable and strict function that every
-// release has. A plan collects the traits of all its calls and system views.
+// How a function differs from the default, which is an immutable and strict function. A plan
+// collects the traits of all its calls and system views.
 enum FunctionTrait : unsigned {
   kStable = 1 << 0,
   kVolatile = 1 << 1,  // A built-in function that waits is always volatile.
   kTakesNulls = 1 << 2,
-  // Nodes of level 1 lack it. It is never sent to a shard, and a definition that calls it needs
-  // level 2.
-  kSinceLevel2 = 1 << 3,
 
   // How calls are resolved.
   kTakesJson = 1 << 4,     // Arguments of type `any` are passed as JSON instead of text.
@@ -204,6 +202,9 @@ struct Function {
   // For an array cast, the cast that is applied to each element.
   const Function* element = nullptr;
   unsigned traits = 0;
+  // The first level whose nodes have it. A definition that calls it needs that level, and only the
+  // functions of the oldest level are sent to shards.
+  runtime::Level since = runtime::kOldestLevel;
   const IndexSupport* index = nullptr;  // How an index serves it, other than as a comparison.
   // The types that are kUnknown stand for anyelement and anyarray instead of `any`.
   bool polymorphic = false;
@@ -295,8 +296,8 @@ class Resolver {
   // Cast() reports each conversion to the observer, also one that changes nothing.
   using CastObserver = std::function<void(const Expression& operand, const Type& to, CastContext)>;
   void set_cast_observer(CastObserver observer) { cast_observer_ = std::move(observer); }
-  // A resolved function that has the trait kSinceLevel2, or null.
-  const Function* newer_function() const { return newer_function_; }
+  // The resolved function with the highest `since`, or null if there is none.
+  const Function* newest_function() const { return newest_function_; }
 
   absl::StatusOr<ExpressionPtr> Parameter(int number, int position);
   // The call of a set-returning function has the type of an array of its rows.
@@ -391,7 +392,7 @@ class Resolver {
   std::vector<const Function*> called_;
   CheckBinder check_binder_;
   CastObserver cast_observer_;
-  const Function* newer_function_ = nullptr;
+  const Function* newest_function_ = nullptr;
 };
 
 // Builds a record of `type` from expressions that have the types of its fields.

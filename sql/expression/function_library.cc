@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/check.h"
+#include "runtime/features.h"
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
@@ -47,10 +48,10 @@ std::vector<FunctionTable> CoreTables() {
       {.subject = "Extension citext", .entries = CitextFunctions(), .extension = "citext"},
       {.subject = "Extension citext", .entries = CitextAggregates(), .extension = "citext"},
       {.subject = "Extension hstore", .entries = HstoreFunctions(), .extension = "hstore"},
-      {.subject = "Text search", .entries = TsvectorFunctions(), .traits = kSinceLevel2},
-      {.subject = "Text search", .entries = TsqueryFunctions(), .traits = kSinceLevel2},
-      {.subject = "Text search", .entries = DocumentFunctions(), .traits = kSinceLevel2},
-      {.subject = "Text search", .entries = RankFunctions(), .traits = kSinceLevel2},
+      {.subject = "Text search", .entries = TsvectorFunctions(), .since = runtime::Level::k2},
+      {.subject = "Text search", .entries = TsqueryFunctions(), .since = runtime::Level::k2},
+      {.subject = "Text search", .entries = DocumentFunctions(), .since = runtime::Level::k2},
+      {.subject = "Text search", .entries = RankFunctions(), .since = runtime::Level::k2},
       {.subject = "Extension pg_trgm", .entries = TrigramFunctions(), .extension = "pg_trgm"},
       {.subject = "Extension unaccent", .entries = UnaccentFunctions(), .extension = "unaccent"},
       {"Regular expressions", RegexFunctions()},
@@ -76,7 +77,8 @@ std::vector<FunctionTable> CoreTables() {
       {"Aggregates", JsonAggregates()},
       {.subject = "Aggregates",
        .entries = OrderedSetAggregates(),
-       .traits = kOrderedSet | kSinceLevel2},
+       .traits = kOrderedSet,
+       .since = runtime::Level::k2},
       {"Windows", WindowFunctions()},
   };
 }
@@ -105,7 +107,7 @@ void AddOperatorFunctions(const FunctionEntry& entry, std::vector<Function>* fun
       if (function.arguments != std::vector<Type>(2, Type{operands})) continue;
       function.name = name;
       function.is_operator = false;
-      function.traits |= kSinceLevel2;
+      function.since = runtime::Level::k2;
       functions->push_back(std::move(function));
     }
   }
@@ -138,7 +140,9 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
         function.schema = table.schema;
         function.traits |= table.traits;
         function.extension = table.extension;
-        if (NeedsItsExtension(function)) function.traits |= kSinceLevel2;
+        function.since = std::max(function.since, table.since);
+        if (NeedsItsExtension(function))
+          function.since = std::max(function.since, runtime::feature::kExtensions.level);
         own_.push_back(std::move(function));
       }
     }

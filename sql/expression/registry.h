@@ -2,6 +2,7 @@
 //
 //   {"lpad(text, int4, text) text", Wrap<LeftPad>},
 //   {"now() timestamptz", Wrap<Now>, kStable},
+//   {"asinh(float8) float8", Wrap<Real<std::asinh>>, 0, runtime::Level::k2},
 //
 // The type of the body (function.h) determines the kind of the function.
 //
@@ -21,6 +22,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "runtime/release.h"
 #include "sql/expression/function.h"
 #include "sql/types/type.h"
 
@@ -30,6 +32,7 @@ struct FunctionEntry {
   const char* signature;
   FunctionBody body;
   unsigned traits = 0;
+  runtime::Level since = runtime::kOldestLevel;
   const IndexSupport* index = nullptr;
 };
 using FunctionEntries = absl::Span<const FunctionEntry>;
@@ -40,7 +43,8 @@ struct FunctionTable {
   absl::string_view schema = "pg_catalog";
   // If set, the functions exist only after CREATE EXTENSION (sql/catalog/extensions.h).
   absl::string_view extension = {};
-  unsigned traits = 0;  // All its functions have these.
+  unsigned traits = 0;                           // All its functions have these.
+  runtime::Level since = runtime::kOldestLevel;  // No function of it has a lower one.
 };
 
 FunctionEntries TextFunctions();

@@ -77,7 +77,7 @@ Task<absl::StatusOr<Datum>> RecoverNamedTables(const Function*, Row arguments, F
   LoopShared& node = frame->session().database;
   // It brings back objects of any owner, so a grant of EXECUTE is not enough.
   CO_RETURN_IF_ERROR(Rights(frame->catalog()).RequireSuperuser("recover a table"));
-  CO_RETURN_IF_ERROR(co_await node.world().level().Require(runtime::Level::k2, "recover_table()"));
+  CO_RETURN_IF_ERROR(co_await node.world().level().Require(runtime::feature::kFlashback));
   const Timestamp as_of = arguments.size() > 1 ? EndOfMicrosecond(arguments[1]) : Timestamp::Max();
   arguments.resize(4, Datum(""));
   flashback::RecoveryRequest request{.tables = {}, .at = {}, .into_schema = arguments[3].text()};
@@ -96,8 +96,8 @@ Task<absl::StatusOr<Datum>> RecoverNamedTables(const Function*, Row arguments, F
 }
 
 Task<absl::StatusOr<Datum>> ListTableHistory(const Function* self, Row arguments, Frame* frame) {
-  CO_RETURN_IF_ERROR(co_await frame->session().database.world().level().Require(runtime::Level::k2,
-                                                                                "table_history()"));
+  CO_RETURN_IF_ERROR(co_await frame->session().database.world().level().Require(
+      runtime::feature::kFlashback, "table_history()"));
   CO_ASSIGN_OR_RETURN(const flashback::TableName name,
                       ParseOldTableName(*frame, arguments[0].text()));
   std::optional<Timestamp> since;
@@ -130,7 +130,7 @@ constexpr FunctionEntry kFlashbackFunctions[] = {
 }  // namespace
 
 FunctionTable FlashbackFunctions() {
-  return {"History and jobs", kFlashbackFunctions, "isochron", {}, kSinceLevel2};
+  return {"History and jobs", kFlashbackFunctions, "isochron", {}, 0, runtime::Level::k2};
 }
 
 }  // namespace sql

@@ -66,7 +66,7 @@ Task<absl::Status> UseRightsInForce(Frame* frame) {
   LoopShared& database = frame->session().database;
   SqlTransaction* const transaction = frame->transaction();
   const bool may_change =
-      database.world().level().Allows(runtime::Level::k2) &&
+      database.world().level().Allows(runtime::feature::kRights) &&
       (frame->user() != kBootstrapRole || frame->login_user() != kBootstrapRole);
   if (!may_change || transaction == nullptr || !transaction->has_old_catalog())
     co_return CheckIdentity(*frame);

@@ -157,8 +157,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
   CO_RETURN_IF_ERROR(transaction.stamps().Admit(plan, *run->frame_.stored_catalog()));
   if (!plan.stamped_columns.empty()) {
-    CO_RETURN_IF_ERROR(co_await session.database.world().level().Require(
-        runtime::Level::k2, "pending_commit_timestamp()"));
+    CO_RETURN_IF_ERROR(
+        co_await session.database.world().level().Require(runtime::feature::kStamps));
   }
   if (plan.changes_rows) {
     session.commands->BeforeWrite(caller);
@@ -223,7 +223,7 @@ void QueryRun::Measure() {
   figures_.resize(plan_->steps);
   context_.figures = &figures_;
   LoopShared& database = frame_.session().database;
-  const bool shards_tally = database.world().level().Allows(runtime::Level::k2);
+  const bool shards_tally = database.world().level().Allows(runtime::feature::kScanOutputs);
   for (LoopRows* const rows : {&rows_, &newest_rows_})
     rows->Measure(&context_, &database.gateway().map(), shards_tally);
 }

@@ -110,8 +110,8 @@ std::string SessionState::TemporarySchema() {
 // --- The mode of transactions ---
 
 Isolation SessionState::IsolationFor(Isolation named) const {
-  const bool counts =
-      settings.effects().isolation_levels && database.world().level().Allows(runtime::Level::k2);
+  const bool counts = settings.effects().isolation_levels &&
+                      database.world().level().Allows(runtime::feature::kIsolationLevels);
   return counts ? named : Isolation::kSerializable;
 }
 
@@ -144,7 +144,7 @@ SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation leve
   options.one_query = false;
   options.writes_temporary = only_reads && !options.time.is_past() &&
                              !scope.temporary_schema().empty() &&
-                             database.world().level().Allows(runtime::Level::k2);
+                             database.world().level().Allows(runtime::feature::kTemporaryWrites);
   return options;
 }
 

@@ -77,7 +77,7 @@ Task<void> HistoryKeeper::Repeat(Task<absl::Status> (HistoryKeeper::*step)()) {
 
 Task<absl::Status> HistoryKeeper::HoldOpenSnapshots() {
   runtime::World& world = catalogs_.world();
-  if (!rules_ || !world.level().Allows(runtime::Level::k2)) co_return absl::OkStatus();
+  if (!rules_ || !world.level().Allows(runtime::feature::kHistoryHolds)) co_return absl::OkStatus();
   const Timestamp now = catalogs_.truetime().Now().earliest;
   const Timestamp oldest = co_await oldest_snapshot_(now - rules_->longest());
   const HistoryHold hold{.name = absl::StrCat("node ", world.node().value()),

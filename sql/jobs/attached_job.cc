@@ -16,7 +16,7 @@ namespace sql {
 using runtime::Task;
 
 Task<void> AttachedJob::Record(std::shared_ptr<AttachedJob> self, Jobs* jobs, JobSpec spec) {
-  if (!jobs->world().level().Allows(runtime::Level::k2)) co_return;
+  if (!jobs->world().level().Allows(runtime::feature::kJobs)) co_return;
   JobRecord job{.spec = std::move(spec),
                 .attached = true,
                 .created = jobs->Now(),

@@ -136,7 +136,7 @@ Task<void> JobRunner::PollForever() {
     std::ignore = co_await runtime::WithTimeout(kPollEvery, AwaitEvent(woken_.get()));
     if (scope_.closed()) co_return;
     woken_->Reset();
-    if (jobs_.world().level().Allows(runtime::Level::k2)) std::ignore = co_await Poll();
+    if (jobs_.world().level().Allows(runtime::feature::kJobs)) std::ignore = co_await Poll();
   }
 }
 

@@ -63,7 +63,7 @@ const char* JobStateName(JobState state) {
 }
 
 Task<absl::StatusOr<JobId>> Jobs::Start(JobSpec spec) {
-  CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::Level::k2, "a job"));
+  CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kJobs));
   JobRecord job{.spec = std::move(spec), .created = Now(), .node = world_.node()};
   CO_RETURN_IF_ERROR((co_await gateway_.Run(std::bind_front(InsertJob, &job))).status());
   wake_();
@@ -121,7 +121,7 @@ Task<absl::Status> Jobs::SetSchedule(JobSchedule schedule) {
     co_return SqlError(sqlstate::kInvalidParameter,
                        "the interval of a schedule must be at least one second");
   }
-  CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::Level::k2, "a schedule"));
+  CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kJobs, "a schedule"));
   if (schedule.next == runtime::Timestamp::Min()) schedule.next = Now();
   const txn::Gateway::Body set = std::bind_front(SetScheduleIn, schedule, /*keeps_time=*/false);
   CO_RETURN_IF_ERROR((co_await gateway_.Run(set)).status());

@@ -120,8 +120,7 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     wanted_role_oid = least;
     return absl::UnavailableError("no OID is reserved");
   };
-  context.counters_with_tables = service_.catalogs().world().level().Allows(runtime::Level::k2);
-  context.stores_trees = context.counters_with_tables;
+  context.level = service_.catalogs().world().level().get();
   const auto run = [&] { return EditSchema(*statement, context); };
   absl::StatusOr<SchemaEdit> edit = Guarded(run);
   while (wants_own_shards.has_value()) {
@@ -138,9 +137,9 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     role_oids.insert(oid);
     edit = Guarded(run);
   }
-  if (edit.ok() && !edit->feature_of_level_2.empty()) {
-    const absl::Status allowed = co_await service_.catalogs().world().level().Require(
-        runtime::Level::k2, edit->feature_of_level_2);
+  if (edit.ok() && edit->need.level > context.level) {
+    const absl::Status allowed =
+        co_await service_.catalogs().world().level().Require(edit->need.level, edit->need.what);
     if (!allowed.ok()) edit = allowed;
   }
   if (!edit.ok()) {

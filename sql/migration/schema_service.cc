@@ -103,7 +103,7 @@ Task<absl::Status> SchemaService::Sweep() {
   }
   // A new cluster leaves this to its first change.
   if (lease.catalog->version() > 0 && !lease.catalog->holds_roles() &&
-      catalogs_.world().level().Allows(runtime::Level::k2)) {
+      catalogs_.world().level().Allows(runtime::feature::kRolesInRecords)) {
     (co_await RunChangeExactlyOnce(&gateway_, &catalogs_, TakeOverLegacyRows)).IgnoreError();
   }
   CO_RETURN_IF_ERROR(co_await removals_.TakeOver());

@@ -12,6 +12,7 @@
 #include "sql/catalog/homes.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/record_level.h"
 #include "sql/define/dependencies.h"
 #include "sql/migration/expiry_schedules.h"
 #include "txn/gateway/write_buffer.h"
@@ -82,6 +83,17 @@ void ForeseeRecords(const ChangedRecords& records, txn::Transaction* transaction
                      record ? txn::LockMode::kExclusive : txn::LockMode::kDelete});
   }
   transaction->Foresee(std::move(locks));
+}
+
+// Refuses a record that another node may be unable to read (UP-LEVEL). This node may not know the
+// cluster's level yet, but what is committed already shows a level that the cluster has reached.
+absl::Status CheckLevel(const std::string& record, const Object* old, const Catalog& committed,
+                        runtime::Level level) {
+  if (level >= runtime::kNewestLevel) return absl::OkStatus();
+  if (committed.holds_roles()) level = std::max(level, runtime::feature::kRolesInRecords.level);
+  if (old != nullptr) level = std::max(level, NeedOfRecord(EncodeObject(*old)).level);
+  const LevelNeed need = NeedOfRecord(record);
+  return need.level <= level ? absl::OkStatus() : runtime::LevelTooLow(need.level, need.what);
 }
 
 }  // namespace
@@ -349,6 +361,7 @@ absl::Status TransactionCatalog::WriteRecords(txn::Transaction* transaction, uin
       if (Table* const table = record->As<Table>()) table->build_claim = build_claim;
     }
     encoded = uses_legacy_rows ? EncodeDefinition(*record) : EncodeObject(*record);
+    RETURN_IF_ERROR(CheckLevel(*encoded, old, *committed_, catalogs_.world().level().get()));
     RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *encoded));
   }
   return WriteLegacyRows(transaction, rows_before, rows_after);
@@ -356,7 +369,7 @@ absl::Status TransactionCatalog::WriteRecords(txn::Transaction* transaction, uin
 
 Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transaction,
                                                     uint64_t build_claim) {
-  const bool may_take_over = catalogs_.world().level().Allows(runtime::Level::k2);
+  const bool may_take_over = catalogs_.world().level().Allows(runtime::feature::kRolesInRecords);
   if (!committed_->holds_roles()) {
     CO_RETURN_IF_ERROR(co_await LockAndTakeOver(transaction, may_take_over));
   }

@@ -118,7 +118,7 @@ absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, syntax::Tree* tree) {
   if (std::ranges::any_of(tree->query->with, [](const auto& with) { return !with.select; }))
     return NotSupported("a data-modifying statement in a view or in CREATE TABLE AS");
-  Resolution resolution(tree, source.for_level_1);
+  Resolution resolution(tree, source.level);
   Binding binding(*source.catalog, source.parameters);
   if (source.session == nullptr) binding.ReadsOldText();
   binding.set_resolution(&resolution);

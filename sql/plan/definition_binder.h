@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/release.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/evaluate.h"
@@ -29,8 +30,8 @@ struct DefinitionSource {
   // Finds the relation of a regclass literal, which `catalog` may not have yet.
   std::function<absl::StatusOr<CatalogObject>(const syntax::Name&)> find_relation;
   std::vector<Type> parameters = {};  // Only CREATE TABLE AS and a routine's body have any.
-  // Nodes of level 1 must be able to run the query, so a star leaves out columns that they lack.
-  bool for_level_1 = false;
+  // Nodes of this level must be able to run the query, so a star leaves out columns that they lack.
+  runtime::Level level = runtime::kNewestLevel;
 };
 
 struct ResolvedQuery {

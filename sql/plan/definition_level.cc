@@ -14,10 +14,12 @@
 namespace sql {
 namespace {
 
-// Finds the types, system views and clauses of level 2.
-class NewerFeatureFinder final : public syntax::TreeVisitor {
+using runtime::Level;
+
+// Finds the levels of types, system views and clauses.
+class NeedFinder final : public syntax::TreeVisitor {
  public:
-  explicit NewerFeatureFinder(const Catalog* catalog) : catalog_(*catalog) {}
+  explicit NeedFinder(const Catalog* catalog) : catalog_(*catalog) {}
 
   void Visit(syntax::ExpressionPtr* expression) override {
     const syntax::Expression::Node& node = (*expression)->node;
@@ -26,20 +28,20 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
     if (const auto* const collate = std::get_if<syntax::Collate>(&node)) {
       const std::string& name = collate->collation.back();
       if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic")
-        found_ = "the collation " + name;
+        need_.Add(Level::k2, "the collation " + name);
     }
     const auto* const call = std::get_if<syntax::FunctionCall>(&node);
     if (call != nullptr && call->over != nullptr &&
         call->over->frame.exclusion != syntax::WindowFrame::Exclusion::kNone)
-      found_ = "EXCLUDE";
-    if (call != nullptr && call->within_group) found_ = "WITHIN GROUP";
+      need_.Add(Level::k2, "EXCLUDE");
+    if (call != nullptr && call->within_group) need_.Add(Level::k2, "WITHIN GROUP");
     const auto* const special = std::get_if<syntax::Special>(&node);
     if (special != nullptr && special->kind == syntax::Special::Kind::kGrouping)
-      found_ = "GROUPING";
+      need_.Add(Level::k2, "GROUPING");
   }
   void Visit(syntax::Select* query) override {
-    if (!query->grouping.empty()) found_ = "GROUPING SETS";
-    if (query->with_ties) found_ = "WITH TIES";
+    if (!query->grouping.empty()) need_.Add(Level::k2, "GROUPING SETS");
+    if (query->with_ties) need_.Add(Level::k2, "WITH TIES");
   }
   void Visit(syntax::FromItem* item) override {
     if (const auto* const join = std::get_if<syntax::Join>(&item->node)) {
@@ -51,16 +53,17 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
   }
   void Visit(syntax::TypeName* type) override { See(type->resolved); }
 
-  std::string found() const {
-    for (const auto& [key, name] : newer_columns_) {
-      if (used_.contains(key)) return "the column " + name;
+  LevelNeed need() const {
+    LevelNeed need = need_;
+    for (const auto& [key, column] : columns_of_views_) {
+      if (used_.contains(key)) need.Add(column);
     }
-    return found_;
+    return need;
   }
 
  private:
   void See(const Type& type) {
-    if (IsVector(type) || IsOfLevel2(type.id)) found_ = "the type " + TypeName(type);
+    need_.Add(IsVector(type) ? Level::k2 : SinceOf(type.id), "the type " + TypeName(type));
   }
   void See(const syntax::TypedValue& constant) {
     See(constant.type);
@@ -72,34 +75,38 @@ class NewerFeatureFinder final : public syntax::TreeVisitor {
     const SystemView* const view = table == nullptr ? nullptr : SystemViewOf(catalog_, *table);
     if (view == nullptr) return;
     const std::string name = absl::StrCat(table->schema, ".", table->name);
-    if ((view->traits & kSinceLevel2) != 0) found_ = "the view " + name;
+    need_.Add(view->since, "the view " + name);
     const size_t visible = std::ranges::count(table->columns, false, &Column::hidden);
-    for (size_t i = visible - view->columns_since_level_2; i < visible; ++i) {
+    for (size_t i = 0; i < visible; ++i) {
       const Column& column = table->columns[i];
-      newer_columns_[{range, ColumnNumberOf(*table, column)}] =
-          absl::StrCat(name, ".", column.name);
+      columns_of_views_[{range, ColumnNumberOf(*table, column)}] = {
+          view->SinceOfColumn(visible - 1 - i),
+          absl::StrCat("the column ", name, ".", column.name)};
     }
   }
 
   const Catalog& catalog_;
-  std::string found_;
+  LevelNeed need_;
   std::set<syntax::ColumnKey> used_;
-  std::map<syntax::ColumnKey, std::string> newer_columns_;
+  std::map<syntax::ColumnKey, LevelNeed> columns_of_views_;
 };
 
 }  // namespace
 
-absl::StatusOr<std::string> NewerFeatureIn(const Catalog& catalog, const Definition& definition,
+absl::StatusOr<LevelNeed> NeedOfDefinition(const Catalog& catalog, const Definition& definition,
                                            const ExpressionPlace& place) {
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenTree(catalog, definition));
   Binding binding(catalog, {});
   RETURN_IF_ERROR(BindDefinition(&binding, tree, place));
-  if (const Function* const function = binding.resolver().newer_function())
-    return function->is_operator ? "the operator " + function->name
-                                 : QualifiedName(*function) + "()";
-  NewerFeatureFinder finder(&catalog);
+  LevelNeed need;
+  if (const Function* const function = binding.resolver().newest_function()) {
+    need.Add(function->since, function->is_operator ? "the operator " + function->name
+                                                    : QualifiedName(*function) + "()");
+  }
+  NeedFinder finder(&catalog);
   syntax::Walk(&tree, &finder);
-  return finder.found();
+  need.Add(finder.need());
+  return need;
 }
 
 }  // namespace sql

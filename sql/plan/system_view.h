@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "runtime/release.h"
 #include "runtime/task.h"
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
@@ -43,6 +44,11 @@ struct SystemView {
   using Fill = void (*)(const SessionFacts& session, ViewRows* rows);
   // For rows that need the session's state or other nodes.
   using WaitingFill = runtime::Task<absl::Status> (*)(Frame* frame, ViewRows* rows);
+  // Columns that a later release has put at the end.
+  struct AddedColumns {
+    size_t count = 0;
+    runtime::Level since = runtime::kOldestLevel;
+  };
 
   // The view's OID, which never changes. The tables of pg_catalog have PostgreSQL's.
   uint32_t id;
@@ -50,9 +56,19 @@ struct SystemView {
   absl::string_view name;
   absl::string_view columns;  // Each is "name type", with PostgreSQL's short type names.
   std::variant<AlwaysEmpty, Fill, WaitingFill> rows;
-  unsigned traits = 0;         // kSinceLevel2, kReadsRoles and kReadsOwners, as for functions.
-  ViewLookup lookups[4] = {};  // The most selective comes first.
-  size_t columns_since_level_2 = 0;  // The number of last columns that level 1 lacks.
+  unsigned traits = 0;                           // kReadsRoles and kReadsOwners, as for functions.
+  ViewLookup lookups[4] = {};                    // The most selective comes first.
+  runtime::Level since = runtime::kOldestLevel;  // The first level whose nodes have it.
+  AddedColumns added[2] = {};                    // The latest come first.
+
+  // The first level whose nodes have a column. The last column is 0, and the one before it 1.
+  runtime::Level SinceOfColumn(size_t from_end) const {
+    for (const AddedColumns& later : added) {
+      if (from_end < later.count) return later.since;
+      from_end -= later.count;
+    }
+    return since;
+  }
 };
 using SystemViews = absl::Span<const SystemView>;
 inline constexpr SystemView::AlwaysEmpty kAlwaysEmpty;

@@ -89,7 +89,7 @@ Task<absl::Status> Database::Admit(SessionOptions* session) {
   std::shared_ptr<const Catalog> catalog = session->defaults.value_or(nullptr);
   if (catalog == nullptr) co_return absl::OkStatus();
   if (!catalog->enforces_rights()) {
-    if (!options().enforce_rights || !core_->world().level().Allows(runtime::Level::k2))
+    if (!options().enforce_rights || !core_->world().level().Allows(runtime::feature::kRights))
       co_return absl::OkStatus();
     // Any privilege statement will do, and this one changes nothing else.
     CO_RETURN_IF_ERROR(

@@ -164,7 +164,7 @@ constexpr SystemView kActivityViews[] = {
     {15008, "isochron", "sessions",
      "node int8, session int4, user_name text, application_name text, client_address text, "
      "state text, since timestamptz, query text, transaction text, database text, replays int8",
-     FillSessions, 0, {}, /*columns_since_level_2=*/1},
+     FillSessions, 0, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
     {12012, "pg_catalog", "pg_stat_activity",
      "datid oid, datname name, pid int4, leader_pid int4, usesysid oid, usename name, "
      "application_name text, client_addr text, client_hostname text, client_port int4, "
@@ -190,7 +190,7 @@ constexpr SystemView kActivityViews[] = {
      "blk_read_time float8, blk_write_time float8, session_time float8, active_time float8, "
      "idle_in_transaction_time float8, sessions int8, sessions_abandoned int8, "
      "sessions_fatal int8, sessions_killed int8, stats_reset timestamptz",
-     FillDatabaseStatistics, kSinceLevel2},
+     FillDatabaseStatistics, 0, {}, runtime::Level::k2},
     {12054, "pg_catalog", "pg_stat_all_tables",
      kTableStatisticsColumns,
      FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
@@ -202,7 +202,7 @@ constexpr SystemView kActivityViews[] = {
      "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
      "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
      "buffers_alloc int8, stats_reset timestamptz",
-     FillBackgroundWriter, kSinceLevel2},
+     FillBackgroundWriter, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -97,9 +97,9 @@ Task<absl::StatusOr<Datum>> BlockersOfBackend(const Function*, Row arguments, Fr
 constexpr FunctionEntry kBackendFunctions[] = {
     {"pg_sleep(float8) void", SleepSeconds},
     {"pg_notify(text, text) void", NotifyChannel, kInTransaction | kTakesNulls},
-    {"pg_blocking_pids(int4) int4[]", BlockersOfBackend, kRecorded | kSinceLevel2},
-    {"pg_isolation_test_session_is_blocked(int4, int4[]) bool", BlockersOfBackend,
-     kRecorded | kSinceLevel2},
+    {"pg_blocking_pids(int4) int4[]", BlockersOfBackend, kRecorded, runtime::Level::k2},
+    {"pg_isolation_test_session_is_blocked(int4, int4[]) bool", BlockersOfBackend, kRecorded,
+     runtime::Level::k2},
     {"pg_cancel_backend(int4) bool", SignalBackend<SessionSignal::kCancel>,
      kLastingEffect | kRecorded},
     {"pg_terminate_backend(int4) bool", SignalBackend<SessionSignal::kTerminate>,

@@ -117,10 +117,15 @@ constexpr FunctionEntry kBulkFunctions[] = {
 };
 
 constexpr SystemView kExpiryViews[] = {
-    {15175, "isochron", "expiring_tables",
+    {15175,
+     "isochron",
+     "expiring_tables",
      "schema_name text, table_name text, expire_column text, expire_after interval, "
      "expire_every interval, next_run timestamptz, last_job int8",
-     FillExpiringTables, kSinceLevel2},
+     FillExpiringTables,
+     0,
+     {},
+     runtime::Level::k2},
 };
 
 }  // namespace

@@ -80,7 +80,7 @@ constexpr SystemView kColumnStatisticsViews[] = {
      "avg_width int4, n_distinct float4, most_common_vals text, most_common_freqs float4[], "
      "histogram_bounds text, correlation float4, most_common_elems text, "
      "most_common_elem_freqs float4[], elem_count_histogram float4[]",
-     FillColumnStatistics, kSinceLevel2, {{"tablename", ObjectsNamed}}},
+     FillColumnStatistics, 0, {{"tablename", ObjectsNamed}}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -58,12 +58,22 @@ constexpr FunctionEntry kHoldFunctions[] = {
 };
 
 constexpr SystemView kHoldViews[] = {
-    {15035, "isochron", "history",
-     "retention interval, hold_limit interval, kept_from timestamptz, held_by text", FillHistory,
-     kSinceLevel2},
-    {15036, "isochron", "history_holds",
+    {15035,
+     "isochron",
+     "history",
+     "retention interval, hold_limit interval, kept_from timestamptz, held_by text",
+     FillHistory,
+     0,
+     {},
+     runtime::Level::k2},
+    {15036,
+     "isochron",
+     "history_holds",
      "name text, kind text, held_from timestamptz, age interval, ends timestamptz, state text",
-     FillHistoryHolds, kSinceLevel2},
+     FillHistoryHolds,
+     0,
+     {},
+     runtime::Level::k2},
 };
 
 }  // namespace

@@ -124,15 +124,25 @@ constexpr FunctionEntry kJobFunctions[] = {
 };
 
 constexpr SystemView kJobViews[] = {
-    {15033, "isochron", "jobs",
+    {15033,
+     "isochron",
+     "jobs",
      "id int8, kind text, description text, user_name text, state text, phase text, done int8, "
      "total int8, node int8, runs int8, created timestamptz, finished timestamptz, schedule text, "
      "error text",
-     FillJobs, kSinceLevel2},
-    {15034, "isochron", "schedules",
+     FillJobs,
+     0,
+     {},
+     runtime::Level::k2},
+    {15034,
+     "isochron",
+     "schedules",
      "name text, kind text, description text, user_name text, every interval, "
      "next_run timestamptz, last_job int8",
-     FillSchedules, kSinceLevel2},
+     FillSchedules,
+     0,
+     {},
+     runtime::Level::k2},
 };
 
 }  // namespace

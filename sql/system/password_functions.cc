@@ -102,10 +102,11 @@ Task<absl::StatusOr<Datum>> CryptPassword(const Function*, Row arguments, Frame*
 }
 
 constexpr FunctionEntry kPasswordFunctions[] = {
-    {"crypt(text, text) text", CryptPassword, kSinceLevel2 | kOnAnyNode},
-    {"gen_random_bytes(int4) bytea", GenerateRandomBytes, kRecorded | kSinceLevel2 | kOnAnyNode},
-    {"gen_salt(text) text", GenerateSalt, kRecorded | kSinceLevel2 | kOnAnyNode},
-    {"gen_salt(text, int4) text", GenerateSalt, kRecorded | kSinceLevel2 | kOnAnyNode},
+    {"crypt(text, text) text", CryptPassword, kOnAnyNode, runtime::Level::k2},
+    {"gen_random_bytes(int4) bytea", GenerateRandomBytes, kRecorded | kOnAnyNode,
+     runtime::Level::k2},
+    {"gen_salt(text) text", GenerateSalt, kRecorded | kOnAnyNode, runtime::Level::k2},
+    {"gen_salt(text, int4) text", GenerateSalt, kRecorded | kOnAnyNode, runtime::Level::k2},
 };
 
 }  // namespace

@@ -275,12 +275,12 @@ constexpr SystemView kReplicationViews[] = {
      "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
      "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
      "sync_state text, reply_time timestamptz",
-     FillSenders, kSinceLevel2},
+     FillSenders, 0, {}, runtime::Level::k2},
     {12206, "pg_catalog", "pg_replication_slots",
      "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
      "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
      "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
-     FillReplicationSlots, kSinceLevel2},
+     FillReplicationSlots, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -183,10 +183,10 @@ runtime::Task<absl::StatusOr<Datum>> CountLexemesOfQuery(const Function* self, R
 
 constexpr FunctionEntry kSearchFunctions[] = {
     {"ts_stat(text, text?) setof word text, ndoc int4, nentry int4", CountLexemesOfQuery,
-     kReadsRows | kSinceLevel2},
-    {"ts_rewrite(tsquery, text) tsquery", RewriteByQuery, kReadsRows | kSinceLevel2},
-    {"tsvector_update_trigger() trigger", UpdateVector<false>, kSinceLevel2},
-    {"tsvector_update_trigger_column() trigger", UpdateVector<true>, kSinceLevel2},
+     kReadsRows, runtime::Level::k2},
+    {"ts_rewrite(tsquery, text) tsquery", RewriteByQuery, kReadsRows, runtime::Level::k2},
+    {"tsvector_update_trigger() trigger", UpdateVector<false>, 0, runtime::Level::k2},
+    {"tsvector_update_trigger_column() trigger", UpdateVector<true>, 0, runtime::Level::k2},
 };
 
 }  // namespace

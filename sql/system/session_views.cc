@@ -127,7 +127,7 @@ constexpr SystemView kSessionViews[] = {
     {15010, "isochron", "timeline",
      "step text, shard int8, began_ms float8, lasted_ms float8, beside bool, detail text, "
      "crossed text",
-     FillTimeline, kForEveryRole, {}, /*columns_since_level_2=*/1},
+     FillTimeline, kForEveryRole, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
 };
 // clang-format on
 

@@ -30,9 +30,9 @@ runtime::Task<absl::StatusOr<Datum>> SuppressRedundantUpdates(const Function* se
 int64_t TriggerDepth(const Evaluation& in) { return in.session->trigger_depth(); }
 
 constexpr FunctionEntry kTriggerFunctions[] = {
-    {"suppress_redundant_updates_trigger() trigger", SuppressRedundantUpdates,
-     kSinceLevel2 | kOnAnyNode},
-    {"pg_trigger_depth() int4", Wrap<TriggerDepth>, kStable | kSinceLevel2},
+    {"suppress_redundant_updates_trigger() trigger", SuppressRedundantUpdates, kOnAnyNode,
+     runtime::Level::k2},
+    {"pg_trigger_depth() int4", Wrap<TriggerDepth>, kStable, runtime::Level::k2},
 };
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "runtime/release.h"
 
 namespace sql {
 
@@ -64,7 +65,7 @@ enum class TypeId : uint8_t {
   kDateRange,
   kTsRange,
   kTstzRange,
-  kRegrole,  // Nodes of level 1 lack this type and those after it.
+  kRegrole,
   kTsvector,
   kTsquery,
   kRegconfig,
@@ -76,7 +77,11 @@ enum class TypeId : uint8_t {
 };
 // Nodes send these numbers to each other, so new types are added at the end.
 inline constexpr TypeId kLastTypeId = TypeId::kRegoperator;
-constexpr bool IsOfLevel2(TypeId id) { return id >= TypeId::kRegrole; }
+// The first level whose nodes have the type. A type after those of the last release has the newest.
+constexpr runtime::Level SinceOf(TypeId id) {
+  if (id <= TypeId::kTstzRange) return runtime::Level::k1;
+  return id <= TypeId::kRegoperator ? runtime::Level::k2 : runtime::kNewestLevel;
+}
 
 struct TypeDefinition;  // Defined in type_definition.h.
 

@@ -248,7 +248,7 @@ constexpr SystemView kConstraintViews[] = {
     {12432, "information_schema", "constraint_table_usage",
      "table_catalog name, table_schema name, table_name name, constraint_catalog name, "
      "constraint_schema name, constraint_name name",
-     FillConstraintTables, kSinceLevel2},
+     FillConstraintTables, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

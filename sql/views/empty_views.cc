@@ -85,32 +85,32 @@ constexpr SystemView kEmptyViews[] = {
      "subid oid, subname name, pid int4, relid oid, received_lsn text, "
      "last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn text, "
      "latest_end_time timestamptz",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12424, "pg_catalog", "pg_stat_wal_receiver",
      "pid int4, status text, receive_start_lsn text, receive_start_tli int4, written_lsn text, "
      "flushed_lsn text, received_tli int4, last_msg_send_time timestamptz, "
      "last_msg_receipt_time timestamptz, latest_end_lsn text, latest_end_time timestamptz, "
      "slot_name text, sender_host text, sender_port int4, conninfo text",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12425, "pg_catalog", "pg_stat_progress_vacuum",
      "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, "
      "heap_blks_scanned int8, heap_blks_vacuumed int8, index_vacuum_count int8, "
      "max_dead_tuples int8, num_dead_tuples int8",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12426, "pg_catalog", "pg_stat_progress_analyze",
      "pid int4, datid oid, datname name, relid oid, phase text, sample_blks_total int8, "
      "sample_blks_scanned int8, ext_stats_total int8, ext_stats_computed int8, "
      "child_tables_total int8, child_tables_done int8, current_child_table_relid oid",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12427, "pg_catalog", "pg_stat_progress_cluster",
      "pid int4, datid oid, datname name, relid oid, command text, phase text, "
      "cluster_index_relid oid, heap_tuples_scanned int8, heap_tuples_written int8, "
      "heap_blks_total int8, heap_blks_scanned int8, index_rebuild_count int8",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12428, "information_schema", "foreign_tables",
      "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, "
      "foreign_server_catalog name, foreign_server_name name",
-     kAlwaysEmpty, kSinceLevel2},
+     kAlwaysEmpty, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -536,17 +536,17 @@ constexpr SystemView kInformationSchema[] = {
      "attribute_udt_schema name, attribute_udt_name name, scope_catalog name, "
      "scope_schema name, scope_name name, maximum_cardinality int4, dtd_identifier name, "
      "is_derived_reference_attribute text",
-     FillTypeAttributes, kSinceLevel2},
+     FillTypeAttributes, 0, {}, runtime::Level::k2},
     {12430, "information_schema", "domain_constraints",
      "constraint_catalog name, constraint_schema name, constraint_name name, "
      "domain_catalog name, domain_schema name, domain_name name, is_deferrable text, "
      "initially_deferred text",
-     FillDomainConstraints, kSinceLevel2},
+     FillDomainConstraints, 0, {}, runtime::Level::k2},
     {12431, "information_schema", "character_sets",
      "character_set_catalog name, character_set_schema name, character_set_name name, "
      "character_repertoire name, form_of_use name, default_collate_catalog name, "
      "default_collate_schema name, default_collate_name name",
-     FillCharacterSets, kSinceLevel2},
+     FillCharacterSets, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

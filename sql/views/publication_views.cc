@@ -121,9 +121,9 @@ Datum RelationIsPublishable(const Evaluation& in, int64_t oid) {
 
 constexpr FunctionEntry kPublicationFunctions[] = {
     {"pg_get_publication_tables(text) setof relid oid, attrs int2vector, qual text",
-     Wrap<TablesOfPublication>, kStable | kSinceLevel2},
-    {"pg_get_replica_identity_index(regclass) regclass", Wrap<IdentityIndexOf>,
-     kStable | kSinceLevel2},
+     Wrap<TablesOfPublication>, kStable, runtime::Level::k2},
+    {"pg_get_replica_identity_index(regclass) regclass", Wrap<IdentityIndexOf>, kStable,
+     runtime::Level::k2},
     {"pg_relation_is_publishable(regclass) bool", Wrap<RelationIsPublishable>, kStable},
 };
 
@@ -141,7 +141,7 @@ constexpr SystemView kPublicationViews[] = {
      FillPublishedSchemas},
     {12422, "pg_catalog", "pg_publication_tables",
      "pubname name, schemaname name, tablename name, attnames name[], rowfilter text",
-     FillPublishedTables, kSinceLevel2},
+     FillPublishedTables, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -185,7 +185,7 @@ constexpr SystemView kRoleViews[] = {
     {12200, "pg_catalog", "pg_shadow",
      "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
      "usebypassrls bool, passwd text, valuntil timestamptz, useconfig text[]",
-     FillUsers<true>, kSinceLevel2 | kReadsRoles | kForSuperusers},
+     FillUsers<true>, kReadsRoles | kForSuperusers, {}, runtime::Level::k2},
     {2964, "pg_catalog", "pg_db_role_setting",
      "setdatabase oid, setrole oid, setconfig text[]",
      FillRoleSettings, kReadsRoles},
@@ -197,13 +197,13 @@ constexpr SystemView kRoleViews[] = {
      FillGroups, kReadsRoles},
     {12400, "information_schema", "enabled_roles",
      "role_name name",
-     FillEnabledRoles, kSinceLevel2 | kReadsRoles},
+     FillEnabledRoles, kReadsRoles, {}, runtime::Level::k2},
     {12401, "information_schema", "applicable_roles",
      "grantee name, role_name name, is_grantable text",
-     FillApplicableRoles<false>, kSinceLevel2},
+     FillApplicableRoles<false>, 0, {}, runtime::Level::k2},
     {12402, "information_schema", "administrable_role_authorizations",
      "grantee name, role_name name, is_grantable text",
-     FillApplicableRoles<true>, kSinceLevel2},
+     FillApplicableRoles<true>, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -121,7 +121,7 @@ constexpr SystemView kServerViews[] = {
     {12433, "pg_catalog", "pg_available_extension_versions",
      "name name, version text, installed bool, superuser bool, trusted bool, relocatable bool, "
      "schema name, requires name[], comment text",
-     FillExtensionVersions, kSinceLevel2},
+     FillExtensionVersions, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

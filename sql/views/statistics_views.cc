@@ -72,12 +72,12 @@ constexpr SystemView kStatisticsViews[] = {
     {12202, "pg_catalog", "pg_stat_database_conflicts",
      "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, "
      "confl_bufferpin int8, confl_deadlock int8",
-     FillDatabaseConflicts, kSinceLevel2},
+     FillDatabaseConflicts, 0, {}, runtime::Level::k2},
     {12204, "pg_catalog", "pg_stat_archiver",
      "archived_count int8, last_archived_wal text, last_archived_time timestamptz, "
      "failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
      "stats_reset timestamptz",
-     FillIdleProcess, kSinceLevel2},
+     FillIdleProcess, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -119,7 +119,7 @@ constexpr SystemView kTriggerViews[] = {
     {12132, "information_schema", "triggered_update_columns",
      "trigger_catalog name, trigger_schema name, trigger_name name, event_object_catalog name, "
      "event_object_schema name, event_object_table name, event_object_column name",
-     FillTriggeredUpdateColumns, kSinceLevel2},
+     FillTriggeredUpdateColumns, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

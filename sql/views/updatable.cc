@@ -72,10 +72,10 @@ Datum ColumnIsUpdatable(const Evaluation& in, Arguments arguments) {
 }
 
 constexpr FunctionEntry kUpdatableFunctions[] = {
-    {"pg_relation_is_updatable(regclass, bool) int4", Wrap<UpdatableEvents>,
-     kStable | kSinceLevel2},
-    {"pg_column_is_updatable(regclass, int2, bool) bool", Wrap<ColumnIsUpdatable>,
-     kStable | kSinceLevel2},
+    {"pg_relation_is_updatable(regclass, bool) int4", Wrap<UpdatableEvents>, kStable,
+     runtime::Level::k2},
+    {"pg_column_is_updatable(regclass, int2, bool) bool", Wrap<ColumnIsUpdatable>, kStable,
+     runtime::Level::k2},
 };
 
 }  // namespace

@@ -10,13 +10,14 @@ namespace {
 
 TEST(ReleaseTest, ALevelAllowsItselfAndTheEarlierOnes) {
   ClusterLevel level;
-  EXPECT_TRUE(level.Allows(kNewestLevel));
+  EXPECT_TRUE(level.Allows({kNewestLevel, "the newest"}));
   level.Set(Level::k1);
-  EXPECT_TRUE(level.Allows(Level::k1));
-  EXPECT_FALSE(level.Allows(Level::k2));
+  EXPECT_TRUE(level.Allows({Level::k1, "the first"}));
+  EXPECT_FALSE(level.Allows(feature::kJobs));
   level.Set(Level::k2);
-  EXPECT_TRUE(level.Allows(Level::k1));
-  EXPECT_TRUE(level.Allows(Level::k2));
+  EXPECT_TRUE(level.Allows({Level::k1, "the first"}));
+  EXPECT_TRUE(level.Allows(feature::kJobs));
+  EXPECT_FALSE(level.Allows(feature::kCheckJob));
 }
 
 TEST(ReleaseTest, AReleaseRefusesLevelsOutsideItsRange) {

@@ -39,7 +39,7 @@ void PartSender::NoteSpill(SpilledRun run, WriteBuffer* writes, const LockLedger
   const bool ascends =
       std::exchange(descents_, 0) * kWritesPerDescentMin <= std::exchange(writes_, 0);
   if (timing_ == Timing::kUndecided) {
-    const bool ahead = ascends && core_.world().level().Allows(runtime::Level::k2);
+    const bool ahead = ascends && core_.world().level().Allows(runtime::feature::kPartsAhead);
     timing_ = ahead ? Timing::kAhead : Timing::kAtCommit;
   }
   if (stopped_ || timing_ != Timing::kAhead || run.run->layer_min() > 0) return;

@@ -183,7 +183,8 @@ void ReadWrite::Foresee(std::vector<Lock> locks) {
     return lock.mode == LockMode::kExistence && IsPromised(lock.range.start);
   });
   // A leader of release 0.1.0 cannot mix reads under existence locks with others.
-  if (core_.world().level().Allows(runtime::Level::k2)) foreseen_.Set(std::move(locks));
+  if (core_.world().level().Allows(runtime::feature::kForeseenLocks))
+    foreseen_.Set(std::move(locks));
 }
 
 Task<absl::StatusOr<Values>> ReadWrite::GetLast(std::vector<Key> keys, LockMode mode) {

@@ -194,7 +194,7 @@ Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
   // A transaction that has read rows before it locked them, or rows of a commit in progress, cannot
   // go on: only the end of this call would have confirmed them.
   if (!interrupted || !patient() || state_ != State::kOpen || !unlocked_.empty() ||
-      !followed_.empty() || !core_.world().level().Allows(runtime::Level::k2)) {
+      !followed_.empty() || !core_.world().level().Allows(runtime::feature::kWithdrawals)) {
     co_return Fail(error);
   }
   ++withdrawals_;

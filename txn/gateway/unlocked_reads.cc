@@ -41,7 +41,9 @@ bool ContendedKeys::Contains(const Key& key, runtime::MonotonicTime now) const {
 }
 
 // A leader of release 0.1.0 would commit without the check.
-void UnlockedReads::Allow() { allowed_ = core_.world().level().Allows(runtime::Level::k2); }
+void UnlockedReads::Allow() {
+  allowed_ = core_.world().level().Allows(runtime::feature::kReadAhead);
+}
 
 bool UnlockedReads::Wants(const std::vector<Key>& keys) {
   if (!allowed_) return false;

@@ -59,7 +59,7 @@ DeadlockDetector::DeadlockDetector(const ShardContext* context, GroupId group, L
       heirs_of_(std::move(heirs_of)) {}
 
 bool DeadlockDetector::enabled() const {
-  return context_.world.level().Allows(runtime::Level::k2) &&
+  return context_.world.level().Allows(runtime::feature::kDeadlockDetection) &&
          !context_.world.experiments().Without("TX-LOCKS");
 }
 

@@ -424,7 +424,7 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
 
 std::vector<WaitEdge> Participant::WaitersFor(const TransactionId& id) const {
   if (!locks_.ballot() || locks_.table().waiting() == 0) return {};
-  if (!context_.world.level().Allows(runtime::Level::k2)) return {};
+  if (!context_.world.level().Allows(runtime::feature::kDeadlockDetection)) return {};
   return locks_.table().WaitersFor(id);
 }
 
@@ -442,7 +442,9 @@ void Participant::CommitProposed(ProposedCommit commit) {
   const TransactionId id = commit.id;
   const auto open = open_.find(id);
   // During a split, the entry may follow the Split, which takes some of its keys away.
-  if (open == open_.end() || closed_ || !context_.world.level().Allows(runtime::Level::k2)) return;
+  if (open == open_.end() || closed_ ||
+      !context_.world.level().Allows(runtime::feature::kEarlyRelease))
+    return;
   // All later entries are above the commit, so its reads need no guard any more.
   open->second.guard = Timestamp::Min();
   const bool helps = std::ranges::any_of(WaitersFor(id), [&](const WaitEdge& edge) {

@@ -264,7 +264,8 @@ Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ball
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
   prepare.follows = proposed_.PreparedIn(prepare.writes, prepare.locks);
   // The id of a first attempt implies its age, which would be a fifth of a small entry.
-  if (prepare.age == Age::Of(prepare.id) && context_.world.level().Allows(runtime::Level::k2)) {
+  if (prepare.age == Age::Of(prepare.id) &&
+      context_.world.level().Allows(runtime::feature::kImpliedAge)) {
     prepare.age = {};
   }
   context_.world.experiments().Probe("txn.wait.prepare_entry");

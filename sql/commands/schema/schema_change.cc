@@ -303,10 +303,6 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   }
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
-  if (const std::string& feature = step.edit.feature_of_level_2; !feature.empty()) {
-    CO_RETURN_IF_ERROR(
-        co_await session.database.world().level().Require(runtime::Level::k2, feature));
-  }
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
   CO_RETURN_IF_ERROR(co_await WriteLargeObjectHeads(frame, &step.edit.large_objects));
 

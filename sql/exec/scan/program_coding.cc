@@ -152,7 +152,7 @@ absl::StatusOr<ExpressionPtr> Take(Decoder* in, int depth) {
 struct PortableNode {
   static bool IsPortableFunction(const Function& function) {
     return function.volatility == Volatility::kImmutable && SourceOf(function) != Source::kNone &&
-           !function.Has(kSinceLevel2);
+           function.since == runtime::kOldestLevel;
   }
 
   bool operator()(const ParameterRef&) const { return false; }
@@ -174,7 +174,7 @@ struct PortableNode {
 
 bool IsPortable(const Expression& expression) {
   return !AnyPart(expression, [](const Expression& part) {
-    return IsOfLevel2(part.type.id) || !std::visit(PortableNode{}, part.node);
+    return SinceOf(part.type.id) > runtime::kOldestLevel || !std::visit(PortableNode{}, part.node);
   });
 }
 

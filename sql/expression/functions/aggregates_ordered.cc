@@ -175,7 +175,8 @@ std::optional<Function> HypotheticalSetAggregate(absl::string_view name, std::ve
   Function aggregate{.name = std::string(name),
                      .arguments = std::move(keys),
                      .result = kDoubleType,
-                     .traits = kSinceLevel2 | kIgnoresOrder};
+                     .traits = kIgnoresOrder,
+                     .since = runtime::Level::k2};
   if (name == "rank" || name == "dense_rank") {
     aggregate.result = kBigintType;
     aggregate.body = Make<HypotheticalRank<RankMeasure::kRank>>;

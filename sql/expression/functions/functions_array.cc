@@ -319,12 +319,12 @@ constexpr FunctionEntry kArrayFunctions[] = {
 
     {"array_position(T[], T) int4", Wrap<Position>, kTakesNulls},
     {"array_position(T[], T, int4) int4", Wrap<PositionFrom>, kTakesNulls},
-    {"width_bucket(T, T[]) int4", Wrap<BucketAmong>, kSinceLevel2},
+    {"width_bucket(T, T[]) int4", Wrap<BucketAmong>, 0, runtime::Level::k2},
     {"array_positions(T[], T) int4[]", Wrap<Positions>, kTakesNulls},
     {"generate_subscripts(T[], int4, bool?) setof int4", Wrap<SubscriptsOf>},
-    {"@>(T[], T[]) bool", Wrap<Contains<true>>, 0, &kArrayContainsSupport},
-    {"<@(T[], T[]) bool", Wrap<IsContained>, 0, &kArrayContainedSupport},
-    {"&&(T[], T[]) bool", Wrap<Contains<false>>, 0, &kArraysOverlapSupport},
+    {"@>(T[], T[]) bool", Wrap<Contains<true>>, 0, runtime::Level::k1, &kArrayContainsSupport},
+    {"<@(T[], T[]) bool", Wrap<IsContained>, 0, runtime::Level::k1, &kArrayContainedSupport},
+    {"&&(T[], T[]) bool", Wrap<Contains<false>>, 0, runtime::Level::k1, &kArraysOverlapSupport},
 
     {"array_to_string(T[], text) text", Wrap<JoinElements>, kStable | kTakesNulls},
     {"array_to_string(T[], text, text) text", Wrap<JoinWithNulls>, kStable | kTakesNulls},

@@ -260,9 +260,9 @@ constexpr FunctionEntry kNumberFunctions[] = {
     {"sinh(float8) float8", Wrap<Real<std::sinh>>},
     {"cosh(float8) float8", Wrap<Real<std::cosh>>},
     {"tanh(float8) float8", Wrap<Real<std::tanh>>},
-    {"asinh(float8) float8", Wrap<Real<std::asinh>>, kSinceLevel2},
-    {"acosh(float8) float8", Wrap<Acosh>, kSinceLevel2},
-    {"atanh(float8) float8", Wrap<OfRatio<std::atanh>>, kSinceLevel2},
+    {"asinh(float8) float8", Wrap<Real<std::asinh>>, 0, runtime::Level::k2},
+    {"acosh(float8) float8", Wrap<Acosh>, 0, runtime::Level::k2},
+    {"atanh(float8) float8", Wrap<OfRatio<std::atanh>>, 0, runtime::Level::k2},
     {"random() float8", Wrap<Random>, kVolatile},
 };
 

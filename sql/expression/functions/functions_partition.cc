@@ -80,13 +80,13 @@ Array PartitionTreeRows(const Function& self, const Evaluation& in, int64_t oid)
 
 constexpr FunctionEntry kPartitionFunctions[] = {
     {"pg_get_partkeydef(oid) text", Wrap<PartitionKeyDefinition>, kStable},
-    {"pg_get_partition_constraintdef(oid) text", Wrap<PartitionConstraintDefinition>,
-     kStable | kSinceLevel2},
+    {"pg_get_partition_constraintdef(oid) text", Wrap<PartitionConstraintDefinition>, kStable,
+     runtime::Level::k2},
     {"pg_partition_ancestors(regclass) setof relid regclass", Wrap<PartitionAncestors>, kStable},
-    {"pg_partition_root(regclass) regclass", Wrap<PartitionRoot>, kStable | kSinceLevel2},
+    {"pg_partition_root(regclass) regclass", Wrap<PartitionRoot>, kStable, runtime::Level::k2},
     {"pg_partition_tree(regclass) setof relid regclass, parentrelid regclass, isleaf bool, "
      "level int4",
-     Wrap<PartitionTreeRows>, kStable | kSinceLevel2},
+     Wrap<PartitionTreeRows>, kStable, runtime::Level::k2},
 };
 
 }  // namespace

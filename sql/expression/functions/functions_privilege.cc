@@ -47,7 +47,7 @@ struct PrivilegeInquiry {
   absl::string_view function;
   Inquired object;
   AclKind kind;
-  unsigned traits = 0;
+  runtime::Level since = runtime::kOldestLevel;
 };
 constexpr PrivilegeInquiry kInquiries[] = {
     {"has_table_privilege", Inquired::kTable, AclKind::kTable},
@@ -59,8 +59,8 @@ constexpr PrivilegeInquiry kInquiries[] = {
     {"has_function_privilege", Inquired::kFunction, AclKind::kFunction},
     {"has_type_privilege", Inquired::kType, AclKind::kType},
     {"pg_has_role", Inquired::kRole, AclKind::kType},
-    {"has_language_privilege", Inquired::kLanguage, AclKind::kLanguage, kSinceLevel2},
-    {"has_parameter_privilege", Inquired::kParameter, AclKind::kParameter, kSinceLevel2},
+    {"has_language_privilege", Inquired::kLanguage, AclKind::kLanguage, runtime::Level::k2},
+    {"has_parameter_privilege", Inquired::kParameter, AclKind::kParameter, runtime::Level::k2},
 };
 
 // The answer is yes if the role has any one of these.
@@ -266,7 +266,7 @@ class PrivilegeTable {
     (Add(kInquiries[kInquiry], Wrap<Inquire<kInquiry>>), ...);
     for (const char* const signature :
          {"row_security_active(text) bool", "row_security_active(oid) bool"}) {
-      entries_.push_back({signature, Wrap<RowSecurityIsActive>, kStable | kSinceLevel2});
+      entries_.push_back({signature, Wrap<RowSecurityIsActive>, kStable, runtime::Level::k2});
     }
   }
 
@@ -284,7 +284,7 @@ class PrivilegeTable {
       for (const absl::string_view object : objects) {
         signatures_.push_back(absl::StrCat(inquiry.function, "(", role, object, ", text) bool"));
         entries_.push_back(
-            {signatures_.back().c_str(), body, kStable | kReadsRoles | inquiry.traits});
+            {signatures_.back().c_str(), body, kStable | kReadsRoles, inquiry.since});
       }
     }
   }

@@ -175,12 +175,12 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
      Wrap<KeywordRows>, kStable},
     {"pg_available_extensions() setof name name, default_version text, comment text",
-     Wrap<ExtensionRows>, kStable | kSinceLevel2},
+     Wrap<ExtensionRows>, kStable, runtime::Level::k2},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
     {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
-    {"pg_size_bytes(text) int8", Wrap<BytesOfSize>, kSinceLevel2},
+    {"pg_size_bytes(text) int8", Wrap<BytesOfSize>, 0, runtime::Level::k2},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},
 };

@@ -44,10 +44,10 @@ absl::StatusOr<bool> IsInNormalForm(const std::string& text, const std::string& 
 absl::StatusOr<bool> IsInNfc(const std::string& text) { return IsInNormalForm(text, "NFC"); }
 
 constexpr FunctionEntry kUnicodeFunctions[] = {
-    {"normalize(text) text", Wrap<InNfc>, kSinceLevel2},
-    {"normalize(text, text) text", Wrap<InNormalForm>, kSinceLevel2},
-    {"is_normalized(text) bool", Wrap<IsInNfc>, kSinceLevel2},
-    {"is_normalized(text, text) bool", Wrap<IsInNormalForm>, kSinceLevel2},
+    {"normalize(text) text", Wrap<InNfc>, 0, runtime::Level::k2},
+    {"normalize(text, text) text", Wrap<InNormalForm>, 0, runtime::Level::k2},
+    {"is_normalized(text) bool", Wrap<IsInNfc>, 0, runtime::Level::k2},
+    {"is_normalized(text, text) bool", Wrap<IsInNormalForm>, 0, runtime::Level::k2},
 };
 
 }  // namespace

@@ -262,11 +262,12 @@ EditedBytes DeleteIndex(const std::string& bytes, int64_t index) {
 EditedBytes PrettyJsonb(const std::string& bytes) { return PrettyJsonbText(Jsonb(bytes)); }
 
 constexpr FunctionEntry kJsonbFunctions[] = {
-    {"@>(jsonb, jsonb) bool", Wrap<JsonbContains>, 0, &kJsonbContainsSupport},
-    {"<@(jsonb, jsonb) bool", Wrap<JsonbIsContained>, 0, &kJsonbContainedSupport},
-    {"?(jsonb, text) bool", Wrap<HasKey>, 0, &kJsonbKeySupport},
-    {"?|(jsonb, text[]) bool", Wrap<HasKeys<false>>, 0, &kJsonbAnyKeySupport},
-    {"?&(jsonb, text[]) bool", Wrap<HasKeys<true>>, 0, &kJsonbAllKeysSupport},
+    {"@>(jsonb, jsonb) bool", Wrap<JsonbContains>, 0, runtime::Level::k1, &kJsonbContainsSupport},
+    {"<@(jsonb, jsonb) bool", Wrap<JsonbIsContained>, 0, runtime::Level::k1,
+     &kJsonbContainedSupport},
+    {"?(jsonb, text) bool", Wrap<HasKey>, 0, runtime::Level::k1, &kJsonbKeySupport},
+    {"?|(jsonb, text[]) bool", Wrap<HasKeys<false>>, 0, runtime::Level::k1, &kJsonbAnyKeySupport},
+    {"?&(jsonb, text[]) bool", Wrap<HasKeys<true>>, 0, runtime::Level::k1, &kJsonbAllKeysSupport},
     {"||(jsonb, jsonb) jsonb", Wrap<ConcatenateJsonb>},
     {"-(jsonb, text) jsonb", Wrap<DeleteKey>},
     {"-(jsonb, text[]) jsonb", Wrap<DeleteKeys>},

@@ -84,7 +84,8 @@ const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
     auto copy = std::make_unique<Copy>(Copy{plain, collation.get(), *plain});
     for (Type& type : copy->function.arguments) type = WithCollation(type, collation);
     copy->function.result = WithCollation(plain->result, collation);
-    copy->function.traits |= kSinceLevel2;  // Shards know only the plain record.
+    // Shards know only the plain record.
+    copy->function.since = std::max(copy->function.since, runtime::Level::k2);
     return copy;
   };
   return &copies.FindOrAdd(matches, make).function;

@@ -281,6 +281,10 @@ std::string FunctionsHint(const FunctionLibrary& library, absl::string_view sche
   return absl::StrCat("Schema ", schema, " has the functions ", absl::StrJoin(names, ", "), ".");
 }
 
+const Function* Newer(const Function* first, const Function* second) {
+  return first == nullptr || second->since > first->since ? second : first;
+}
+
 }  // namespace
 
 Resolver::Resolver(ParameterTypes* parameters, const Catalog* catalog)
@@ -454,7 +458,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   ASSIGN_OR_RETURN(function, ApplyCollation(catalog_, function, &arguments, &result));
   traits_ |= function->traits;
   AddCalled(function);
-  if (function->Has(kSinceLevel2)) newer_function_ = function;
+  newest_function_ = Newer(newest_function_, function);
   ExpressionPtr call = MakeExpression(function->returns_set ? ArrayTypeOf(result) : result,
                                       Call{function, std::move(arguments)});
   if (generic && function->Has(kMakesFields)) return WithDomainChecks(std::move(call));
@@ -578,7 +582,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   }
   traits_ |= aggregate->traits;
   AddCalled(aggregate);
-  if (aggregate->Has(kSinceLevel2)) newer_function_ = aggregate;
+  newest_function_ = Newer(newest_function_, aggregate);
   AggregateCall call{.arguments = std::move(arguments),
                      .result = Instantiated(aggregate->result, generic)};
   ASSIGN_OR_RETURN(call.aggregate,

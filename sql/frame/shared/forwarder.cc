@@ -42,7 +42,8 @@ void Forwarder::SetRegions(RegionsOfNodes regions) {
 }
 
 bool Forwarder::active() const {
-  return regions_.size() > neighbours_.size() + 1 && world_.level().Allows(runtime::Level::k2);
+  return regions_.size() > neighbours_.size() + 1 &&
+         world_.level().Allows(runtime::feature::kForwarding);
 }
 
 absl::string_view Forwarder::RegionOf(NodeId node) const {

@@ -212,7 +212,7 @@ Task<absl::Status> StatisticsKeeper::Count(const Catalog* catalog, std::vector<T
 }
 
 Task<absl::Status> StatisticsKeeper::Load(const Catalog* catalog, std::vector<TableId> tables) {
-  if (!catalogs_.world().level().Allows(runtime::Level::k2)) co_return absl::OkStatus();
+  if (!catalogs_.world().level().Allows(runtime::feature::kStatistics)) co_return absl::OkStatus();
   StatisticsByTable known;
   for (const TableId table : tables) {
     const Entry& entry = entries_[table];
@@ -259,7 +259,7 @@ Task<void> StatisticsKeeper::Gather(std::shared_ptr<const Catalog> catalog, Tabl
 
 Task<absl::Status> StatisticsKeeper::Store(StatisticsByTable gathered) {
   runtime::World& world = catalogs_.world();
-  if (!world.level().Allows(runtime::Level::k2)) co_return absl::OkStatus();
+  if (!world.level().Allows(runtime::feature::kStatistics)) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await StoreStatistics(&gateway_, std::move(gathered)));
   if (runtime::Now() < sweep_at_) co_return absl::OkStatus();
   sweep_at_ = runtime::Now() + kUncommittedLife;

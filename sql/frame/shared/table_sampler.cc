@@ -98,7 +98,7 @@ Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
         ScanProgram::MakeSampling(*catalog, *table, sample.hash_max());
     const txn::ScanQuery query{.range = *rest, .rows_max = kSampledPageRows};
     const std::unique_ptr<txn::ReadOnly> reads = snapshot();
-    const bool at_shards = world->level().Allows(runtime::Level::k2);
+    const bool at_shards = world->level().Allows(runtime::feature::kScanOutputs);
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await (at_shards ? reads->ScanWith(query, program)
                                                                 : reads->Scan(query)));
     sample.Add(at_shards ? std::move(page.rows) : program->Run(page.rows));

@@ -25,11 +25,15 @@ absl::Status TooManyAliases(std::string_view table, size_t columns, size_t alias
                   position);
 }
 
-// Returns how many of the last columns of a system view a star must leave out below level 2.
+// Returns how many of the last columns of a system view are too new for a star in a definition.
 size_t ColumnsTooNew(const Binding& binding, const Table& table) {
-  if (binding.resolution() == nullptr || !binding.resolution()->for_level_1()) return 0;
   const SystemView* const view = SystemViewOf(binding.catalog(), table);
-  return view == nullptr ? 0 : view->columns_since_level_2;
+  if (binding.resolution() == nullptr || view == nullptr) return 0;
+  size_t count = 0;
+  for (const SystemView::AddedColumns& added : view->added) {
+    if (added.since > binding.resolution()->level()) count += added.count;
+  }
+  return count;
 }
 
 absl::Status MisplacedRecursion(const std::string& name, const char* within, int position) {

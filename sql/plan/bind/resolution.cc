@@ -328,8 +328,7 @@ void Resolution::Rewriter::Visit(syntax::Select* query) {
   std::ranges::for_each(query->distinct_on, number);
 }
 
-Resolution::Resolution(syntax::Tree* tree, bool for_level_1)
-    : tree_(*tree), for_level_1_(for_level_1) {
+Resolution::Resolution(syntax::Tree* tree, runtime::Level level) : tree_(*tree), level_(level) {
   NodeNumbering numbering;
   // The subqueries of a policy must not hide the columns of its table.
   if (tree->expression != nullptr) numbering.ranges = syntax::kOwnRange;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/release.h"
 #include "sql/expression/function.h"
 #include "sql/plan/bind/scope.h"
 #include "sql/plan/definition_binder.h"
@@ -26,10 +27,10 @@ class Binding;
 class Resolution {
  public:
   // Numbers the nodes of `tree`, which must outlive this object.
-  explicit Resolution(syntax::Tree* tree, bool for_level_1 = false);
+  explicit Resolution(syntax::Tree* tree, runtime::Level level = runtime::kNewestLevel);
 
-  // See DefinitionSource::for_level_1.
-  bool for_level_1() const { return for_level_1_; }
+  // See DefinitionSource::level.
+  runtime::Level level() const { return level_; }
 
   // Records that `node` was bound in `scope`. Returns `value`, marked so that NoteCast() knows it.
   ExpressionPtr NoteValue(const syntax::Expression& node, const Scope& scope,
@@ -83,7 +84,7 @@ class Resolution {
   };
 
   syntax::Tree& tree_;
-  const bool for_level_1_;
+  const runtime::Level level_;
   std::vector<ValueNote> values_;  // By Expression::serial.
   std::vector<RangeNote> ranges_;  // By FromItem::range.
   std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.

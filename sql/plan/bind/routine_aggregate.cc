@@ -82,7 +82,8 @@ absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* bind
   function->body =
       collects ? &StartAccumulating<ArgumentCollector> : &StartAccumulating<TransitionAccumulator>;
   function->result = collects ? Type{TypeId::kRecord, /*array=*/true} : next.type;
-  function->traits = kSinceLevel2 | kCollects;
+  function->traits = kCollects;
+  function->since = runtime::Level::k2;
   binding->own_functions().push_back(function);
   return function.get();
 }

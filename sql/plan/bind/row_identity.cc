@@ -41,7 +41,8 @@ absl::StatusOr<std::vector<ExpressionPtr>> BindCurrentOf(Binding* binding,
                                                      .result = {},
                                                      .body = KeyUnderCursor,
                                                      .volatility = Volatility::kStable,
-                                                     .traits = kStable | kSinceLevel2};
+                                                     .traits = kStable,
+                                                     .since = runtime::Level::k2};
   if (!HasStoredRows(target)) return NotSupported("WHERE CURRENT OF on a view");
   const auto table = static_cast<int64_t>(target.relation->id.value());
   std::vector<ExpressionPtr> conditions;

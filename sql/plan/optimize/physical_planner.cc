@@ -56,7 +56,8 @@ bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
   const auto can_be_saved = [](const AggregateCallPlan& call) {
     return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
            std::all_of(call.arguments.begin(), call.arguments.end(), RunsAnywhere) &&
-           !call.aggregate->Has(kSinceLevel2) && call.aggregate->accumulate()->saved_by_shards();
+           call.aggregate->since == runtime::kOldestLevel &&
+           call.aggregate->accumulate()->saved_by_shards();
   };
   return scan.limit == nullptr && RunsAnywhere(scan.filter) &&
          std::all_of(plan.groups.begin(), plan.groups.end(), RunsAnywhere) &&

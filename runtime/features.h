@@ -1,0 +1,72 @@
+// The features that wait for a level of the cluster (UP-LEVEL), in one table.
+//
+// A feature is a format, a message or a behaviour that nodes of an earlier release would get wrong.
+// Its users name it: `world.level().Allows(feature::kWitnesses)`. Once kOldestLevel has reached its
+// level, delete the feature, and the code that runs without it.
+//
+// Two kinds of things need no line here. The record of a function, a system view or a type has its
+// own level. The level of a record in the catalog follows from its fields (record_level.h).
+#ifndef RUNTIME_FEATURES_H_
+#define RUNTIME_FEATURES_H_
+
+#include "runtime/release.h"
+
+namespace runtime {
+
+struct Feature {
+  Level level;
+  const char* name;  // It completes "... needs level 2".
+};
+
+namespace feature {
+
+// Release 0.2.0: replication and shards.
+inline constexpr Feature kShardLoops{Level::k2, "a further shard loop"};
+inline constexpr Feature kMemberRoles{Level::k2, "a witness or a read-only replica"};
+inline constexpr Feature kJointConfigurations{Level::k2, "a joint configuration"};
+inline constexpr Feature kPlacements{Level::k2, "a named placement"};
+
+// Release 0.2.0: transactions.
+inline constexpr Feature kDeadlockDetection{Level::k2, "a lock wait without wounds"};
+inline constexpr Feature kEarlyRelease{Level::k2, "the early release of locks"};
+inline constexpr Feature kReadAhead{Level::k2, "a read before its lock"};
+inline constexpr Feature kForeseenLocks{Level::k2, "a foreseen lock"};
+inline constexpr Feature kWithdrawals{Level::k2, "the withdrawal of a lock request"};
+inline constexpr Feature kPartsAhead{Level::k2, "a part that is sent before the commit"};
+inline constexpr Feature kImpliedAge{Level::k2, "a Prepare without an age"};
+inline constexpr Feature kStamps{Level::k2, "pending_commit_timestamp()"};
+inline constexpr Feature kForwarding{Level::k2, "a forwarded statement"};
+inline constexpr Feature kIsolationLevels{Level::k2, "a weaker isolation level"};
+inline constexpr Feature kTemporaryWrites{Level::k2, "a write in a read-only transaction"};
+
+// Release 0.2.0: SQL.
+inline constexpr Feature kSchemaLeases{Level::k2, "a schema lease"};
+inline constexpr Feature kDefinitionTrees{Level::k2, "a definition as a tree"};
+inline constexpr Feature kRolesInRecords{Level::k2, "a role in the catalog"};
+inline constexpr Feature kRights{Level::k2, "a privilege statement"};
+inline constexpr Feature kLargeObjectOwners{Level::k2, "the owner of a large object"};
+inline constexpr Feature kStoredSettings{Level::k2, "a stored setting"};
+inline constexpr Feature kExtensions{Level::k2, "an extension with types or operator classes"};
+inline constexpr Feature kCollations{Level::k2, "a collation"};
+inline constexpr Feature kNarrowForeignKeys{Level::k2, "a foreign key to a narrower type"};
+inline constexpr Feature kSequenceHomes{Level::k2, "a counter that is stored with its table"};
+inline constexpr Feature kSequenceRecalls{Level::k2, "the recall of a sequence's block"};
+inline constexpr Feature kStatistics{Level::k2, "stored statistics"};
+inline constexpr Feature kScanOutputs{Level::k2, "a scan that samples or counts"};
+
+// Release 0.2.0: operations.
+inline constexpr Feature kJobs{Level::k2, "a job"};
+inline constexpr Feature kHistoryHolds{Level::k2, "a hold on history"};
+inline constexpr Feature kFlashback{Level::k2, "recover_table()"};
+inline constexpr Feature kChangeStreams{Level::k2, "logical replication"};
+inline constexpr Feature kMonitorCalls{Level::k2, "a survey of other nodes"};
+inline constexpr Feature kMetricsHistory{Level::k2, "the history of metrics"};
+
+// Release 0.3.0.
+inline constexpr Feature kKeyLibraries{Level::k3, "the version of a key's library"};
+inline constexpr Feature kCheckJob{Level::k3, "a check of indexes and replicas"};
+
+}  // namespace feature
+}  // namespace runtime
+
+#endif  // RUNTIME_FEATURES_H_

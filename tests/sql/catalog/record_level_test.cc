@@ -1,0 +1,49 @@
+// The level of a record follows from its fields, and an unknown field needs the newest.
+#include "sql/catalog/record_level.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "sql/catalog/catalog.pb.h"
+
+namespace sql {
+namespace {
+
+using runtime::Level;
+
+LevelNeed NeedOfMessage(const isochron::sql::Table& record) {
+  return NeedOfRecord(record.SerializeAsString());
+}
+
+TEST(RecordLevel, IsThatOfTheNewestFieldAtAnyDepth) {
+  isochron::sql::Table record;
+  record.set_name("t");
+  record.add_foreign_keys()->set_rank(1);
+  record.add_indexes()->add_columns()->set_place(1);
+  EXPECT_EQ(NeedOfMessage(record).level, Level::k1);
+  record.add_indexes()->add_columns()->set_exclusion_operator("=");
+  EXPECT_EQ(NeedOfMessage(record).level, Level::k2);
+  EXPECT_EQ(NeedOfMessage(record).what, "EXCLUDE");
+}
+
+TEST(RecordLevel, DependsOnTheNumberOfAnOption) {
+  isochron::sql::Table record;
+  isochron::sql::Index* const index = record.add_indexes();
+  index->set_method(1);
+  EXPECT_EQ(NeedOfMessage(record).level, Level::k1);
+  index->set_method(5);
+  EXPECT_EQ(NeedOfMessage(record).level, Level::k2);
+  index->set_method(99);
+  EXPECT_EQ(NeedOfMessage(record).level, runtime::kNewestLevel);
+  EXPECT_EQ(NeedOfMessage(record).what, "the stored field Index.method");
+}
+
+TEST(RecordLevel, IsTheNewestForANewKindOfObject) {
+  isochron::sql::Table record;
+  record.set_kind(99);
+  EXPECT_EQ(NeedOfMessage(record).level, runtime::kNewestLevel);
+}
+
+}  // namespace
+}  // namespace sql
