@@ -15,6 +15,7 @@ namespace sql::syntax {
 namespace {
 
 // The stored members of each kind of node. The order is the format: add members only at the end.
+// Their initial values are part of the format too, and so are the numbers of their options.
 auto Members(Tree& n) { return std::tie(n.expression, n.query, n.change); }
 auto Members(ResolvedChange& n) {
   return std::tie(n.kind, n.clauses, n.assigned, n.values, n.columns, n.source, n.overriding,
@@ -83,6 +84,20 @@ auto Members(Select& n) {
                   n.with_ties);
 }
 
+template <typename... T>
+constexpr size_t kMembersOf = (std::tuple_size_v<decltype(Members(std::declval<T&>()))> + ...);
+// An earlier release cannot read a tree that uses a new member, kind or option. Give the new one its
+// level in sql/plan/definition_level.cc, and then raise the count here.
+static_assert(
+    kMembersOf<Tree, ResolvedChange, TypeName, Literal, ColumnName, ColumnKey, Star, Parameter,
+               OrderBy, WindowFrame, WindowDefinition::Spelling, WindowDefinition, FunctionCall,
+               Operator, ArrayComparison, And, Or, Not, IsTest, DistinctFrom, InList, Case::When,
+               Case, Between, Special, CurrentValue, Cast, Collate, Subquery, ArrayOf, RowOf,
+               Subscript, Field, DefaultValue, TableName, SubqueryTable, FunctionTable, Join,
+               RangeColumn, FromItem, SelectItem, CommonTable, GroupingElement, Select> == 171);
+static_assert(std::variant_size_v<Expression::Node> == 27);
+static_assert(std::variant_size_v<decltype(FromItem::node)> == 4);
+
 template <typename T>
 concept HasMembers = requires(T& node) { Members(node); };
 template <typename T>
@@ -118,6 +133,43 @@ class TreeWalker {
 
  private:
   TreeVisitor& visitor_;
+};
+
+// Whether a member still has the value that it has in a new node.
+struct IsInitial {
+  template <typename T>
+  bool operator()(T& value, T& initial) const {
+    if constexpr (HasMembers<T>) {
+      return MembersToStore(value, initial) == 0;
+    } else {
+      return value == initial;
+    }
+  }
+  template <typename T>
+  bool operator()(std::vector<T>& nodes, std::vector<T>& initial) const {
+    return nodes.empty() && initial.empty();
+  }
+  template <typename T>
+  bool operator()(std::optional<T>& value, std::optional<T>& initial) const {
+    return !value.has_value() && !initial.has_value();
+  }
+  template <typename... T>
+  bool operator()(std::variant<T...>& /*node*/, std::variant<T...>& /*initial*/) const {
+    return false;
+  }
+
+  // The number of the node's members, without those at the end that have their initial values.
+  template <HasMembers T>
+  static size_t MembersToStore(T& node, T& initial) {
+    return [&]<size_t... kIndex>(std::index_sequence<kIndex...> /*members*/) {
+      size_t count = 0;
+      ((count = IsInitial{}(std::get<kIndex>(Members(node)), std::get<kIndex>(Members(initial)))
+                    ? count
+                    : kIndex + 1),
+       ...);
+      return count;
+    }(std::make_index_sequence<kMembersOf<T>>{});
+  }
 };
 
 // It takes nodes as Members() does, but changes none.
@@ -159,10 +211,15 @@ class TreeWriter {
     storage::AppendVarint(node.index(), out_);
     std::visit(*this, node);
   }
+  // An earlier release can read the node as long as the members that it lacks are unused.
   template <HasMembers T>
   void operator()(T& node) {
-    storage::AppendVarint(std::tuple_size_v<decltype(Members(node))>, out_);
-    std::apply([&](auto&... members) { ((*this)(members), ...); }, Members(node));
+    T initial{};
+    const size_t count = IsInitial::MembersToStore(node, initial);
+    storage::AppendVarint(count, out_);
+    [[maybe_unused]] size_t index = 0;
+    std::apply([&](auto&... members) { ((index++ < count ? (*this)(members) : void()), ...); },
+               Members(node));
   }
 
  private:
@@ -212,11 +269,11 @@ class TreeReader {
     uint64_t index = 0;
     ((index++ == wanted ? Read(node.template emplace<T>()) : void()), ...);
   }
-  // Members that an earlier release did not write keep their initial values.
+  // Members that were not written keep their initial values.
   template <HasMembers T>
   void Read(T& node) {
     status_.Update(CheckStackDepth());
-    [[maybe_unused]] const uint64_t count = TakeCount(std::tuple_size_v<decltype(Members(node))>);
+    [[maybe_unused]] const uint64_t count = TakeCount(kMembersOf<T>);
     [[maybe_unused]] uint64_t index = 0;
     std::apply([&](auto&... members) { ((index++ < count ? Read(members) : void()), ...); },
                Members(node));
