@@ -93,7 +93,7 @@ def isochron(executable: str, count: int) -> Iterator[list[Database]]:
 
 
 @contextlib.contextmanager
-def postgresql() -> Iterator[Database]:
+def postgresql(*flags: str) -> Iterator[Database]:
     user = "postgres" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root.
     with tempfile.TemporaryDirectory() as folder:
         if user:
@@ -104,7 +104,7 @@ def postgresql() -> Iterator[Database]:
         )
         port = free_port()
         address = ["-h", "127.0.0.1", "-p", str(port)]
-        command = [f"{POSTGRESQL}/postgres", "-D", "data", "-F", "-k", "", *address]
+        command = [f"{POSTGRESQL}/postgres", "-D", "data", "-F", "-k", "", *address, *flags]
         with subprocess.Popen(command, user=user, cwd=folder, stderr=subprocess.DEVNULL) as server:
             try:
                 until("PostgreSQL", lambda: subprocess.call(["pg_isready", "-q", *address]) == 0)

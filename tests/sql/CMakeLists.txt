@@ -4,6 +4,7 @@ target_link_libraries(
   PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
 
 add_subdirectory(backup)
+add_subdirectory(logic)
 add_subdirectory(properties)
 
 foreach(folder types syntax catalog rows expression plan exec migration roles session wire)
