@@ -77,6 +77,18 @@ struct RepeatedColumn {
   std::string operator_class = {};
 };
 
+// The version of an outside library, or of a part of one, that shapes the keys of an index.
+struct KeyLibrary {
+  // The numbers are stored.
+  enum class Kind : uint8_t { kCollation, kUnicode, kCase, kClasses, kStemmer, kTimeZone };
+
+  Kind kind = Kind::kCollation;
+  std::string part = {};     // A locale, a language or a time zone. Empty for all of them.
+  uint32_t fingerprint = 0;  // 0 matches no version.
+
+  friend auto operator<=>(const KeyLibrary&, const KeyLibrary&) = default;
+};
+
 struct Index {
   IndexId id;
   std::string name;
@@ -105,6 +117,8 @@ struct Index {
   // (2), and so on. `columns` then starts with the columns that hold that row's primary key.
   uint32_t interleave_depth = 0;
   std::string placement = {};  // Its own named placement, if any (placement_uses.h).
+  // Those with which its entries were made. An index of an earlier release may lack them.
+  std::vector<KeyLibrary> libraries = {};
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;

@@ -27,6 +27,7 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor);
 absl::Status Apply(const syntax::CreateExtension& written, Editor* editor);
 absl::Status Apply(const syntax::CreateCollation& written, Editor* editor);
 absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor);
+absl::Status Apply(const syntax::Reindex& written, Editor* editor);
 absl::Status Apply(const syntax::SearchCommand& written, Editor* editor);
 absl::Status Apply(const syntax::AlterTable& written, Editor* editor);
 absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor);

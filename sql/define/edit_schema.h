@@ -39,6 +39,8 @@ struct RowWork {
   bool rewrite = false;
   // Expressions on the old row, to be cast to the column's new type. They may be volatile.
   std::map<ColumnId, Definition> new_values = {};
+  // The rewrite only makes new keys. It computes no column, and validates no constraint.
+  bool keeps_values = false;
   // New secondary indexes. Empty if `rewrite` is set.
   std::vector<IndexId> fill = {};
 

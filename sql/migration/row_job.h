@@ -36,6 +36,8 @@ struct RowJobContext {
   std::function<runtime::Task<absl::StatusOr<std::unique_ptr<RowAccess>>>()> lock_tables = {};
   // The table in `before` whose rows a rewrite reads, if it has another id than the one it writes.
   std::optional<TableId> source = {};
+  // If set, it returns the `session` for the work on a table.
+  std::function<std::shared_ptr<const SessionFacts>(const Table&)> session_for = {};
 };
 
 class RowJob {

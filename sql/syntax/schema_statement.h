@@ -255,9 +255,17 @@ struct CreateCollation {
   bool if_not_exists = false;
 };
 
-// ALTER COLLATION ... REFRESH VERSION.
+// ALTER COLLATION ... REFRESH VERSION, or ALTER DATABASE ... REFRESH COLLATION VERSION.
 struct RefreshCollation {
   Name name;
+  bool of_database = false;
+};
+
+// The part of a REINDEX that concerns one table. No text converts to it.
+struct Reindex {
+  uint64_t table = 0;
+  std::string index = {};  // Empty for all indexes.
+  bool verbose = false;
 };
 
 // CREATE PUBLICATION, and ALTER PUBLICATION with ADD, SET or DROP.
@@ -490,7 +498,8 @@ struct SchemaCommand {
                             CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
                             AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
                             Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
-                            CommentOnRoutine, SearchCommand, ChangePublication, AlterLargeObject>;
+                            CommentOnRoutine, SearchCommand, ChangePublication, AlterLargeObject,
+                            Reindex>;
   Node node;
 };
 

@@ -405,6 +405,8 @@ struct Maintenance {
   // "REINDEX CONCURRENTLY".
   std::string refused_in_block = {};
   std::string notice = {};  // If not empty, the client is told this.
+  bool reindex = false;
+  bool verbose = false;
 };
 
 // --- One statement ---
