@@ -94,16 +94,28 @@ class Simulator:
         return output if process.returncode in (0, 1) else "", ending
 
 
-def campaign(simulator: Simulator, scenarios: list[str], seeds: range, jobs: int) -> bool:
-    """Prints failures and progress, and returns whether all passed."""
+def campaign(
+    simulator: Simulator, scenarios: list[str], seeds: range, jobs: int, limit_minutes: float
+) -> bool:
+    """Prints failures and progress, and returns whether all passed.
+
+    After the limit, no scenario begins another round. Probes are then required only of the
+    scenarios that have run.
+    """
     rounds = [seeds[i : i + ROUND_SEEDS] for i in range(0, len(seeds), ROUND_SEEDS)]
     work = [(scenario, part) for part in rounds for scenario in scenarios]
     totals = {scenario: Tally() for scenario in scenarios}
     begin = time.monotonic()
     failures = 0
+
+    def run_in_time(one: tuple[str, range]) -> Tally | None:
+        return simulator.run(*one) if time.monotonic() - begin < limit_minutes * 60 else None
+
     with ThreadPool(jobs) as pool:
-        tallies = pool.imap(lambda one: simulator.run(*one), work)
-        for (scenario, part), tally in zip(work, tallies, strict=True):
+        for (scenario, part), tally in zip(work, pool.imap(run_in_time, work), strict=True):
+            if tally is None:
+                print(f"the time is up before seed {part[0]} of {scenario}: {failures} failed")
+                break
             totals[scenario].add(tally)
             failures += len(tally.failures)
             for seed, why in tally.failures.items():
@@ -126,6 +138,7 @@ def main() -> int:
     parser.add_argument("last", type=int)
     parser.add_argument("--scenario")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
+    parser.add_argument("--minutes", type=float, default=float("inf"))
     flags = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory() as directory:
@@ -138,7 +151,7 @@ def main() -> int:
             return 2
         try:
             seeds = range(flags.first, flags.last + 1)
-            return 0 if campaign(simulator, scenarios, seeds, flags.jobs) else 1
+            return 0 if campaign(simulator, scenarios, seeds, flags.jobs, flags.minutes) else 1
         except KeyboardInterrupt:
             print("interrupted")
             return 1

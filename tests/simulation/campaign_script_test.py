@@ -27,12 +27,12 @@ print(json.dumps(result | {"seeds": seed - first + 1}))
 """
 
 
-def campaign(*flags):
+def campaign(*flags, seeds=("1-24",)):
     with tempfile.TemporaryDirectory() as directory:
         fake = pathlib.Path(directory) / "isochron"
         fake.write_text(FAKE)
         fake.chmod(0o755)
-        command = [SCRIPT, "1-24", "--binary", fake, *flags]
+        command = [SCRIPT, *seeds, "--binary", fake, *flags]
         return subprocess.run(command, capture_output=True, text=True)
 
 
@@ -46,6 +46,15 @@ class CampaignScriptTest(unittest.TestCase):
     def test_a_required_probe_must_be_reached_in_some_round(self):
         self.assertEqual(0, campaign("--scenario", "good").returncode)
         self.assertEqual(1, campaign("--scenario", "blind").returncode)
+
+    def test_minutes_end_a_campaign_without_a_range(self):
+        done = campaign("--scenario", "bad", "--minutes", "0.01", seeds=())
+        self.assertRegex(done.stdout, r"the time is up before seed \d+ of bad: 0 failed")
+
+    def test_bad_flags_are_refused(self):
+        self.assertEqual(2, campaign(seeds=()).returncode)
+        self.assertEqual(2, campaign("--minutes", "0").returncode)
+        self.assertEqual(2, campaign("--crossings", "--scenario", "good").returncode)
 
     def test_an_unknown_scenario_is_refused(self):
         self.assertEqual(2, campaign("--scenario", "nothing").returncode)

@@ -4,6 +4,7 @@ target_link_libraries(
   PRIVATE isochron_compile isochron_warnings sql_types GTest::gtest)
 
 add_subdirectory(backup)
+add_subdirectory(crossings)
 add_subdirectory(logic)
 add_subdirectory(properties)
 

@@ -1,0 +1,107 @@
+"""Tests that the generator draws every entry, and finds and shrinks a planted difference."""
+
+import contextlib
+import sys
+import unittest
+from collections import Counter
+from unittest import mock
+
+import cases
+import databases
+import table_entries
+from comparison import Session, compare, report, shrink
+from crossings import SKIPPED, start_servers
+from grammar import Pick
+from outcomes import Outcome, Pair, agree, explanation
+
+
+def all_picks(picks):
+    for pick in picks.values():
+        yield pick.table, pick.entry
+        yield from all_picks(pick.slots)
+
+
+def case_with(table, entry, shape=0, columns=0):
+    """Returns a case whose only trait is one entry of a table."""
+    kind = [one.text for one in cases.TABLES["trait"]].index(f"{{{table}}}")
+    trait = cases.Action(0, {"trait": Pick("trait", kind, {"1": Pick(table, entry, {})})})
+    picks = {"shape": Pick("shape", shape, {}), "columns": Pick("columns", columns, {})}
+    return cases.Case(picks, [trait], [])
+
+
+def first(entries, text):
+    return next(number for number, entry in enumerate(entries) if text in repr(entry))
+
+
+class OutcomesTest(unittest.TestCase):
+    def agree(self, marks, ours, theirs):
+        return agree(Pair("", frozenset(marks.split()), ours, theirs))
+
+    def test_only_the_order_of_rows_is_open(self):
+        rows = Outcome(rows=("a", "b"))
+        self.assertTrue(self.agree("", Outcome(rows=("b", "a")), rows))
+        self.assertFalse(self.agree("sorted", Outcome(rows=("b", "a")), rows))
+        self.assertFalse(self.agree("several guarded", Outcome(rows=("a", "b", "b")), rows))
+        self.assertFalse(self.agree("several", Outcome(tag="DELETE 1"), Outcome(tag="DELETE 2")))
+
+    def test_only_the_first_of_several_errors_is_open(self):
+        self.assertTrue(self.agree("several", Outcome("23505"), Outcome("23514")))
+        self.assertFalse(self.agree("", Outcome("23505"), Outcome("23514")))
+        self.assertFalse(self.agree("several", Outcome("XX000"), Outcome("23514")))
+        self.assertFalse(self.agree("several", Outcome(), Outcome("42501")))
+        self.assertFalse(self.agree("guarded", Outcome("22012"), Outcome()))
+
+    def test_no_success_is_explained(self):
+        marks = frozenset(["conflict_condition", "rights", "inner_command", "partitioned"])
+        self.assertIsNone(explanation(Pair("", marks, Outcome(), Outcome("42501"))))
+
+
+class GeneratorTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.servers = cls.enterClassContext(start_servers(BINARY))
+
+    def test_every_entry_is_drawn(self):
+        missing = {(name, n) for name, table in cases.TABLES.items() for n in range(len(table))}
+        for seed in range(1, 2000):
+            case = cases.draw(seed, frozenset())
+            actions = [action for group in case.groups for action in group.actions]
+            for part in [case, *case.traits, *case.groups, *actions]:
+                missing -= set(all_picks(part.picks))
+            if not missing:
+                break
+        self.assertEqual([], [cases.TABLES[name][n] for name, n in sorted(missing)])
+
+    def test_the_probe_of_each_index_reads_it(self):
+        for number, index in enumerate(table_entries.INDEXES):
+            shape = first(table_entries.SHAPES, index.needs.replace("generated", ""))
+            columns = first(table_entries.COLUMNS, "generated" * (index.needs == "generated"))
+            _, steps = cases.script(case_with("index", number, shape, columns))
+            session = Session(self.servers.ours, "probes")
+            with self.subTest(index.text), contextlib.closing(session):
+                for statement in (one for step in steps for one in step.statements):
+                    session.cursor.execute(statement.replace("/*isochron", "").replace("*/", ""))
+                plan = session.run(f"EXPLAIN {index.probe}").rows
+                self.assertRegex(" ".join(plan), r"_idx|folded")
+
+    def test_a_planted_difference_is_found_and_shrunk(self):
+        planted = table_entries.OBJECTS["raise_v"].replace("+ 1", "+ 1 /*isochron + 1*/")
+        case = case_with("trigger", first(table_entries.TRIGGERS, "raise_v"))
+        actions = [cases.Action(n, {"statement": Pick("statement", n % 2, {})}) for n in range(6)]
+        case = case._replace(groups=[cases.Group({}, actions)])
+        self.assertIsNone(compare(self.servers, cases.script(case)[1], Counter()))
+        with mock.patch.dict(table_entries.OBJECTS, raise_v=planted):
+            case, steps = cases.script(case)
+            found = shrink(self.servers, case, compare(self.servers, steps, Counter()))
+        self.assertEqual(
+            ["CREATE TABLE", "INSERT INTO", "CREATE FUNCTION", "CREATE TRIGGER", "INSERT INTO"],
+            [" ".join(statement.split()[:2]) for statement in found.earlier],
+        )
+        self.assertRegex(report(7, found), r"(?s)seed 7.*TABLE t;\n-- Isochron: .*, 3, .*, 2, ")
+
+
+if __name__ == "__main__":
+    BINARY = sys.argv.pop(1)
+    if not databases.HAS_POSTGRESQL:
+        sys.exit(SKIPPED)
+    unittest.main()

@@ -1,0 +1,80 @@
+"""Decides whether two outcomes of a statement differ, and lists the differences that may be."""
+
+from collections import Counter
+from typing import Callable, NamedTuple
+
+SUCCESS = "00000"
+
+
+class Outcome(NamedTuple):
+    state: str = SUCCESS
+    tag: str = ""  # This is the message if the statement has failed.
+    rows: tuple[str, ...] = ()
+
+
+class Pair(NamedTuple):
+    """A statement with its marks and facts, and its outcomes in Isochron and in PostgreSQL."""
+
+    statement: str
+    marks: frozenset[str]
+    ours: Outcome
+    theirs: Outcome
+
+    @property
+    def states(self) -> tuple[str, str]:
+        return self.ours.state, self.theirs.state
+
+    def has(self, *marks: str) -> bool:
+        return self.marks.issuperset(marks)
+
+
+def _is_about_a_row(state: str) -> bool:
+    return state[:2] in ("21", "22", "23", "27", "44") or state in ("42501", "P0001")
+
+
+def agree(pair: Pair) -> bool:
+    """Whether the outcomes are the same in all that SQL determines."""
+    ours, theirs = pair.ours, pair.theirs
+    if pair.states == (SUCCESS, SUCCESS):
+        if pair.has("sorted"):
+            return ours == theirs
+        return ours.tag == theirs.tag and Counter(ours.rows) == Counter(theirs.rows)
+    # Any row's error may come first.
+    if pair.has("several") and all(map(_is_about_a_row, pair.states)):
+        return True
+    # PostgreSQL's plan may run a test before its guard. The query then has no right result.
+    if pair.has("guarded") and pair.states in ((SUCCESS, "22012"), (SUCCESS, "22P02")):
+        return True
+    return ours.state == theirs.state
+
+
+class Explained(NamedTuple):
+    page: str
+    reason: str
+    applies: Callable[[Pair], bool]
+
+
+# In each of these Isochron reports an error, so none can hide a wrong row.
+EXPLAINED = [
+    Explained(
+        "docs/queries.md",
+        "ON CONFLICT DO UPDATE refuses a row that its view hides. PostgreSQL updates it.",
+        lambda pair: pair.has("upsert", "filtered") and pair.ours.state == "55000",
+    ),
+    Explained(
+        "docs/rights.md",
+        "ON CONFLICT DO UPDATE checks the existing row against the policies before its WHERE.",
+        lambda pair: pair.has("conflict_condition", "rights") and pair.ours.state == "42501",
+    ),
+    Explained(
+        "docs/routines.md",
+        "A routine cannot index or truncate a partition of a table that its caller writes.",
+        lambda pair: pair.has("inner_command", "partitioned") and pair.ours.state == "55006",
+    ),
+]
+
+
+def explanation(pair: Pair) -> Explained | None:
+    if pair.ours.state == SUCCESS:
+        return None
+    return next((one for one in EXPLAINED if one.applies(pair)), None)

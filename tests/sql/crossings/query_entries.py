@@ -1,0 +1,248 @@
+"""Expressions, conditions and queries.
+
+A query calls its row x, and a second row y. Each source has the columns id, k, v and s. An integer
+between two @ becomes a parameter if the statement is sent with parameters.
+
+Only the entries of GUARDED can fail, and only those of CALLS have effects. A limit or a window
+orders by all columns, so rows that tie are equal.
+"""
+
+from grammar import Entries, Entry, Tables
+
+_X = "x.id, x.k, x.v, x.s"
+_Y = "y.id, y.k, y.v, y.s"
+
+VALUES: Entries = [
+    Entry("x.v", 3),
+    Entry("x.k", 2),
+    "{number}",
+    "x.v + x.k",
+    "coalesce(x.v, {number})",
+    "nullif(x.k, {number})",
+    "x.id % 4",
+    "length(x.s)",
+    "CASE WHEN {plain} THEN x.v ELSE {number} END",
+    "twice(x.k)",
+    Entry("v_of(x.k)", 0.5, unless="large"),
+    "(SELECT {max(y.v) | count(*) | sum(y.k + x.k)} FROM {other} y WHERE {link})",
+    Entry("(SELECT y.v FROM u y WHERE y.id = x.k)", 0.5),
+    Entry("(SELECT y.v FROM {other} y WHERE {link} ORDER BY 1 {direction} LIMIT 1)", 0.5),
+    Entry("cardinality(ARRAY(SELECT y.id FROM {other} y WHERE {link}))", 0.3),
+    Entry("({condition})::int", 0.7),
+]
+
+PLAIN: Entries = [
+    "x.id = {id}",
+    "x.id {< | <= | >} {id}",
+    "x.id IN ({id}, {id}, {id})",
+    "x.id BETWEEN {id} AND {id} + 4",
+    Entry("x.{k | v} {comparison} {number}", 4),
+    "x.{k | v | s} IS { | NOT }NULL",
+    "x.k { | NOT }IN ({number}, {number}{ | , NULL})",
+    "x.v = ANY (ARRAY[{number}, {number}])",
+    "(x.k, x.v) {comparison} ({number}, {number})",
+    "x.v + x.k {comparison} {number}",
+    "x.{id | k | v} {comparison} {2.5 | 3.0 | 2::float8 | 3000000000 | NULL::int}",
+    "x.s {comparison} {text}",
+    "{x.s COLLATE blind | x.s::citext | x.s COLLATE \"C\"} {comparison} {text}",
+    "x.s {LIKE 'Ab%' | LIKE '%b c%' | ILIKE 'ab1%'}",
+    Entry("lower(x.s) {= | >} 'ab1'", 0.5),
+    Entry("ARRAY[x.k, x.v::int] {&& | @>} ARRAY[{number}]", 0.5),
+    Entry("int4range(x.k, x.k + 2) @> {number}", 0.3),
+    Entry("to_tsvector('simple', x.s) @@ '{b | ab1 | !b}'", 0.3),
+]
+
+CONDITIONS: Entries = [
+    Entry("{plain}", 6),
+    Entry("({condition} {AND | OR} {condition})", 2.5),
+    Entry("(NOT {condition})", 0.5),
+    Entry("({condition}) IS {NOT TRUE | FALSE | NULL}", 0.5),
+    "{value} {comparison} {value}",
+    Entry("{ |  | NOT }EXISTS (SELECT FROM {other} y WHERE {link})", 4),
+    Entry("{value} { | NOT }IN (SELECT y.{k | v | id} FROM {other} y{ |  WHERE {link}})", 1.5),
+    Entry("(x.k, x.v) { | NOT }IN (SELECT y.k, y.v FROM {other} y)", 0.5),
+    Entry("x.v {< | = | >=} {ANY | ALL} (SELECT y.v FROM {other} y{ |  WHERE {link}})", 0.7),
+    Entry("{ | NOT }EXISTS (SELECT FROM {target} y WHERE y.id = x.v AND {link})", 0.7),
+]
+
+# These conditions read both rows.
+LINKS: Entries = [
+    Entry("x.{k | v | id} = y.{k | v | id}", 4),
+    Entry("{of_both} = y.{k | v | id}", 2),
+    "x.{k | v | id} = {of_both}",
+    "x.{k | v} {comparison} y.{k | v}",
+    "{x.s = y.s | upper(x.s) COLLATE blind = y.s | x.v::numeric = y.k}",
+    Entry("{ | NOT }EXISTS (SELECT FROM u z WHERE z.k = y.k AND z.{id | v} {comparison} x.v)", 0.7),
+    "left(x.s, length(y.s)) = y.s",
+    Entry("({link} {AND | AND | OR} {link})", 1.5),
+    "({link} AND {{plain} | y.v {comparison} {number} | y.k IS NULL})",
+]
+
+# The second row comes from a few rows, so that any link is cheap.
+OTHERS: Entries = [
+    Entry("u", 7),
+    Entry("{target}", 2, needs="small"),
+    f"(SELECT {_X} FROM {{target}} x WHERE x.id < 9)",
+    "(SELECT x.id, x.k, {coalesce(x.v, 1) | 1 | x.v + 1} AS v, x.s FROM u x WHERE {plain})",
+    "(SELECT min(id) AS id, k, count(*) AS v, max(s) AS s FROM {u | {target}} GROUP BY k)",
+    "(TABLE u UNION { | ALL} SELECT id + 1, k, v, s FROM u)",
+    Entry("of_kind({number})", 0.5),
+]
+
+SOURCES: Entries = [
+    Entry("{target}", 12),
+    Entry("{leaf}", needs="partitioned"),
+    Entry("({rows})", 8),
+]
+
+# These queries have the columns of a source.
+ROWS: Entries = [
+    Entry(f"SELECT {_X} FROM {{source}} x WHERE {{condition}}", 4),
+    Entry("SELECT x.id, x.k, {value} AS v, x.s FROM {source} x", 2),
+    Entry(
+        "SELECT {x.id | coalesce(x.id, y.id)} AS id, {x | y}.k, {x.v | y.v | coalesce(y.v, 0)} "
+        "AS v, x.s FROM {joined}",
+        4,
+    ),
+    "SELECT min(x.id) AS id, x.k, {aggregate} AS v, max(x.s) AS s FROM {source} x "
+    "GROUP BY {x.k | x.k, x.v | CUBE (x.k, x.v) | ROLLUP (x.k) | GROUPING SETS ((x.k), (x.v), ())}"
+    "{ |  HAVING count(*) > {number} |  HAVING x.k {comparison} {number}}",
+    "SELECT x.id, x.k, {window} AS v, x.s FROM {source} x",
+    f"SELECT DISTINCT ON (x.k) {_X} FROM {{source}} x ORDER BY x.k, x.v {{direction}}, {_X}",
+    "SELECT DISTINCT x.k AS id, x.k, x.v, left(x.s, 1) AS s FROM {source} x",
+    f"SELECT {_X} FROM {{source}} x ORDER BY {{order}} LIMIT {{id}}{{ |  OFFSET {{number}}}}",
+    Entry(
+        f"SELECT {_X} FROM {{source}} x ORDER BY x.{{k | v}} {{direction}} "
+        "FETCH FIRST ({id}) ROWS WITH TIES",
+        0.5,
+    ),
+    Entry(
+        "SELECT x.id, k, y.v, x.s FROM {source} x {FULL | LEFT | RIGHT} JOIN {other} y USING (k)",
+        0.7,
+    ),
+    Entry(
+        f"(SELECT {_X} FROM {{source}} x) {{UNION | INTERSECT | EXCEPT}} {{ | ALL}} ({{rows}})", 1.5
+    ),
+    f"WITH c AS {{ | MATERIALIZED | NOT MATERIALIZED}} ({{rows}}) SELECT {_X} FROM c x "
+    "WHERE {{plain} | x.v IN (SELECT y.k FROM c y)}",
+    Entry(
+        f"WITH RECURSIVE r AS (SELECT {_X} FROM {{target}} x WHERE {{plain}} UNION "
+        f"SELECT {_Y} FROM r x JOIN {{target}} y ON y.id = x.v) TABLE r",
+        0.4,
+    ),
+    Entry("SELECT x.id, x.k, generate_series(1, x.k % 3) AS v, x.s FROM {source} x", 0.4),
+]
+
+JOINS: Entries = [
+    Entry("{source} x {JOIN | LEFT JOIN | RIGHT JOIN} {other} y ON {link}", 4),
+    Entry("{other} y LEFT JOIN {source} x ON {link}"),
+    Entry("{source} x {JOIN | LEFT JOIN} {target} y ON y.id = x.{v | k | id}{ |  AND {link}}", 2),
+    "{source} x FULL JOIN {other} y ON x.{k | v | id} = y.{k | id}{ |  AND {plain}}",
+    f"{{source}} x {{JOIN | LEFT JOIN}} LATERAL (SELECT {_Y} FROM {{other}} y WHERE {{link}}"
+    f"{{ |  ORDER BY {_Y} LIMIT 1}}) y ON true",
+    "{source} x {JOIN | LEFT JOIN} ({other} y {JOIN | LEFT JOIN} u z ON z.id = y.k) ON {link}",
+]
+
+# A guard keeps the rows on which `risk` fails away from it.
+GUARDED: Entries = [
+    "SELECT x.id FROM {target} x WHERE {guard} AND {risk} > 5",
+    "SELECT x.id, CASE WHEN {guard} THEN {risk} END FROM {source} x",
+    "SELECT x.id FROM {target} x WHERE ({guard} AND {risk#1} > 5) OR ({guard} AND {risk#1} > 5)",
+    "SELECT sum({risk}) FILTER (WHERE {guard}) FROM {source} x",
+    "SELECT x.id FROM ({safe_rows}) x WHERE {risk} > 5",
+    "SELECT q.id, q.r FROM (SELECT x.id, {risk} AS r FROM {target} x) q "
+    "{JOIN ({safe_rows}) y USING (id) | WHERE q.id IN (SELECT id FROM ({safe_rows}) y)}",
+    "SELECT q.id FROM (SELECT x.id, {risk} AS r FROM {target} x{ |  ORDER BY x.id LIMIT 9}) q",
+    "SELECT {risk} FROM {target} x JOIN ({safe_rows}) y USING (id)",
+]
+
+_PICKED = "FROM {target} x WHERE {plain}"
+_SERIES = "FROM generate_series(1, {5 | 40}) x (id)"
+
+# The number of calls follows from the query, whatever its plan.
+CALLS: Entries = [
+    Entry(f"SELECT {{call}} {_PICKED}", marks="unordered"),
+    Entry(f"SELECT count(*) FROM (SELECT {{call}} {_PICKED}) q", 2, marks="unordered"),
+    Entry(f"SELECT x.id {_PICKED} AND {{call}} > 2", marks="unordered"),
+    Entry("SELECT CASE WHEN {plain} THEN {call} END FROM {target} x", marks="unordered"),
+    Entry("SELECT sum({call}) FILTER (WHERE {plain}) FROM {target} x", marks="unordered"),
+    Entry(
+        f"WITH c AS (SELECT {{call}} AS a {_PICKED}) SELECT a FROM c {{ | UNION ALL TABLE c}}",
+        marks="unordered",
+    ),
+    Entry(
+        f"SELECT a, a AS b FROM (SELECT {{call}} AS a {_PICKED}) q WHERE a > {{number}}",
+        marks="unordered",
+    ),
+    "SELECT {call} FROM {target} x ORDER BY x.id {direction} LIMIT {id}",
+    f"SELECT {{call}} a, {{call}} b {_SERIES} {{ | WHERE {{call}} % 2 = 0}} LIMIT {{id}}",
+    Entry(
+        "{WITH c AS ({called_rows}) SELECT * FROM c | SELECT * FROM ({called_rows}) c} "
+        "LIMIT {id}",
+        2,
+    ),
+    f"SELECT nextval('ticks'), {{call}}, currval('ticks') {_SERIES}",
+    f"SELECT l.a {_SERIES}, LATERAL (SELECT {{call}} AS a) l LIMIT {{id}}",
+]
+
+TABLES: Tables = {
+    "query": [
+        Entry("{rows}", 6),
+        Entry(f"SELECT {_X} FROM {{source}} x WHERE {{condition}} ORDER BY {{order}}", 2,
+              marks="sorted"),
+        Entry("SELECT {aggregate} a, {aggregate} b FROM {source} x WHERE {condition}", 2),
+        "SELECT x.id, y.id AS other, {value} AS v FROM {joined} "
+        "WHERE {{condition} | y.id IS NULL | {link}}",
+        Entry(f"SELECT {_X} FROM t x WHERE {{condition}} FOR {{UPDATE | SHARE}}", 0.5,
+              marks="locks"),
+        Entry("{guarded}", marks="guarded divides"),
+        Entry("{guarded}", marks="guarded casts"),
+        Entry("{calls}", 3, unless="large", marks="calls writes several"),
+    ],
+    "rows": ROWS,
+    "source": SOURCES,
+    "other": OTHERS,
+    "joined": JOINS,
+    "condition": CONDITIONS,
+    "plain": PLAIN,
+    "link": LINKS,
+    "value": VALUES,
+    "guarded": GUARDED,
+    "calls": CALLS,
+    "target": [Entry("t", unless="front"), Entry("front", needs="front")],
+    "of_both": ["x.{k | v} {+ | - | &} y.{k | id}", "least(x.v, y.id)", "coalesce(y.v, x.k)"],
+    "number": [f"@{number}@" for number in (1, 0, 2, 3, 4, 5, 7)],
+    "id": [f"@{number}@" for number in (1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12)],
+    "text": ["'Ab1'", "'ab1'", "'b c2'", "'3'", "'Ab10'"],
+    "comparison": [Entry("=", 3), "<", ">", "<=", ">=", "<>", Entry("IS NOT DISTINCT FROM", 0.5)],
+    "direction": ["", "DESC", "NULLS FIRST", "DESC NULLS LAST"],
+    "order": [f"x.{{id | k | v | s}} {{direction}}, {_X}"],
+    "aggregate": [
+        Entry("count(*)", 2),
+        Entry("{min | max | count}(x.{v | id | k})", 3),
+        "sum(x.v)::bigint",
+        "count(DISTINCT x.v)",
+        "count(*) FILTER (WHERE {plain})",
+        "percentile_disc(0.5) WITHIN GROUP (ORDER BY x.v)",
+    ],
+    "window": [
+        "row_number() OVER ({ | PARTITION BY x.k} ORDER BY {order})",
+        "{rank() | count(*) | max(x.v)} OVER ({ | PARTITION BY x.k} ORDER BY x.v {direction})",
+        "{lag(x.v) | min(x.v)} OVER (ORDER BY {order} ROWS BETWEEN 2 PRECEDING AND 1 FOLLOWING)",
+    ],
+    "risk": [Entry("100 / x.v", needs="divides"), Entry("x.s::int", needs="casts")],
+    "guard": [
+        Entry("x.v {<> | > | <} 0", needs="divides"),
+        Entry("x.s {~ '^[0-9]+$' | LIKE '1%' | LIKE '3%'}", needs="casts"),
+    ],
+    "safe_rows": [
+        f"SELECT {_X} FROM {{target}} x WHERE x.v <> 0 AND x.s ~ '^[0-9]+$' OFFSET 0",
+        f"SELECT {_X} FROM {{target}} x EXCEPT SELECT {_X} FROM {{target}} x "
+        "WHERE x.v = 0 OR x.s !~ '^[0-9]+$'",
+    ],
+    "call": [Entry("take(x.id)", 3), "(SELECT take(x.id))", "coalesce(take(x.id), take(0))"],
+    "called_rows": [
+        f"SELECT {{call}} {_SERIES}",
+        "SELECT {call} FROM (SELECT id FROM {target} ORDER BY id) x",
+    ],
+}
