@@ -3,6 +3,7 @@
 Usage: levels_test.py ISOCHRON VERSION [TEST...]
 """
 
+import contextlib
 import json
 import subprocess
 import sys
@@ -14,8 +15,11 @@ from pathlib import Path
 
 from node_process import LIMIT, Node, until
 
-ISOCHRON, VERSION = sys.argv.pop(1), sys.argv.pop(1)
+HERE = Path(__file__).resolve().parent
+ISOCHRON, VERSION = str(Path(sys.argv.pop(1)).resolve()), sys.argv.pop(1)
 LEVEL = "SELECT level, release, newest_level, nodes_behind FROM isochron.cluster_level"
+NEWEST = 3
+AT_NEWEST = f"at level {NEWEST} (release 0.{NEWEST}.0)"
 
 
 def run(*arguments):
@@ -52,20 +56,21 @@ def write_levels(node, level, promised):
 class Levels(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.chdir(self.folder))  # An archive's schedule writes there.
 
     def node(self, number, folder=""):
         node = Node(ISOCHRON, f"{self.folder}/{folder}", number)
         self.addCleanup(node.end)
         return node
 
-    def old_nodes(self, size):
+    def old_nodes(self, size, release="0.1.0"):
         name = f"{size}-stopped"
-        with tarfile.open(Path(__file__).with_name("0.1.0.tar.xz")) as archive:
+        with tarfile.open(HERE / f"{release}.tar.xz") as archive:
             archive.extractall(self.folder, [one for one in archive if one.name.startswith(name)])
         return [self.node(number, name) for number in range(1, size + 1)]
 
     def check_level(self, node, level):
-        self.assertEqual([f"{level}|0.{level}.0|2|{{}}"], node.sql(LEVEL))
+        self.assertEqual([f"{level}|0.{level}.0|{NEWEST}|{{}}"], node.sql(LEVEL))
         self.assertEqual(level, json.loads(page(node, "/status"))["level"])
         self.assertIn(f"\nisochron_cluster_level {level}\n", page(node, "/metrics"))
 
@@ -78,21 +83,22 @@ class Levels(unittest.TestCase):
         self.assertEqual([VERSION], node.sql("SELECT version FROM isochron.nodes"))
         self.assertEqual(VERSION, json.loads(page(node, "/status"))["version"])
         self.assertIn(f'isochron_build_info{{version="{VERSION}"}} 1', page(node, "/metrics"))
-        self.check_level(node, 2)
-        self.assertEqual((0, "the cluster is already at level 2 (release 0.2.0)\n"), finalize(node))
+        self.check_level(node, NEWEST)
+        self.assertEqual((0, f"the cluster is already {AT_NEWEST}\n"), finalize(node))
         self.assertNotIn("finalize", Path(node.log).read_text())
 
     def test_a_directory_of_a_later_level_is_refused(self):
         node = self.node(1)
         node.start()
         node.stop()
-        for level, promised in ((3, 3), (2, 3)):
+        later = NEWEST + 1
+        for level, promised in ((later, later), (NEWEST, later)):
             write_levels(node, level, promised)
             for command in (node.command(), [ISOCHRON, "repair", "--data", node.data]):
                 status, output = run(*command)
                 self.assertEqual(2, status)
-                self.assertIn(f"is at level 3, which release {VERSION} cannot read", output)
-        write_levels(node, 2, 2)
+                self.assertIn(f"is at level {later}, which release {VERSION} cannot read", output)
+        write_levels(node, NEWEST, NEWEST)
         node.start()
 
     def test_an_old_cluster_keeps_its_level_until_all_members_confirm(self):
@@ -100,7 +106,7 @@ class Levels(unittest.TestCase):
         before = [identity(node) for node in nodes]
         nodes[0].launch()
         nodes[1].launch("--join", nodes[0].address)
-        until("two nodes serve", lambda: "0.1.0|2|{3}" in "".join(self.ask(nodes[0], LEVEL)))
+        until("two nodes serve", lambda: self.ask(nodes[0], LEVEL) == [f"1|0.1.0|{NEWEST}|{{3}}"])
         until("the first shard serves", lambda: self.ask(nodes[0], "TABLE parent"))
         status, output = finalize(nodes[0])
         self.assertEqual(1, status)
@@ -120,14 +126,14 @@ class Levels(unittest.TestCase):
             self.assertRaisesRegex(RuntimeError, "needs level 2", nodes[0].sql,
                                    f"CREATE VIEW v AS SELECT {column} FROM isochron.shards")
 
-        self.assertEqual((0, "the cluster is now at level 2 (release 0.2.0)\n"), finalize(nodes[1]))
-        self.assertEqual(["the cluster is already at level 2 (release 0.2.0)"],
+        self.assertEqual((0, f"the cluster is now {AT_NEWEST}\n"), finalize(nodes[1]))
+        self.assertEqual([f"the cluster is already {AT_NEWEST}"],
                          nodes[2].sql("SELECT isochron.finalize()"))
         nodes[1].sql(view)
         late = self.node(5)
         late.start("--join", nodes[0].address)
         for node in (*nodes, joiner, late):
-            self.check_level(node, 2)
+            self.check_level(node, NEWEST)
             self.assertIn("format: 2\n", identity(node))
 
     def test_roles_comments_and_owners_outlast_the_finalize(self):
@@ -153,7 +159,7 @@ class Levels(unittest.TestCase):
         first.launch()
         for node in nodes[1:]:
             node.launch("--join", first.address)
-        until("all nodes confirm", lambda: self.ask(first, LEVEL) == ["1|0.1.0|2|{}"])
+        until("all nodes confirm", lambda: self.ask(first, LEVEL) == [f"1|0.1.0|{NEWEST}|{{}}"])
         until("the first shard serves", lambda: self.ask(first, "TABLE parent"))
         first.sql("CREATE TABLE work (id int PRIMARY KEY, n int)")
         place = f"{self.folder}/backups"
@@ -182,14 +188,14 @@ class Levels(unittest.TestCase):
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)
-        write_levels(node, 1, 2)
+        write_levels(node, 1, NEWEST)
         node.start()
         until("the way back is open", lambda: identity(node) == before)
         self.check_level(node, 1)
 
     def test_a_recovered_cluster_keeps_its_level(self):
         [node] = self.old_nodes(1)
-        for level in (1, 2):
+        for level in (1, NEWEST):
             target = self.node(1 + level)
             status, output = run(ISOCHRON, "recover", "--from", node.data, "--to", target.data,
                                  "--accept-data-loss")
