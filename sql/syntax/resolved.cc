@@ -86,7 +86,7 @@ auto Members(Select& n) {
 
 template <typename... T>
 constexpr size_t kMembersOf = (std::tuple_size_v<decltype(Members(std::declval<T&>()))> + ...);
-// An earlier release cannot read a tree that uses a new member, kind or option. Give the new one its
+// An earlier release cannot read a tree that uses a new member, kind or option. Give that its
 // level in sql/plan/definition_level.cc, and then raise the count here.
 static_assert(
     kMembersOf<Tree, ResolvedChange, TypeName, Literal, ColumnName, ColumnKey, Star, Parameter,

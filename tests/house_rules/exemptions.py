@@ -66,6 +66,8 @@ EXEMPTIONS: List[Exemption] = [
         {"file"},
         "the history that a person names, outside any World",
     ),
+    Exemption("tests/fuzz/mutate_main.cc", {"file"}, "reads a fuzzer's examples"),
+    Exemption("tests/sql/syntax/stored_tree_test.cc", {"file"}, "reads the pinned trees"),
     Exemption("cli/story_flags.cc", {"file"}, "a story is written outside any World"),
     Exemption(
         "cli/commands/sim_command.cc",

@@ -9,6 +9,8 @@ add_isochron_test(
     print.cc
     query_test.cc
     statement_test.cc
+    stored_tree_test.cc
   LINK sql_syntax)
 target_compile_definitions(
-  sql_syntax_test PRIVATE "ISOCHRON_CLIENTS=\"${CMAKE_CURRENT_SOURCE_DIR}/clients\"")
+  sql_syntax_test PRIVATE "ISOCHRON_CLIENTS=\"${CMAKE_CURRENT_SOURCE_DIR}/clients\""
+                          "ISOCHRON_TREES=\"${CMAKE_CURRENT_SOURCE_DIR}/stored_trees.txt\"")
