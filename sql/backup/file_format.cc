@@ -100,7 +100,9 @@ absl::Status ForEachVersion(absl::string_view list,
     RowVersion version;
     version.key = rest.TakeBytes();
     version.timestamp = runtime::Timestamp(static_cast<int64_t>(rest.TakeFixed64()));
-    if (rest.TakeByte() != 0) version.value = rest.TakeBytes();
+    const uint8_t has_value = rest.TakeByte();
+    if (has_value > 1) return absl::DataLossError("a backup's list of versions is corrupt");
+    if (has_value == 1) version.value = rest.TakeBytes();
     if (!rest.failed()) visit(version);
   }
   return rest.Finish("a backup's list of versions");
