@@ -294,17 +294,27 @@ function(add_isochron_benchmark name)
   make_cold(${name})
 endfunction()
 
-# add_isochron_fuzzer(<name> LINK ...)
+# add_isochron_fuzzer(<name> LINK ... [MUTATIONS count])
 #
-# Builds a libFuzzer target from <name>.cc, in the preset `fuzz` only. <name> must end in _fuzz for
-# scripts/fuzz to find it. tests/fuzz/corpus/<name> may hold seed inputs.
+# Builds a libFuzzer target from <name>.cc, in the preset `fuzz`. <name> must end in _fuzz for
+# scripts/fuzz to find it. tests/fuzz/corpus/<name> may hold seed inputs. With MUTATIONS, the other
+# presets have a test that runs it on that many mutations of tests/fuzz/examples/<name>.txt.
 function(add_isochron_fuzzer name)
-  cmake_parse_arguments(FUZZER "" "" "LINK" ${ARGN})
-  if(NOT ISOCHRON_FUZZ)
+  cmake_parse_arguments(FUZZER "" "MUTATIONS" "LINK" ${ARGN})
+  if(NOT ISOCHRON_FUZZ AND NOT FUZZER_MUTATIONS)
     return()
   endif()
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE isochron_compile isochron_warnings ${FUZZER_LINK})
-  target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-  add_dependencies(fuzzers ${name})
+  if(ISOCHRON_FUZZ)
+    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+    add_dependencies(fuzzers ${name})
+    return()
+  endif()
+  make_cold(${name})
+  target_link_libraries(${name} PRIVATE fuzz_mutate_main runtime)
+  add_test(NAME mutations.${name}
+           COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/examples/${name}.txt 1 ${FUZZER_MUTATIONS})
+  set_tests_properties(mutations.${name} PROPERTIES LABELS mutations TIMEOUT 600
+                                                    ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
 endfunction()

@@ -12,3 +12,19 @@ add_isochron_fuzzer(row_codec_fuzz LINK sql_rows)
 add_isochron_fuzzer(shard_command_fuzz LINK txn)
 add_isochron_fuzzer(snapshot_chunk_fuzz LINK storage)
 add_isochron_fuzzer(sql_parse_fuzz LINK sql_syntax)
+
+# These fuzzers have examples. Every other build runs them too, on seeded mutations of the examples.
+add_library(fuzz_mutate_main OBJECT mutate_main.cc)
+target_link_libraries(fuzz_mutate_main PRIVATE isochron_compile isochron_warnings runtime)
+add_library(fuzzed_session STATIC fuzzed_session.cc ../sql/session/sql_cluster.cc
+                                  ../txn/transaction_cluster.cc)
+target_link_libraries(fuzzed_session PUBLIC sql_session runtime_simulated PRIVATE isochron_warnings)
+make_cold(fuzz_mutate_main)
+make_cold(fuzzed_session)
+
+add_isochron_fuzzer(backup_file_fuzz LINK sql_backup MUTATIONS 5000)
+add_isochron_fuzzer(import_fuzz LINK cli MUTATIONS 5000)
+add_isochron_fuzzer(plpgsql_fuzz LINK fuzzed_session MUTATIONS 1000)
+add_isochron_fuzzer(replication_command_fuzz LINK fuzzed_session MUTATIONS 300)
+add_isochron_fuzzer(statement_fuzz LINK fuzzed_session MUTATIONS 2000)
+add_isochron_fuzzer(value_input_fuzz LINK sql_types MUTATIONS 5000)
