@@ -22,24 +22,26 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
     set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;long" TIMEOUT 1200)
   endforeach()
   if(TARGET isochron)
-    add_test(
-      NAME sanitizer.same_in_every_build
-      COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_in_every_build.py
-              $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron
-              runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
-              bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
-              paxos-witness,witnesses:1-3
-              reference,large,huge,hand-over,cycles,wound-wait,truetime-leap:1
-              reshape,reshape-faults,forget,clocks,sql-clocks,sql-lease,sql-master:1
-              sql-bank,sql-append,sql-schema,sql-migrate,sql-coordinate,sql-rebalance:1
-              last-copy,sql-broken-link,sql-replace,sql-recover,sql-passing-faults:1)
-    set_tests_properties(
-      sanitizer.same_in_every_build
-      PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400)
+    foreach(part RANGE 1 4)
+      add_test(
+        NAME sanitizer.same_in_every_build.${part}
+        COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_in_every_build.py
+                $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron ${part}/4
+                runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
+                bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
+                paxos-witness,witnesses:1-3)
+      set_tests_properties(
+        sanitizer.same_in_every_build.${part}
+        PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
+    endforeach()
+    add_test(NAME sanitizer.sql
+             COMMAND ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/fuzz
+                     --output-on-failure --no-tests=error --parallel 2 --label-exclude ^long$
+                     --tests-regex "^sql_(session|wire)_test")
+    set_tests_properties(sanitizer.sql PROPERTIES LABELS "sanitizer;long" TIMEOUT 3600
+                                                  RUN_SERIAL TRUE)
     # A few of the bugs; scripts/planted without arguments plants them all.
-    string(JOIN , bugs latest-not-held replies-not-judged acknowledged-before-sync address-as-a-key
-           forgotten-means-aborted merge-join-matches-nulls)
-    add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --only ${bugs})
+    add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 8)
     add_test(NAME planted.explorer COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer)
     set_tests_properties(
       planted.slice planted.explorer

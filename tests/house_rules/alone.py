@@ -67,8 +67,8 @@ def main() -> int:
     part, parts = map(int, options.part.split("/"))
     chosen = wanted[part - 1::parts][:options.most]
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = pool.map(lambda path: errors_of(ROOT, options.build, path, known[path][1]), chosen)
-        errors = list(filter(None, results))
+        told = pool.map(lambda path: errors_of(ROOT, options.build, path, known[path][1]), chosen)
+        errors = list(filter(None, told))
     print(*errors, f"{len(chosen)} of {len(wanted)} sources were compiled by themselves, and "
           f"{len(errors)} failed.", sep="\n")
     return 1 if errors else 0

@@ -59,6 +59,7 @@ class ScriptsTest(unittest.TestCase):
         self.refuses("fuzz", "no_such_target")
         self.refuses("fuzz", "--seconds", "-1")
         self.refuses("planted", "--only", "no-such-bug")
+        self.refuses("planted", "--oldest", "none")
         self.refuses("tidy", "no_such_file.cc")
         self.refuses("tidy", "--since", "no-such-commit")
 

@@ -29,6 +29,11 @@ add_test(NAME simulation.campaign_script
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/campaign_script_test.py)
 set_tests_properties(simulation.campaign_script PROPERTIES LABELS simulation TIMEOUT 300)
 
+add_test(NAME simulation.fresh_seeds
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.py
+                 $<TARGET_FILE:isochron> 8)
+set_tests_properties(simulation.fresh_seeds PROPERTIES LABELS simulation TIMEOUT 1800)
+
 # add_seeds(<name> <scenario> <seeds> <seeds twice> <labels>): runs seeds of a scenario, and checks
 # that some of them give the same events in two processes.
 function(add_seeds name scenario seeds twice labels)
