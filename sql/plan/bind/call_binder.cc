@@ -370,8 +370,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
     ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &found_);
     ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
   }
+  const bool may_share =
+      clause_.may_repeat_output || (std::ranges::none_of(plan.arguments, IsVolatile) &&
+                                    (plan.filter == nullptr || !IsVolatile(plan.filter)));
   for (const logical::Window::Call& other : found_.windows) {
-    if (SameCall(other.plan, plan)) return bound.Finished(binding_.Ref(other.result));
+    if (may_share && SameCall(other.plan, plan)) return bound.Finished(binding_.Ref(other.result));
   }
   const Attribute result = binding_.Add(node.name.back(), bound.call.result);
   found_.windows.push_back({.result = result, .plan = std::move(plan)});

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <map>
-#include <string>
 #include <type_traits>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -20,7 +20,7 @@ class SubqueryShape {
 
   bool is_volatile() const { return volatile_; }
   bool Matches(const SubqueryShape& other) const {
-    return !volatile_ && numbers_ == other.numbers_ && names_ == other.names_ &&
+    return !volatile_ && numbers_ == other.numbers_ && objects_ == other.objects_ &&
            std::equal(expressions_.begin(), expressions_.end(), other.expressions_.begin(),
                       other.expressions_.end(),
                       [](const auto& a, const auto& b) { return Alike(*a, *b); });
@@ -51,7 +51,8 @@ class SubqueryShape {
     numbers_.push_back(static_cast<size_t>(option));
   }
   void Add(Attribute attribute) { numbers_.push_back(NumberOf(attribute)); }
-  void Add(const std::string& name) { names_.push_back(name); }
+  // Names repeat across schemas and overloads, so only the record identifies a function.
+  void Add(const Function* function) { objects_.push_back(function); }
   void Add(const SortKey& key) {
     AddAll(key.expression, key.order.descending, key.order.nulls_first);
   }
@@ -61,7 +62,7 @@ class SubqueryShape {
     volatile_ |= VolatilityOf(*expression) == Volatility::kVolatile;
     expressions_.push_back(Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
       if (const auto* const inner = As<SubqueryExpression>(part)) {
-        Add(binding_.inline_subqueries()[inner->number].subquery);
+        AddAll(binding_.inline_subqueries()[inner->number].subquery, inner->arguments);
         return MakeExpression(part->type, SubqueryExpression());
       }
       const ColumnRef* const column = As<ColumnRef>(part);
@@ -75,21 +76,29 @@ class SubqueryShape {
 
   void Add(const logical::Scan& node) {
     const Table& table = *node.table.table;
-    AddAll(table.schema, table.name, node.lock, node.table.partitions != nullptr);
+    objects_.push_back(&table);
+    AddAll(node.lock, node.table.partitions != nullptr);
     for (size_t i = 0; i < table.columns.size(); ++i) Add(node.table.first + i);
   }
   void Add(const logical::FunctionScan& node) {
-    AddAll(node.function->name, node.arguments, node.with_ordinality, node.columns);
+    AddAll(node.function, node.arguments, node.with_ordinality, node.columns);
   }
   void Add(const logical::Recursion& node) {
     AddWorkingTable(node.table);
     AddAll(node.first, node.next, node.distinct, node.columns);
   }
   void Add(const logical::WorkingTable& node) {
-    if (node.materialized && !working_tables_.contains(node.table)) {
-      numbers_.push_back(node.table);  // The query is defined outside.
-    } else {
+    const auto& transitions = binding_.transition_tables();
+    const auto transition =
+        std::ranges::find(transitions, node.table, &std::pair<size_t, bool>::first);
+    const bool is_own = working_tables_.contains(node.table);
+    AddAll(is_own, transition != transitions.end());
+    if (is_own) {
       AddWorkingTable(node.table);
+    } else if (transition != transitions.end()) {
+      Add(transition->second);  // Each use of OLD TABLE or NEW TABLE has a number of its own.
+    } else {
+      numbers_.push_back(node.table);
     }
     Add(node.materialized);
     Add(node.columns);
@@ -112,19 +121,21 @@ class SubqueryShape {
   void Add(const logical::Apply& node) { AddAll(node.input, node.subquery); }
   void Add(const logical::Aggregation& node) { AddAll(node.input, node.groups, node.calls); }
   void Add(const logical::Aggregation::Call& node) {
-    AddAll(node.result, node.plan.aggregate->name, node.plan.arguments, node.plan.filter,
+    AddAll(node.result, node.plan.aggregate, node.plan.arguments, node.plan.filter,
            node.plan.distinct, node.plan.order);
   }
   void Add(const logical::Window& node) { AddAll(node.input, node.calls); }
   void Add(const logical::Window::Call& node) {
-    AddAll(node.result, node.plan.function->name, node.plan.arguments, node.plan.partition_by,
+    AddAll(node.result, node.plan.function, node.plan.arguments, node.plan.partition_by,
            node.plan.order_by, node.plan.frame.unit, node.plan.frame.start, node.plan.frame.end,
            node.plan.frame.exclusion, node.plan.bounds, node.plan.filter);
   }
   void Add(const logical::Distinct& node) { AddAll(node.input, node.keys); }
   void Add(const logical::Sort& node) { AddAll(node.input, node.keys); }
   void Add(const logical::LockRows&) { volatile_ = true; }
-  void Add(const logical::Limit& node) { AddAll(node.input, node.count, node.offset, node.ties); }
+  void Add(const logical::Limit& node) {
+    AddAll(node.input, node.count, node.offset, node.ties, node.barrier);
+  }
   void Add(const logical::SetOperation& node) {
     AddAll(node.kind, node.all, node.inputs, node.columns);
   }
@@ -135,7 +146,7 @@ class SubqueryShape {
   std::map<Attribute, size_t> own_;
   std::map<size_t, size_t> working_tables_;
   std::vector<size_t> numbers_;
-  std::vector<std::string> names_;
+  std::vector<const void*> objects_;  // Tables and functions.
   std::vector<ExpressionPtr> expressions_;
   bool volatile_ = false;
 };
