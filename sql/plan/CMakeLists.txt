@@ -27,6 +27,8 @@ add_floor(
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/merge_planner.cc
           write/reference_planner.cc
+          logical_parts.cc rewrites.cc optimize/delayed_columns.cc optimize/semi_joins.cc
+          optimize/term_order.cc optimize/group_planner.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/expression/shared_operands.h"
+#include "sql/types/collation.h"
 #include "sql/types/format.h"
 
 namespace sql {
@@ -33,7 +34,10 @@ struct SameNode {
     return node.index == std::get<VariableRef>(b.node).index;
   }
   bool operator()(const Call& node) const {
-    return node.function == std::get<Call>(b.node).function;
+    if (node.function != std::get<Call>(b.node).function) return false;
+    // One function reads text as any array, enum or record. The type of its call says which.
+    const bool by_type = a.type.array || a.type.id == TypeId::kEnum || a.type.id == TypeId::kRecord;
+    return !node.function->is_cast || !by_type || SameKind(a.type, b.type);
   }
   bool operator()(const InExpression& node) const {
     return node.equal == std::get<InExpression>(b.node).equal;
@@ -110,6 +114,14 @@ AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions) {
   return attributes;
 }
 
+AttributeSet PlainColumnsAmong(const std::vector<ExpressionPtr>& expressions) {
+  AttributeSet columns;
+  for (const ExpressionPtr& expression : expressions) {
+    if (const ColumnRef* const column = As<ColumnRef>(expression)) columns.Add(column->slot);
+  }
+  return columns;
+}
+
 bool Alike(const Expression& a, const Expression& b) {
   return a.type == b.type && AlikeButForType(a, b);
 }
@@ -128,6 +140,27 @@ bool AlikeButForType(const Expression& a, const Expression& b) {
   }
   return std::equal(parts.begin(), parts.end(), others.begin(), others.end(),
                     [](const auto& part, const auto& other) { return Alike(*part, *other); });
+}
+
+bool EqualValuesMayDiffer(const Type& type) {
+  switch (type.id) {
+    case TypeId::kNumeric:
+      return type.modifier < 0;  // A modifier fixes the scale.
+    case TypeId::kBpchar:
+      if (type.modifier < 0) return true;
+      break;
+    case TypeId::kReal:
+    case TypeId::kDouble:
+    case TypeId::kInterval:
+    case TypeId::kJsonb:
+    case TypeId::kRecord:
+    case TypeId::kNumRange:
+    case TypeId::kCitext:
+      return true;
+    default:
+      break;
+  }
+  return type.collation && !type.collation->spec().deterministic;
 }
 
 bool IsConstant(const ExpressionPtr& expression) { return As<Constant>(expression) != nullptr; }

@@ -57,6 +57,8 @@ class AttributeSet {
 void AddAttributes(const Expression& expression, AttributeSet* attributes);
 AttributeSet AttributesOf(const Expression& expression);
 AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions);
+// Returns the attributes of those expressions that are a column and nothing more.
+AttributeSet PlainColumnsAmong(const std::vector<ExpressionPtr>& expressions);
 
 // Whether the expressions are structurally equal. Unless volatile, they then have the same value on
 // the same row.
@@ -64,6 +66,10 @@ bool Alike(const Expression& a, const Expression& b);
 
 // Like Alike(), but ignores a change of type by Relabelled().
 bool AlikeButForType(const Expression& a, const Expression& b);
+
+// Whether two values of the type can be equal and yet be told apart, such as 1.0 and 1.00, 0 and
+// -0, or 'a' and 'A' as citext.
+bool EqualValuesMayDiffer(const Type& type);
 
 inline bool IsVolatile(const ExpressionPtr& expression) {
   return VolatilityOf(*expression) == Volatility::kVolatile;

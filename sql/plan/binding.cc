@@ -11,6 +11,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/plan/rewrites.h"
 #include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -24,6 +25,7 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       isolation_(isolation),
       parameters_{std::move(parameter_types)},
       resolver_(&parameters_, &catalog) {
+  estimator_->set_disabled(DisabledRewrites(run.session));
   resolver_.set_check_binder(
       [this](uint32_t domain, const std::string& check, const ExpressionPtr& value) {
         return Use(BindDomainCheck(catalog_, domain, check, value));

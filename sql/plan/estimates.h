@@ -21,6 +21,7 @@
 #include "sql/plan/conditions.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
+#include "sql/plan/rewrites.h"
 #include "sql/plan/table_sizes.h"
 
 namespace sql {
@@ -46,6 +47,11 @@ class Estimator {
   // Whether any table of the statement has statistics.
   bool informed() const { return informed_; }
   const Evaluation& run() const { return run_; }
+
+  // Every part of the planner has the estimator, so it also knows which rewrites are turned off.
+  bool Allows(PlanRewrite rewrite) const { return !disabled_.Has(rewrite); }
+  RewriteSet disabled() const { return disabled_; }
+  void set_disabled(RewriteSet disabled) { disabled_ = disabled; }
 
   double RowsOf(const logical::Relation& relation);
   // The share of the rows of a join that satisfy all conditions. The attributes in `fixed` have
@@ -93,6 +99,7 @@ class Estimator {
   bool chose_ = false;
   std::vector<Assumption> assumptions_;
   std::vector<std::pair<ExpressionPtr, double>> evaluated_;  // The results of ShareByValues().
+  RewriteSet disabled_;
 };
 
 // Returns the columns that a condition equates with a value that reads no column.

@@ -17,6 +17,7 @@
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/rewrites.h"
 #include "sql/plan/write/change_planner.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -167,7 +168,9 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
   // subquery's result is kept, so it must see changing rows through a With step.
   const bool shared = (table.used_twice && (recursion || !table.not_materialized)) ||
                       (repeated && (recursion || changes));
-  if (!shared && !table.materialized && binding->volatile_calls() == volatile_calls)
+  // Precondition of inlining: the query calls nothing volatile, so each use finds the same rows.
+  if (!shared && !table.materialized && binding->volatile_calls() == volatile_calls &&
+      binding->estimator().Allows(PlanRewrite::kInlineWith))
     return *std::move(query);
 
   RETURN_IF_ERROR(ResolveUnknown(binding, &query->columns));
@@ -175,9 +178,8 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
     dependent->entries.push_back({&table, binding->AddWorkingTable(), *std::move(query)});
     return ReadDependent(binding, dependent->entries.back(), dependent);
   }
-  query->relation = Simplify(std::move(query->relation), &binding->estimator());
   PhysicalPlanner planner(binding);
-  const Step step = planner.Build(*query);
+  const Step step = planner.Build(Simplify(*std::move(query), &binding->estimator()));
   RETURN_IF_ERROR(planner.status());
   return ReadMaterialized(binding, Materialize(binding, table, step.plan));
 }

@@ -100,7 +100,7 @@ absl::StatusOr<PlannedStatement> PlanSelect(const syntax::Select& select, Bindin
   RETURN_IF_ERROR(BindChanges(binding, select.with));
   ASSIGN_OR_RETURN(Query query, BindQuery(binding, select, nullptr, nullptr));
   RETURN_IF_ERROR(ResolveUnknown(binding, &query.columns));
-  query.relation = Simplify(std::move(query.relation), &binding->estimator());
+  query = Simplify(std::move(query), &binding->estimator());
   PhysicalPlanner planner(binding);
   return Finish(PlannedStatement::Kind::kSelect, planner.Build(query), binding, planner,
                 std::move(catalog));

@@ -18,6 +18,7 @@
 #include "sql/expression/registered.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/search_path.h"
+#include "sql/plan/rewrites.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/time_zone.h"
@@ -269,6 +270,15 @@ Checked PastTimestamp(const SettingDefinition& setting, const Values& values) {
   return value;
 }
 
+Checked RewriteList(const SettingDefinition& setting, const Values& values) {
+  std::string value = absl::StrJoin(values, ", ");
+  if (RewriteSet::Parse(value).has_value()) return value;
+  std::vector<std::string> names;
+  for (const RewriteName& rewrite : RewriteNames()) names.emplace_back(rewrite.name);
+  return Invalid(setting, value,
+                 absl::StrCat("Available values: ", absl::StrJoin(names, ", "), "."));
+}
+
 // Drivers and tools set these to tune PostgreSQL's planner. They never change a query's result.
 constexpr absl::string_view kForPlanner = "No effect; tunes PostgreSQL's planner";
 
@@ -372,6 +382,8 @@ constexpr SettingDefinition kSettings[] = {
      "postgres, postgres_verbose, sql_standard, iso_8601"},
     {"is_superuser", "on", "Whether the current user is a superuser", nullptr, true},
     {"isochron.commit_timestamp", "", "The timestamp of the session's last commit", nullptr},
+    {"isochron.disabled_rewrites", "",
+     "The rewrites that the planner leaves out, separated by commas", RewriteList},
     {"isochron.forward", "on",
      "Whether a statement whose rows are led in another region runs on a node there", Boolean},
     {"isochron.history_hold_limit", "2d",
@@ -492,7 +504,8 @@ absl::Span<const SettingDefinition> SettingDefinitions() { return kSettings; }
 
 std::optional<size_t> FindSetting(absl::string_view name) {
   for (size_t i = 0; i < std::size(kSettings); ++i) {
-    if (absl::EqualsIgnoreCase(kSettings[i].name, name)) return i;
+    const absl::string_view own = kSettings[i].name;
+    if (own.size() == name.size() && absl::EqualsIgnoreCase(own, name)) return i;
   }
   return std::nullopt;
 }

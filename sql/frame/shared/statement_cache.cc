@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/plan/rewrites.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/internal_error.h"
 
@@ -87,6 +88,12 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
                                                  const std::vector<Type>& parameters,
                                                  TableSizes* sizes, Isolation isolation,
                                                  const Evaluation& run) {
+  // The cache holds only plans that were made with all rewrites.
+  if (!DisabledRewrites(run.session).empty()) {
+    ASSIGN_OR_RETURN(PlannedStatement planned,
+                     PlanStatement(statement_, catalog, parameters, sizes, isolation, run));
+    return std::make_shared<const PlannedStatement>(std::move(planned));
+  }
   if (const uint64_t version = sizes->version(); version != sizes_version_) {
     sizes_version_ = version;
     const auto resized = [sizes](const auto& used) {

@@ -250,6 +250,7 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, const Scope::TableEntry&
     return TooManyAliases(range.name, query.columns.size(),
                           std::max(aliases.size(), more_aliases.size()), position);
   }
+  MoveSubqueriesIntoColumns(&binding_, &query);
   From from;
   from.scope.AddTable(range);
   std::vector<logical::Computed> computed;

@@ -67,6 +67,10 @@ logical::RelationPtr JoinSubqueries(logical::RelationPtr relation,
 logical::RelationPtr ApplySubqueries(logical::RelationPtr relation,
                                      std::vector<logical::Subquery> subqueries);
 
+// Moves the correlated subqueries of the select list into the expressions of its columns. In a
+// subquery of FROM, they then run only where the query around it uses their column.
+void MoveSubqueriesIntoColumns(Binding* binding, Query* query);
+
 // --- WITH queries and views (named_queries.cc) ---
 
 // The materialized queries of one WITH clause that depend on an outer row, or on the iteration of a

@@ -17,6 +17,7 @@
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/plan/rewrites.h"
 #include "sql/plan/sql_body.h"
 #include "sql/types/error.h"
 
@@ -208,7 +209,10 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
                         Call{function, std::move(inputs)});
 }
 
+// Precondition: the body is one expression without a subquery, is no more volatile than declared,
+// and runs with the caller's rights and settings. An argument that is not cheap runs once.
 ExpressionPtr Inlined(Binding* binding, const ExpressionPtr& call) {
+  if (!binding->estimator().Allows(PlanRewrite::kInlineFunctions)) return call;
   const auto& [function, arguments] = *As<Call>(call);
   const Routine& routine = *function->routine;
   const std::vector<ObjectId>& open = binding->open_routines();

@@ -283,7 +283,7 @@ absl::Status SelectBinder::Group() {
   RETURN_IF_ERROR(grouping.TakeCalls(std::exchange(found_.aggregates, {})));
   RETURN_IF_ERROR(RegroupAll(&grouping));
   relation_ = std::move(grouping).Apply(
-      JoinSubqueries(std::move(relation_), std::move(found_.below_aggregates)));
+      ApplySubqueries(std::move(relation_), std::move(found_.below_aggregates)));
   if (having_ != nullptr) {
     relation_ = PlaceSubqueries(std::move(relation_), AttributesOf(*having_), &found_);
     relation_ = Filter(std::move(relation_), {std::move(having_)});

@@ -13,6 +13,7 @@
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
+#include "sql/plan/rewrites.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -67,18 +68,31 @@ void ComputeVolatileColumns(Binding* binding, Query* query) {
       logical::Extend{.input = std::move(query->relation), .columns = std::move(computed)});
 }
 
-// Strips Sort and Distinct steps that do not affect the set of `values`.
-RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>& values) {
+// Strips Sort and Distinct steps that do not affect the set of `values`. Without values, only the
+// existence of a row matters, so the subqueries of the select list go too, as in PostgreSQL.
+//
+// Precondition: each value is a key of the Distinct, and no other type compares it more finely.
+// With values, no key has effects.
+RelationPtr WithoutOrder(const Binding& binding, RelationPtr relation,
+                         const std::vector<ExpressionPtr>& values) {
+  if (!binding.estimator().Allows(PlanRewrite::kDropOrder)) return relation;
   for (;;) {
     RelationPtr* input = nullptr;
-    if (auto* sort = logical::As<logical::Sort>(relation)) input = &sort->input;
+    if (auto* apply = logical::As<logical::Apply>(relation); apply != nullptr && values.empty())
+      input = &apply->input;
+    if (auto* sort = logical::As<logical::Sort>(relation)) {
+      if (values.empty() || std::ranges::none_of(sort->keys, HasEffects, &SortKey::expression))
+        input = &sort->input;
+    }
     if (auto* distinct = logical::As<logical::Distinct>(relation)) {
-      // DISTINCT ON other columns can remove values, so it must stay.
-      const bool all = std::all_of(values.begin(), values.end(), [&](const ExpressionPtr& value) {
-        return std::any_of(distinct->keys.begin(), distinct->keys.end(),
-                           [&](const ExpressionPtr& key) { return Alike(*key, *value); });
+      const bool all = std::ranges::all_of(values, [&](const ExpressionPtr& value) {
+        const bool is_string = IsCollatable(value->type) || value->type.id == TypeId::kCitext;
+        return !(is_string && EqualValuesMayDiffer(value->type)) &&
+               std::ranges::any_of(distinct->keys,
+                                   [&](const ExpressionPtr& key) { return Alike(*key, *value); });
       });
-      if (all) input = &distinct->input;
+      if (all && (values.empty() || std::ranges::none_of(distinct->keys, HasEffects)))
+        input = &distinct->input;
     }
     if (input == nullptr) return relation;
     RelationPtr below = std::move(*input);
@@ -86,14 +100,32 @@ RelationPtr WithoutOrder(RelationPtr relation, const std::vector<ExpressionPtr>&
   }
 }
 
-// Strips a positive constant LIMIT, which does not affect EXISTS.
-RelationPtr WithoutLimit(RelationPtr relation) {
+// Strips what does not affect EXISTS. Precondition for LIMIT: it is a positive constant, without
+// OFFSET.
+RelationPtr ForExists(const Binding& binding, RelationPtr relation) {
+  relation = WithoutOrder(binding, std::move(relation), {});
   auto* const limit = logical::As<logical::Limit>(relation);
-  if (limit == nullptr || limit->offset != nullptr || limit->count == nullptr) return relation;
+  if (limit == nullptr || limit->offset != nullptr || limit->count == nullptr ||
+      !binding.estimator().Allows(PlanRewrite::kDropOrder))
+    return relation;
   const Constant* const count = As<Constant>(limit->count);
   if (count == nullptr || count->value.is_null() || count->value.integer() < 1) return relation;
-  RelationPtr below = std::move(limit->input);
-  return below;
+  return WithoutOrder(binding, std::move(limit->input), {});
+}
+
+// Returns an expression that runs the subquery when the evaluation reaches it.
+ExpressionPtr ExpressionOfSubquery(Binding* binding, logical::Subquery subquery) {
+  const AttributeSet outer = OuterAttributesOf(subquery);
+  const Type type = binding->Info(subquery.result).type;
+  SubqueryExpression node{.number = binding->inline_subqueries().size(),
+                          .arguments = {},
+                          .is_volatile = !outer.empty() && IsVolatileSubquery(binding, subquery)};
+  Binding::InlineSubquery& kept = binding->inline_subqueries().emplace_back(std::move(subquery));
+  outer.ForEach([&](Attribute attribute) {
+    kept.outer.push_back(attribute);
+    node.arguments.push_back(binding->Ref(attribute));
+  });
+  return MakeExpression(type, std::move(node));
 }
 
 // Removes and returns a filter's conditions that refer to `outer`, for use as join conditions.
@@ -168,38 +200,70 @@ class WhereBinder {
   }
 
   RelationPtr Finish() {
+    const Conditions late = TakeCallsWithEffects();
     relation_ = JoinSubqueries(std::move(relation_), std::move(found_.subqueries));
     relation_ = Filter(std::move(relation_), std::move(conditions_));
-    for (logical::PairJoin& join : joins_) {
-      join.left = std::move(relation_);
-      relation_ = logical::Make(std::move(join));
-    }
+    // As in PostgreSQL, NOT EXISTS is tested after the calls.
+    AddJoins(TakeIf(&joins_, [&late](const logical::PairJoin& join) {
+      return late.empty() || join.kind != JoinKind::kAnti;
+    }));
+    relation_ = Filter(std::move(relation_), late);
+    AddJoins(std::move(joins_));
     return std::move(relation_);
   }
 
  private:
+  void AddJoins(std::vector<logical::PairJoin> joins) {
+    for (logical::PairJoin& join : joins) {
+      join.left = std::move(relation_);
+      relation_ = logical::Make(std::move(join));
+    }
+  }
+
+  // In `take(id) AND id IN (...)`, the call must run only for the rows that IN selects. Removes and
+  // returns the first term with effects, and the later terms that wait. A join of several tables
+  // keeps them, because it tests a term on one table once for each row of that table.
+  Conditions TakeCallsWithEffects() {
+    const auto* const join = logical::As<logical::Join>(relation_);
+    const auto is_anti = [](const logical::PairJoin& one) { return one.kind == JoinKind::kAnti; };
+    if (std::ranges::all_of(joins_, is_anti) || (join != nullptr && join->inputs.size() > 1))
+      return {};
+    bool found = false;
+    return TakeIf(&conditions_, [&found](const ExpressionPtr& condition) {
+      found = found || HasEffects(condition);
+      return found && Waits(*condition);
+    });
+  }
+
+  // Precondition of a join: only the subquery's own WHERE reads this query's row. If it does, it
+  // is not volatile, because a join would not run it for each row. NOT IN becomes a plain anti join
+  // only if its comparison is never null.
   absl::Status AddMembership(const Membership& membership, int position) {
     const syntax::Subquery& node = *membership.subquery;
     const bool exists = node.kind == syntax::Subquery::Kind::kExists;
     ASSIGN_OR_RETURN(Query query, binder_.BindInnerQuery(*node.select));
-    if (exists) query.relation = WithoutLimit(std::move(query.relation));
     if (!exists) ComputeVolatileColumns(&binding_, &query);
-    query.relation = WithoutOrder(std::move(query.relation),
-                                  exists ? std::vector<ExpressionPtr>() : ValuesOf(query));
+    query.relation = exists ? ForExists(binding_, std::move(query.relation))
+                            : WithoutOrder(binding_, std::move(query.relation), ValuesOf(query));
     LiftExists(&query.relation, membership.negated);
 
+    auto* const filter = logical::As<logical::Join>(query.relation);
+    const Conditions written = filter != nullptr ? filter->conditions : Conditions();
     logical::PairJoin join{.kind = membership.negated ? JoinKind::kAnti : JoinKind::kSemi,
                            .left = nullptr,
                            .right = nullptr,
                            .conditions = TakeCorrelated(&query.relation, given_)};
     const bool correlated = !join.conditions.empty();
     // An uncorrelated EXISTS needs no join: it runs once and stops at its first row.
-    bool joins = !OuterAttributesOf(*query.relation).HasAnyOf(given_) && (correlated || !exists);
+    bool joins = binding_.estimator().Allows(PlanRewrite::kSemiJoins) && (correlated || !exists) &&
+                 !OuterAttributesOf(*query.relation).HasAnyOf(given_) &&
+                 !(correlated && std::ranges::any_of(written, IsVolatile));
     if (joins && !exists) {
       ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> left, binder_.BindRow(*node.left));
       const std::vector<ExpressionPtr> right = ValuesOf(query);
       RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
-      if (membership.negated && !AreNeverNull(left, *query.relation, right)) {
+      if (membership.negated &&
+          (node.operator_name != "=" || !AreNeverNull(left, *query.relation, right))) {
         join.kind = JoinKind::kNullAnti;
         joins = !correlated;
       }
@@ -217,7 +281,7 @@ class WhereBinder {
       joins_.push_back(std::move(join));
       return absl::OkStatus();
     }
-    query.relation = Filter(std::move(query.relation), std::move(join.conditions));
+    if (filter != nullptr) filter->conditions = written;  // Their order matters for guards.
     // As in PostgreSQL, an EXISTS that is the same for all rows is tested before they are read.
     const Found::Reach reach = found_.reach;
     if (exists && only_row_terms_) found_.reach = Found::Reach::kAlways;
@@ -231,10 +295,12 @@ class WhereBinder {
   }
 
   // Moves each EXISTS that reads this query's row, but not the row of `inner`, out of that
-  // subquery. It would keep `inner` from becoming a join.
+  // subquery. It would keep `inner` from becoming a join. Precondition: it is not volatile, and
+  // every row that passes the earlier terms reaches it.
   void LiftExists(RelationPtr* inner, bool negated) {
     auto* const join = logical::As<logical::Join>(*inner);
     if (join == nullptr || found_.reach == Found::Reach::kSometimes ||
+        !binding_.estimator().Allows(PlanRewrite::kLiftExists) ||
         found_.subqueries.size() >= kSubqueryColumnsMax)
       return;
     const auto can_leave = [&](const RelationPtr& input) {
@@ -315,6 +381,31 @@ RelationPtr ApplySubqueries(RelationPtr relation, std::vector<logical::Subquery>
   return relation;
 }
 
+// Precondition: the subquery is not volatile. One that reads no row of the query runs only once,
+// and stays where it is.
+void MoveSubqueriesIntoColumns(Binding* binding, Query* query) {
+  if (binding->is_resolving() || !binding->estimator().Allows(PlanRewrite::kDelayColumns)) return;
+  std::vector<logical::Subquery> stay;
+  while (auto* const apply = logical::As<logical::Apply>(query->relation)) {
+    if (IsVolatileSubquery(binding, apply->subquery)) break;
+    logical::Apply step = std::move(*apply);
+    query->relation = std::move(step.input);
+    if (!OuterAttributesOf(step.subquery).HasAnyOf(query->relation->attributes)) {
+      stay.insert(stay.begin(), std::move(step.subquery));
+      continue;
+    }
+    const Attribute result = step.subquery.result;
+    const ExpressionPtr value = ExpressionOfSubquery(binding, std::move(step.subquery));
+    for (Query::Column& column : query->columns) {
+      column.value = Rewrite(column.value, [&](const ExpressionPtr& part) -> ExpressionPtr {
+        const ColumnRef* const read = As<ColumnRef>(part);
+        return read != nullptr && read->slot == result ? Relabelled(value, part->type) : nullptr;
+      });
+    }
+  }
+  query->relation = ApplySubqueries(std::move(query->relation), std::move(stay));
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind kind,
                                                             RelationPtr query, ExpressionPtr value,
                                                             const Type& type, const char* name) {
@@ -330,15 +421,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::AddSubquery(SubqueryPlan::Kind k
     found_.subqueries.push_back(std::move(subquery));
     return binding_.Ref(result);
   }
-  SubqueryExpression node{.number = binding_.inline_subqueries().size(),
-                          .arguments = {},
-                          .is_volatile = !outer.empty() && IsVolatileSubquery(&binding_, subquery)};
-  Binding::InlineSubquery& kept = binding_.inline_subqueries().emplace_back(std::move(subquery));
-  outer.ForEach([&](Attribute attribute) {
-    kept.outer.push_back(attribute);
-    node.arguments.push_back(binding_.Ref(attribute));
-  });
-  ExpressionPtr expression = MakeExpression(type, std::move(node));
+  ExpressionPtr expression = ExpressionOfSubquery(&binding_, std::move(subquery));
   if (found_.share_subqueries) found_.inline_subqueries.push_back(expression);
   return expression;
 }
@@ -394,8 +477,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
   if (node.kind == syntax::Subquery::Kind::kAny || node.kind == syntax::Subquery::Kind::kAll)
     return CompareWithAny(node, std::move(query), position);
   if (node.kind == syntax::Subquery::Kind::kExists) {
-    return AddSubquery(SubqueryPlan::Kind::kExists, WithoutOrder(std::move(query.relation), {}),
-                       nullptr, kBooleanType, "exists");
+    return AddSubquery(SubqueryPlan::Kind::kExists,
+                       WithoutOrder(binding_, std::move(query.relation), {}), nullptr, kBooleanType,
+                       "exists");
   }
   RETURN_IF_ERROR(OneColumn(query.columns.size(), 1, position));
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
@@ -421,7 +505,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
   RETURN_IF_ERROR(ResolveUnknown(&binding_, &query.columns));
   ExpressionPtr value = query.columns[0].value;
   const Type type = ArrayTypeOf(value->type);
-  query.relation = WithoutOrder(std::move(query.relation), {value});
+  query.relation = WithoutOrder(binding_, std::move(query.relation), {value});
   ASSIGN_OR_RETURN(ExpressionPtr all,
                    AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation),
                                std::move(value), type, "array"));
@@ -445,7 +529,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
   // ALL is false if any comparison is false.
   if (all) equal = MakeExpression(kBooleanType, NotExpression{std::move(equal)});
   logical::Aggregation any{
-      .input = WithoutOrder(std::move(query.relation), right), .groups = {}, .calls = {}};
+      .input = WithoutOrder(binding_, std::move(query.relation), right), .groups = {}, .calls = {}};
   std::vector<ExpressionPtr> results;
   for (ExpressionPtr condition : {equal, MakeExpression(kBooleanType, IsNullExpression{equal})}) {
     ASSIGN_OR_RETURN(Resolver::AggregateCall call,

@@ -11,6 +11,7 @@
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/plan/rewrites.h"
 #include "sql/plan/term_tests.h"
 
 namespace sql {
@@ -157,13 +158,15 @@ class PathChooser {
     }
     read_.AddAll(request.wanted);
     for (const Index& index : request.table.table->indexes) {
-      if (!index.inverted) AddExpressionTests(index);
+      if (!index.inverted && estimator_.Allows(PlanRewrite::kExpressionIndexes))
+        AddExpressionTests(index);
     }
     selectivity_ = ShareOfConditions();
   }
 
   AccessPath Choose() {
     const std::vector<Index>& indexes = request_.table.table->indexes;
+    if (!estimator_.Allows(PlanRewrite::kIndexScans)) return PathOfAllRows(indexes.front());
     std::optional<AccessPath> best;
     for (const Index& index : indexes) {
       if (request_.table.by_primary_key && best) break;
@@ -185,11 +188,12 @@ class PathChooser {
 
  private:
   // Reads each branch of an OR through an index of its own, if that is clearly below `cost`.
+  // Precondition: the conditions may run several times for a row, so none waits or is volatile.
   std::optional<AccessPath> UnionFor(size_t condition, double cost) const {
     constexpr size_t kBranchesMax = 32;
     const auto* const any = As<OrExpression>(request_.conditions[condition]);
-    // A row that satisfies several branches is tested several times.
-    if (any == nullptr || any->terms.size() > kBranchesMax || AnyWaits(request_.conditions) ||
+    if (any == nullptr || !estimator_.Allows(PlanRewrite::kIndexUnions) ||
+        any->terms.size() > kBranchesMax || AnyWaits(request_.conditions) ||
         std::ranges::any_of(request_.conditions, IsVolatile))
       return std::nullopt;
     AccessPath path{.index = &request_.table.table->primary()};
@@ -238,12 +242,13 @@ class PathChooser {
   // Whether a partial index has an entry for each row that the conditions select.
   bool HasAllRows(const Index& index) const {
     const TableColumns& table = request_.table;
-    return table.rules != nullptr &&
+    return table.rules != nullptr && estimator_.Allows(PlanRewrite::kPartialIndexes) &&
            Implies(MakeAnd(request_.conditions),
                    OnAttributes(table.rules->Of(index).predicate, table.first));
   }
 
   // Treats conditions on the index's expressions as conditions on their hidden columns.
+  // Precondition: the expression is the same in all its calls, and so in its collation.
   void AddExpressionTests(const Index& index) {
     const TableColumns& table = request_.table;
     if (table.rules == nullptr) return;

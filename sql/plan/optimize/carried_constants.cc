@@ -22,6 +22,8 @@ struct FixedColumn {
 
 }  // namespace
 
+// Precondition: all equalities of a chain compare alike, so that they are transitive. The constant
+// only goes into a new equality, so it may differ from the columns as 1.0 does from 1.00.
 Conditions CarryConstants(const Conditions& conditions, const AttributeSet& joined,
                           const AttributeSet& target) {
   std::vector<FixedColumn> found;

@@ -68,8 +68,11 @@ Step ScanUnion(const logical::Scan& scan, const AccessPath& path, AttributeSet w
   return planner->MakeStep(std::move(distinct), std::move(all.layout), path.rows);
 }
 
+// Precondition: each call is min() or max() of a column. Each probe tests the conditions again, so
+// they neither wait nor are volatile.
 std::optional<Step> ProbeExtremes(const logical::Aggregation& node, PhysicalPlanner* planner) {
-  if (!node.groups.empty() || node.calls.size() < 2) return std::nullopt;
+  if (!node.groups.empty() || node.calls.size() < 2 || !planner->Allows(PlanRewrite::kExtremes))
+    return std::nullopt;
   const auto* const filter = logical::As<logical::Join>(node.input);
   if (filter != nullptr && filter->inputs.size() != 1) return std::nullopt;
   const auto* const scan =

@@ -193,6 +193,7 @@ void CompleteGroup(const std::vector<JoinInput>& inputs, size_t first,
 
 }  // namespace
 
+// Precondition: the columns have one type and collation, so that their equality is transitive.
 void CompleteEqualities(const std::vector<JoinInput>& inputs,
                         std::vector<JoinCondition>* conditions) {
   if (inputs.size() < 3 || inputs.size() > kSearchedInputsMax) return;
@@ -224,6 +225,7 @@ bool JoinInput::GivesOrder(const std::vector<OrderColumn>& order) const {
          });
 }
 
+// Precondition: an input comes after those that it reads, and subqueries keep their order.
 std::optional<JoinOrder> SearchJoinOrder(const Binding& binding,
                                          const std::vector<JoinInput>& inputs,
                                          const std::vector<JoinCondition>& conditions,

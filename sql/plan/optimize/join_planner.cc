@@ -7,8 +7,11 @@
 
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/term_order.h"
+#include "sql/plan/rewrites.h"
 
 namespace sql {
 namespace {
@@ -57,6 +60,34 @@ bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
   return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
     return !is_subquery(input) && input->attributes.HasAnyOf(used);
   });
+}
+
+// Returns the conditions to test once, before any input runs. In `$1 <> 0 AND b.n / $1 > 1`, the
+// first term guards the second, which may have moved into an input.
+//
+// Precondition: they read no input, neither wait nor are volatile, and need no guard themselves.
+// Calls with effects could not alternate with those above the filter, so the join has none.
+Conditions OneTimeFiltersOf(const logical::Join& join) {
+  if (join.inputs.size() == 1 && logical::As<logical::Scan>(join.inputs[0]) != nullptr) return {};
+  AttributeSet all;
+  for (const logical::RelationPtr& input : join.inputs) all.AddAll(input->attributes);
+  Conditions gates;
+  Conditions others;
+  for (const ExpressionPtr& term : join.conditions) {
+    const bool once = !AttributesOf(*term).HasAnyOf(all) && !Waits(*term) && !IsVolatile(term) &&
+                      (others.empty() || IsHarmless(term));
+    (once ? gates : others).push_back(term);
+  }
+  const auto anywhere = [&](bool (*test)(const ExpressionPtr&)) {
+    return std::ranges::any_of(others, test) ||
+           std::ranges::any_of(join.inputs, [test](const logical::RelationPtr& input) {
+             return logical::AnyExpression(input, test);
+           });
+  };
+  const auto may_fail = [](const ExpressionPtr& value) { return !IsHarmless(value); };
+  return !gates.empty() && !all.empty() && anywhere(may_fail) && !anywhere(HasEffects)
+             ? gates
+             : Conditions();
 }
 
 }  // namespace
@@ -115,9 +146,11 @@ Step JoinPlanner::JoinAll(const Wanted& wanted) {
   }
   order_ = wanted.order;
   estimator.NoteChoice();
-  if (estimator.informed()) CompleteEqualities(inputs_, &conditions_);
-  const std::optional<JoinOrder> order =
-      SearchJoinOrder(planner_.binding(), inputs_, conditions_, fixed_, wanted);
+  if (estimator.informed() && planner_.Allows(PlanRewrite::kCompleteEqualities))
+    CompleteEqualities(inputs_, &conditions_);
+  std::optional<JoinOrder> order;
+  if (planner_.Allows(PlanRewrite::kJoinOrder))
+    order = SearchJoinOrder(planner_.binding(), inputs_, conditions_, fixed_, wanted);
   Input& first = inputs_[order ? order->inputs[0] : ChooseFirst(wanted)];
   Wanted below{.attributes = StillWanted(wanted.attributes)};
   if (first.GivesOrder(wanted.order) && (!order || order->first_rows)) {
@@ -323,7 +356,8 @@ logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, 
                                                const Conditions& conditions) const {
   // After many lookups the scan hashes the whole view, so a wrong estimate does little harm.
   constexpr double kLeftRowsMax = 1000;
-  if ((kind != JoinKind::kInner && kind != JoinKind::kLeft) || left.rows > kLeftRowsMax)
+  if ((kind != JoinKind::kInner && kind != JoinKind::kLeft) || left.rows > kLeftRowsMax ||
+      !planner_.Allows(PlanRewrite::kLookupJoins))
     return nullptr;
   // On the nullable side of an outer join, a constant marks the rows that are present.
   const auto* const marked = std::get_if<logical::Extend>(&right.relation->node);
@@ -334,7 +368,8 @@ logical::RelationPtr JoinPlanner::ViewToLookUp(JoinKind kind, const Plan& left, 
       ChooseViewLookup(catalog, scan->table, view.conditions))
     return nullptr;
   logical::Join filtered{.inputs = {logical::Make(logical::Scan(*scan))}, .conditions = conditions};
-  MoveBehind(&filtered.conditions, Conditions(view.conditions));
+  filtered.conditions.insert(filtered.conditions.begin(), view.conditions.begin(),
+                             view.conditions.end());
   if (marked == nullptr) return logical::Make(std::move(filtered));
   const AttributeSet read = AttributesOf(conditions);
   const auto is_read = [&read](const logical::Computed& mark) { return read.Has(mark.attribute); };
@@ -354,7 +389,9 @@ void JoinPlanner::AddFallback(const Step& left, const Right& right, Conditions c
   };
   if (std::ranges::any_of(conditions, fails_as_key)) return;
   Conditions own = right.conditions;
-  MoveBehind(&conditions, TakeIf(&own, [](const ExpressionPtr& term) { return MayFail(*term); }));
+  // These terms stay before those of the join, which they may guard.
+  const Conditions late = TakeIf(&own, [](const ExpressionPtr& term) { return MayFail(*term); });
+  conditions.insert(conditions.begin(), late.begin(), late.end());
   if (right.scan->lock != RowLock::kPlain || AnyWaits(conditions) ||
       std::ranges::any_of(conditions, IsVolatile) || std::ranges::none_of(conditions, IsEquality))
     return;
@@ -409,10 +446,12 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
                            OrderingAfter(kind, std::move(left.ordering)));
 }
 
+// Precondition: the keys are plain columns, and both sides have them in ascending order.
 std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& right,
                                        const Conditions& conditions, const Wanted& wanted,
                                        double rows) {
-  if (right.scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft))
+  if (right.scan == nullptr || (kind != JoinKind::kInner && kind != JoinKind::kLeft) ||
+      !planner_.Allows(PlanRewrite::kMergeJoins))
     return std::nullopt;
   // The merge keys are the leading left sort columns that are equated with right columns.
   MergeJoinPlan merge;
@@ -468,7 +507,7 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, Conditions co
   Conditions others;
   for (ExpressionPtr& condition : conditions) {
     const std::optional<size_t> side = LeftSideOfKey(condition, in_left, in_right);
-    if (!side) {
+    if (!side || !planner_.Allows(PlanRewrite::kHashJoins)) {
       others.push_back(condition);
       continue;
     }
@@ -500,7 +539,15 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, Conditions co
 // --- Entry points from PhysicalPlanner ---
 
 Step PhysicalPlanner::BuildNode(const logical::Join& node, const Wanted& wanted) {
-  return JoinPlanner(this).Build(node, wanted);
+  Step rows = JoinPlanner(this).Build(node, wanted);
+  if (!Allows(PlanRewrite::kOneTimeFilters)) return rows;
+  const Conditions gates = OneTimeFiltersOf(node);
+  if (gates.empty()) return rows;
+  const double count = rows.plan->rows;
+  LateralJoinPlan gated{.input = Filter(MakeStep(ValuesPlan{.rows = {{}}}, {}, 1), gates).plan,
+                        .subquery = std::move(rows.plan),
+                        .arguments = {}};
+  return MakeStep(std::move(gated), std::move(rows.layout), count, std::move(rows.ordering));
 }
 
 Step PhysicalPlanner::BuildNode(const logical::PairJoin& node, const Wanted& wanted) {

@@ -5,6 +5,7 @@
 
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/rewrites.h"
 
 namespace sql {
 namespace {
@@ -86,7 +87,10 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   JoinWay way = WayByScan(binding, kind, left_rows, right, conditions, wanted, fixed);
   const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
                         kind == JoinKind::kSemi || kind == JoinKind::kAnti;
-  if (right.scan == nullptr || !possible || conditions.empty()) return way;
+  // Precondition of a lookup: the join needs no right row without a partner, and no null key.
+  if (right.scan == nullptr || !possible || conditions.empty() ||
+      !estimator.Allows(PlanRewrite::kLookupJoins))
+    return way;
   AccessRequest request{.table = right.scan->table,
                         .conditions = right.conditions,
                         .wanted = wanted,
@@ -99,7 +103,8 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   others.Remove(right.relation->attributes);
   AccessPath path = ChooseAccess(request);
   bool first_match = false;
-  if ((kind == JoinKind::kSemi || kind == JoinKind::kAnti) && estimator.Knows(request.table)) {
+  if ((kind == JoinKind::kSemi || kind == JoinKind::kAnti) && estimator.Knows(request.table) &&
+      estimator.Allows(PlanRewrite::kFirstMatch)) {
     request.rows_wanted = 2;
     AccessPath shortened = ChooseAccess(request);
     first_match =

@@ -83,6 +83,13 @@ PartitionScan::PartitionScan(Request request)
     : request_(std::move(request)),
       bounds_are_in_order_(BoundsFollow(tree().node(0).level, order())) {}
 
+// Precondition of pruning: a condition compares the key itself, under the key's collation, with a
+// value that is fixed for the run. Pruning ignores all other conditions.
+std::vector<size_t> PartitionScan::Leaves(const Evaluation& in) const {
+  if (request_.disabled.Has(PlanRewrite::kPrunePartitions)) return PruneLeaves(tree(), {}, in);
+  return PruneLeaves(tree(), request_.conditions, in);
+}
+
 std::vector<std::vector<size_t>> PartitionScan::Chains(std::vector<size_t> leaves) const {
   std::vector<std::vector<size_t>> chains;
   if (order().empty() && !leaves.empty()) {
@@ -124,6 +131,7 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   // The leaf's attributes start at 0, so they equal the positions of its columns.
   Binding binding(*request_.catalog, {}, /*sizes=*/nullptr, Isolation::kSerializable,
                   {.parameters = &request_.parameters});
+  binding.estimator().set_disabled(request_.disabled);
   binding.AddSteps(request_.first_step + kStepsPerLeaf * leaf);
   logical::Scan scan{binding.ColumnsOf(*table, binding.AddTable(*table)), whole.lock};
   scan.table.rows = request_.leaf_rows;
@@ -179,7 +187,8 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
           .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves),
           .profile = binding_.estimator().ProfileOf(table),
           .parameters = parameters != nullptr ? *parameters : Row(),
-          .by_primary_key = table.by_primary_key};
+          .by_primary_key = table.by_primary_key,
+          .disabled = binding_.estimator().disabled()};
 }
 
 Conditions PhysicalPlanner::ComputeKeysFirst(const TableColumns& table, Conditions conditions,

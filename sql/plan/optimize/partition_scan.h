@@ -20,6 +20,7 @@
 #include "sql/plan/partition_pruning.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/plan.h"
+#include "sql/plan/rewrites.h"
 
 namespace sql {
 
@@ -51,6 +52,7 @@ class PartitionScan {
     TableProfile profile = {};
     Row parameters = {};  // Those for which the statement was planned.
     bool by_primary_key = false;
+    RewriteSet disabled = {};
   };
 
   explicit PartitionScan(Request request);
@@ -60,9 +62,8 @@ class PartitionScan {
   // Whether the bounds of the table's own partitions follow order().
   bool bounds_are_in_order() const { return bounds_are_in_order_; }
 
-  std::vector<size_t> Leaves(const Evaluation& in) const {
-    return PruneLeaves(tree(), request_.conditions, in);
-  }
+  // Returns the leaves that may have rows for this run.
+  std::vector<size_t> Leaves(const Evaluation& in) const;
   // Divides the result of Leaves() into chains, each of which has its rows in order() when its
   // leaves are read one after the other. The chains must be merged.
   std::vector<std::vector<size_t>> Chains(std::vector<size_t> leaves) const;

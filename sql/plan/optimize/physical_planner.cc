@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
-#include "sql/plan/optimize/index_probes.h"
+#include "sql/plan/optimize/term_order.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -27,53 +27,12 @@ Wanted Below(const Wanted& wanted, const AttributeSet& given) {
 // Returns the input requirements of a step that consumes all rows.
 Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attributes}; }
 
-// min(x) and max(x) need the first row only, if rows come in the order of x.
-std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
-  if (!node.groups.empty() || node.calls.size() != 1) return std::nullopt;
-  const AggregateCallPlan& call = node.calls[0].plan;
-  const bool greatest = call.aggregate->Has(kGreatest);
-  if ((!greatest && !call.aggregate->Has(kLeast)) || call.filter != nullptr) return std::nullopt;
-  const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
-  if (column == nullptr) return std::nullopt;
-  // Nulls sort above all values but max() ignores them, so the column must have no nulls.
-  if (greatest && !IsNeverNull(*node.input, *call.arguments[0])) return std::nullopt;
-  return OrderColumn{.attribute = column->slot,
-                     .order = {.descending = greatest, .nulls_first = greatest}};
-}
-
-// Whether any node can evaluate the expression once its row-independent parts are constants.
-bool RunsAnywhere(const ExpressionPtr& expression) {
-  if (expression == nullptr) return true;
-  if (AttributesOf(*expression).empty()) return VolatilityOf(*expression) != Volatility::kVolatile;
-  const Call* const call = As<Call>(expression);
-  if (call != nullptr && call->function->volatility != Volatility::kImmutable) return false;
-  const std::vector<ExpressionPtr> parts = PartsOf(*expression);
-  return std::all_of(parts.begin(), parts.end(), RunsAnywhere);
-}
-
-// Whether the shards can compute partial aggregates over the scan.
-bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
-  const auto can_be_saved = [](const AggregateCallPlan& call) {
-    return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
-           std::all_of(call.arguments.begin(), call.arguments.end(), RunsAnywhere) &&
-           call.aggregate->since == runtime::kOldestLevel &&
-           call.aggregate->accumulate()->saved_by_shards();
-  };
-  return scan.limit == nullptr && RunsAnywhere(scan.filter) &&
-         std::all_of(plan.groups.begin(), plan.groups.end(), RunsAnywhere) &&
-         std::all_of(plan.aggregates.begin(), plan.aggregates.end(), can_be_saved);
-}
-
 // Whether the expression is the literal NULL, possibly inside casts.
 bool IsWrittenNull(const ExpressionPtr& expression) {
   if (const auto* constant = As<Constant>(expression)) return constant->value.is_null();
   const Call* const call = As<Call>(expression);
   return call != nullptr && call->function->is_cast && call->function->strict &&
          IsWrittenNull(call->arguments[0]);
-}
-
-void AddKeys(const std::vector<SortKey>& keys, AttributeSet* attributes) {
-  for (const SortKey& key : keys) AddAttributes(*key.expression, attributes);
 }
 
 }  // namespace
@@ -171,12 +130,6 @@ std::vector<SortKey> PhysicalPlanner::LowerOn(std::vector<SortKey> keys, Step* i
   return keys;
 }
 
-ExpressionPtr PhysicalPlanner::RepeatableFilter(const ExpressionPtr& filter, Step* input) {
-  if (filter == nullptr) return nullptr;
-  return VolatilityOf(*filter) == Volatility::kVolatile ? Append(filter, input)
-                                                        : Precomputed(filter, input);
-}
-
 // --- Steps ---
 
 OutputColumn PhysicalPlanner::OutputOf(Attribute attribute) const {
@@ -216,6 +169,14 @@ Step PhysicalPlanner::Build(const Query& query) {
   for (const Query::Column& column : query.columns)
     AddAttributes(*column.value, &wanted.attributes);
   return Project(Build(*query.relation, wanted), query.columns);
+}
+
+Step PhysicalPlanner::BuildBelowEffects(const logical::RelationPtr& input, const Wanted& wanted) {
+  if (wanted.order.empty() || logical::As<logical::Sort>(input) != nullptr)
+    return Build(*input, wanted);
+  Step step = Build(*input, AllRows(wanted.attributes));
+  step.ordering = {};
+  return step;
 }
 
 Step PhysicalPlanner::BuildWith(const logical::Relation& relation, const Layout& first_columns,
@@ -330,11 +291,13 @@ Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wante
   Wanted below = Below(wanted, node.input->attributes);
   std::vector<const logical::Computed*> computed;
   for (const logical::Computed& column : node.columns) {
-    if (!wanted.attributes.Has(column.attribute) && !HasEffects(column.value)) continue;
+    if (IsUnused(column.attribute, wanted) && !HasEffects(column.value)) continue;
     computed.push_back(&column);
     AddAttributes(*column.value, &below.attributes);
   }
-  Step input = Build(*node.input, below);
+  Step input = std::ranges::any_of(node.columns, HasEffects, &logical::Computed::value)
+                   ? BuildBelowEffects(node.input, below)
+                   : Build(*node.input, below);
   if (computed.empty()) return input;
   ProjectPlan project;
   Layout layout;
@@ -352,124 +315,6 @@ Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wante
   return MakeStep(std::move(project), std::move(layout), rows, std::move(input.ordering));
 }
 
-Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& wanted) {
-  AttributeSet used;
-  AttributeSet groups;
-  for (const logical::Computed& group : node.groups) {
-    AddAttributes(*group.value, &used);
-    groups.Add(group.attribute);
-  }
-  std::vector<const logical::Aggregation::Call*> calls;
-  for (const logical::Aggregation::Call& call : node.calls) {
-    if (!wanted.attributes.Has(call.result)) continue;
-    calls.push_back(&call);
-    for (const ExpressionPtr& argument : call.plan.arguments) AddAttributes(*argument, &used);
-    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
-    AddKeys(call.plan.order, &used);
-  }
-  Wanted below = AllRows(used);
-  if (std::all_of(wanted.order.begin(), wanted.order.end(),
-                  [&](const OrderColumn& column) { return groups.Has(column.attribute); }))
-    below.order = wanted.order;
-  if (const std::optional<OrderColumn> extreme = ExtremeOf(node)) {
-    below.order = {*extreme};
-    below.rows = 1;
-    below.first = MakeConstant(kBigintType, Datum(int64_t{1}));
-  }
-  std::optional<Step> probes = ProbeExtremes(node, this);
-  Step input = probes ? *std::move(probes) : Build(*node.input, below);
-
-  AggregatePlan aggregate;
-  Layout layout;
-  std::vector<ExpressionPtr> keys;
-  for (const logical::Computed& group : node.groups) {
-    keys.push_back(group.value);
-    aggregate.groups.push_back(LowerOn(group.value, &input));
-    layout.push_back(group.attribute);
-  }
-  for (const logical::Aggregation::Call* call : calls) {
-    AggregateCallPlan lowered = call->plan;
-    const ExpressionPtr filter = RepeatableFilter(lowered.filter, &input);
-    lowered.filter = Lower(filter, input.layout);
-    lowered.arguments = LowerOn(lowered.arguments, &input, filter);
-    lowered.order = LowerOn(lowered.order, &input, filter);
-    aggregate.aggregates.push_back(std::move(lowered));
-    layout.push_back(call->result);
-  }
-  aggregate.sorted = !node.groups.empty() && input.ordering.Groups(groups);
-  if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
-      scan != nullptr && input.long_scan && !aggregate.sorted && CanSumAtShards(aggregate, *scan)) {
-    aggregate.at_shards = true;
-    scan->filter_at_shards = scan->filter != nullptr;
-  }
-  const double guess = keys.empty() ? 1 : std::max(1.0, input.plan->rows / 10);
-  const double rows = binding_.estimator().GroupsOf(keys, input.plan->rows).value_or(guess);
-  aggregate.input = std::move(input.plan);
-  Ordering ordering;
-  if (aggregate.sorted) ordering = std::move(input.ordering);
-  return MakeStep(std::move(aggregate), std::move(layout), rows, std::move(ordering));
-}
-
-void PhysicalPlanner::PrecomputeKeys(std::vector<WindowCallPlan>* calls, Step* input) {
-  std::vector<std::pair<ExpressionPtr, ExpressionPtr>> known;  // Each key, and its column.
-  const auto find = [&](const ExpressionPtr& value) -> ExpressionPtr {
-    for (const auto& [key, column] : known) {
-      if (AlikeButForType(*key, *value)) return Relabelled(column, value->type);
-    }
-    return nullptr;
-  };
-  const auto precompute = [&](ExpressionPtr* key) {
-    if (!Waits(**key) && VolatilityOf(**key) != Volatility::kVolatile) return;
-    if (find(*key) == nullptr) known.emplace_back(*key, Append(*key, input));
-    *key = find(*key);
-  };
-  for (WindowCallPlan& call : *calls) {
-    for (ExpressionPtr& key : call.partition_by) precompute(&key);
-    for (SortKey& key : call.order_by) precompute(&key.expression);
-    for (ExpressionPtr& bound : call.bounds) bound = Rewrite(bound, find);
-  }
-  // As in PostgreSQL, arguments with effects are computed in the order of their window.
-  const auto first = std::ranges::find_if(*calls, [](const WindowCallPlan& call) {
-    return std::ranges::any_of(call.arguments, HasEffects) ||
-           (call.filter != nullptr && HasEffects(call.filter));
-  });
-  if (first == calls->end()) return;
-  std::vector<SortKey> keys = first->order_by;
-  for (size_t i = first->partition_by.size(); i-- > 0;)
-    keys.insert(keys.begin(), {first->partition_by[i], {}});
-  if (keys.empty()) return;
-  *input = MakeStep(SortPlan{.input = input->plan, .keys = Lower(keys, input->layout)},
-                    input->layout, input->plan->rows);
-}
-
-Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wanted) {
-  AttributeSet used = wanted.attributes;
-  for (const logical::Window::Call& call : node.calls) {
-    for (const ExpressionPtr& argument : call.plan.arguments) AddAttributes(*argument, &used);
-    for (const ExpressionPtr& key : call.plan.partition_by) AddAttributes(*key, &used);
-    AddKeys(call.plan.order_by, &used);
-    used.AddAll(AttributesOf(call.plan.bounds));
-    if (call.plan.filter != nullptr) AddAttributes(*call.plan.filter, &used);
-  }
-  Step input = Build(*node.input, AllRows(used));
-  WindowPlan window;
-  for (const logical::Window::Call& call : node.calls) window.calls.push_back(call.plan);
-  PrecomputeKeys(&window.calls, &input);
-  for (WindowCallPlan& call : window.calls) {
-    call.partition_by = Lower(call.partition_by, input.layout);
-    call.order_by = Lower(call.order_by, input.layout);
-    call.bounds = LowerOn(call.bounds, &input);
-    const ExpressionPtr filter = RepeatableFilter(call.filter, &input);
-    call.filter = Lower(filter, input.layout);
-    call.arguments = LowerOn(call.arguments, &input, filter);
-  }
-  Layout layout = input.layout;
-  for (const logical::Window::Call& call : node.calls) layout.push_back(call.result);
-  const double rows = input.plan->rows;
-  window.input = std::move(input.plan);
-  return MakeStep(std::move(window), std::move(layout), rows);
-}
-
 Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wanted) {
   Wanted below = AllRows(wanted.attributes);
   below.order = wanted.order;
@@ -482,10 +327,12 @@ Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wan
   return MakeStep(std::move(distinct), std::move(input.layout), rows, std::move(input.ordering));
 }
 
+// Precondition of skipping the sort: all keys are columns. A key under another collation is a call.
 Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted) {
-  const std::vector<OrderColumn> order = ColumnsOf(node.keys);
+  const std::vector<OrderColumn> order =
+      Allows(PlanRewrite::kSkipSort) ? ColumnsOf(node.keys) : std::vector<OrderColumn>();
   Wanted below = AllRows(wanted.attributes);
-  AddKeys(node.keys, &below.attributes);
+  for (const SortKey& key : node.keys) AddAttributes(*key.expression, &below.attributes);
   below.order = order;
   // The parent's row limit applies here only if this sort satisfies the parent's order.
   const bool same = wanted.order.empty() || Ordering{.columns = order}.Satisfies(wanted.order);
@@ -529,7 +376,8 @@ Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted
   } else if (node.count != nullptr) {
     below.rows = kUnknownLimit;
   }
-  if (!node.ties.empty()) below.first = nullptr;
+  // Precondition of an early limit: no step between drops rows. Each step checks that for itself.
+  if (!node.ties.empty() || !Allows(PlanRewrite::kEarlyLimit)) below.first = nullptr;
   below.attributes.AddAll(AttributesOf(node.ties));
   Step input = Build(*node.input, below);
   std::vector<ExpressionPtr> ties = LowerOn(node.ties, &input);
@@ -574,17 +422,22 @@ Step PhysicalPlanner::BuildNode(const logical::With& node, const Wanted& wanted)
 }
 
 Step PhysicalPlanner::BuildNode(const logical::SetOperation& node, const Wanted& above) {
-  const bool any_rows = node.kind == logical::SetOperation::Kind::kUnionAll && above.order.empty();
+  const bool is_union = node.kind == logical::SetOperation::Kind::kUnionAll;
+  const bool any_rows = is_union && above.order.empty();
   std::vector<PlanPtr> inputs;
   double rows = 0;
-  for (const logical::SetOperation::Input& input : node.inputs) {
+  for (logical::SetOperation::Input input : node.inputs) {
+    for (size_t i = 0; i < input.values.size(); ++i) {
+      ExpressionPtr& value = input.values[i];
+      if (is_union && IsUnused(node.columns[i], above) && !IsHarmless(value) && !HasEffects(value))
+        value = MakeConstant(value->type, Datum());
+    }
     Wanted wanted;
     if (any_rows) wanted = {.attributes = {}, .rows = above.rows, .first = above.first};
     inputs.push_back(BuildInput(input, std::move(wanted)));
     rows += inputs.back()->rows;
   }
-  if (node.kind == logical::SetOperation::Kind::kUnionAll)
-    return MakeStep(AppendPlan{std::move(inputs)}, node.columns, rows);
+  if (is_union) return MakeStep(AppendPlan{std::move(inputs)}, node.columns, rows);
   SetOperationPlan operation{.left = std::move(inputs[0]),
                              .right = std::move(inputs[1]),
                              .except = node.kind == logical::SetOperation::Kind::kExcept,

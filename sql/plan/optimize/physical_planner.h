@@ -20,6 +20,7 @@
 #include "sql/plan/optimize/ordering.h"
 #include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/plan.h"
+#include "sql/plan/rewrites.h"
 
 namespace sql {
 
@@ -109,6 +110,7 @@ class PhysicalPlanner {
                    const std::vector<ExpressionPtr>& conditions, const AttributeSet& wanted);
 
   const Binding& binding() const { return binding_; }
+  bool Allows(PlanRewrite rewrite) const { return binding_.estimator().Allows(rewrite); }
   size_t AddStep() { return binding_.AddStep(); }
 
  private:
@@ -148,9 +150,16 @@ class PhysicalPlanner {
   Step BuildNode(const logical::Recursion& node, const Wanted& wanted);
   Step BuildNode(const logical::WorkingTable& node, const Wanted& wanted);
   Step BuildNode(const logical::With& node, const Wanted& wanted);
+  // Builds the input of a step whose calls have effects. As in PostgreSQL, a sort above that step
+  // makes it run for all rows, even if an index has the order and LIMIT needs only a few.
+  Step BuildBelowEffects(const logical::RelationPtr& input, const Wanted& wanted);
   // Plans one input of a set operation. The attributes in `wanted` are derived from `input.values`.
   PlanPtr BuildInput(const logical::SetOperation::Input& input, Wanted wanted);
 
+  // Whether a step may leave the attribute out. Precondition: computing it has no effects.
+  bool IsUnused(Attribute attribute, const Wanted& wanted) const {
+    return !wanted.attributes.Has(attribute) && Allows(PlanRewrite::kDropUnused);
+  }
   OutputColumn OutputOf(Attribute attribute) const;
   ExpressionPtr VariableFor(Attribute attribute, const Type& type);
   // Returns the assignments that set a subquery's variables from an outer row of `layout`.

@@ -4,68 +4,56 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "runtime/interrupt.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/carried_constants.h"
+#include "sql/plan/optimize/delayed_columns.h"
+#include "sql/plan/optimize/semi_joins.h"
+#include "sql/plan/optimize/term_order.h"
+#include "sql/plan/rewrites.h"
 
 namespace sql {
 namespace {
 
 using logical::RelationPtr;
 
-// Turns (a AND b) OR (a AND c) into a AND (b OR c), so that `a` can become a join key.
-ExpressionPtr Factor(const ExpressionPtr& condition) {
-  const auto* const any = As<OrExpression>(condition);
-  if (any == nullptr || VolatilityOf(*condition) == Volatility::kVolatile) return condition;
-  std::vector<Conditions> branches;
-  for (const ExpressionPtr& branch : any->terms) branches.push_back(TermsOf(branch));
-  Conditions common;
-  for (const ExpressionPtr& term : TermsOf(any->terms.front())) {
-    const auto same = [&](const ExpressionPtr& other) { return Alike(*term, *other); };
-    const auto has = [&](const Conditions& branch) { return std::ranges::any_of(branch, same); };
-    if (!std::ranges::all_of(branches, has)) continue;
-    for (Conditions& branch : branches) std::erase_if(branch, same);
-    common.push_back(term);
-  }
-  if (common.empty()) return condition;
-  OrExpression rest;
-  for (Conditions& branch : branches) rest.terms.push_back(MakeAnd(std::move(branch)));
-  common.push_back(MakeExpression(kBooleanType, std::move(rest)));
-  return MakeAnd(std::move(common));
-}
-
-// Returns what an OR over several tables implies for the columns `own` alone, or null. For example,
-// (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) implies a.x = 1 OR a.x = 3.
-ExpressionPtr RestrictionOf(const ExpressionPtr& condition, const AttributeSet& own,
-                            const AttributeSet& others) {
-  const auto* const any = As<OrExpression>(condition);
-  if (any == nullptr || !AttributesOf(*condition).HasAnyOf(others)) return nullptr;
-  OrExpression restriction;
-  for (const ExpressionPtr& branch : any->terms) {
-    Conditions terms = TermsOf(branch);
-    TakeWaiting(&terms);  // A subquery would run twice, and without its guards.
-    Conditions within = TakeWithin(&terms, own, others);
-    if (within.empty()) return nullptr;
-    restriction.terms.push_back(MakeAnd(std::move(within)));
-  }
-  return MakeExpression(kBooleanType, std::move(restriction));
-}
-
-// Adds the terms of a condition, folded, without those that always hold.
-void AddTerms(const ExpressionPtr& condition, Conditions* terms) {
+// Adds the terms of a condition, without those that always hold. Folding has no precondition,
+// because it keeps a constant expression that fails.
+void AddTerms(const ExpressionPtr& condition, bool folds, Conditions* terms) {
   if (const auto* all = As<AndExpression>(condition)) {
-    for (const ExpressionPtr& term : all->terms) AddTerms(term, terms);
+    for (const ExpressionPtr& term : all->terms) AddTerms(term, folds, terms);
     return;
   }
-  ExpressionPtr folded = Factor(Fold(condition));
-  if (As<AndExpression>(folded) != nullptr) return AddTerms(folded, terms);
+  ExpressionPtr folded = folds ? Fold(condition) : condition;
+  if (As<AndExpression>(folded) != nullptr) return AddTerms(folded, folds, terms);
   const Constant* const constant = As<Constant>(folded);
   if (constant != nullptr && !constant->value.is_null() && constant->value.boolean()) return;
   terms->push_back(std::move(folded));
+}
+
+// Returns the terms of the conditions, in the order in which to test them.
+Conditions SimplifiedTerms(const Conditions& conditions, const Estimator& estimator) {
+  Conditions flat;
+  for (const ExpressionPtr& condition : conditions)
+    AddTerms(condition, estimator.Allows(PlanRewrite::kFoldConditions), &flat);
+  const bool factors = estimator.Allows(PlanRewrite::kFactorOr);
+  Conditions terms;
+  Conditions factored;  // A term that follows its OR already must not be added again.
+  for (const ExpressionPtr& term : flat) {
+    const auto is_same = [&](const ExpressionPtr& other) { return Alike(*term, *other); };
+    if (std::ranges::any_of(factored, is_same)) continue;
+    const ExpressionPtr result = factors ? FactorOr(term) : term;
+    if (result != term) MoveBehind(&factored, TermsOf(result));
+    MoveBehind(&terms, TermsOf(result));
+  }
+  if (estimator.Allows(PlanRewrite::kCheapTermsFirst)) PutCheapTermsFirst(&terms);
+  return terms;
 }
 
 ExpressionPtr IsNotNull(const ExpressionPtr& value) {
@@ -136,20 +124,44 @@ ExpressionPtr Substitute(const ExpressionPtr& condition, std::vector<logical::Co
 }
 
 // Removes and returns the conditions that can move below a step that computes `columns`, rewritten
-// in terms of that step's input.
+// in terms of that step's input. Precondition: neither they nor the columns that they read are
+// volatile, and they satisfy `may_move`.
 Conditions TakeSubstituted(Conditions* conditions, const std::vector<logical::Computed>& columns,
-                           const AttributeSet& below) {
+                           const AttributeSet& below,
+                           absl::FunctionRef<bool(const ExpressionPtr&)> may_move) {
   Conditions taken;
   Conditions stay;
   for (ExpressionPtr& condition : *conditions) {
-    ExpressionPtr substituted = VolatilityOf(*condition) == Volatility::kVolatile
-                                    ? nullptr
-                                    : Substitute(condition, columns);
+    ExpressionPtr substituted =
+        IsVolatile(condition) || !may_move(condition) ? nullptr : Substitute(condition, columns);
     const bool fits = substituted != nullptr && AttributesOf(*substituted).HasAnyOf(below);
     (fits ? taken : stay).push_back(fits ? std::move(substituted) : std::move(condition));
   }
   *conditions = std::move(stay);
   return taken;
+}
+
+// Whether a condition may hold for one of two rows whose `keys` are equal, but not for the other.
+// For example, scale(n) = 1 tells 1.0 from 1.00. A comparison of the key itself does not.
+bool TellsEqualKeysApart(const ExpressionPtr& condition, const AttributeSet& keys) {
+  if (const ColumnRef* const column = As<ColumnRef>(condition))
+    return keys.Has(column->slot) && EqualValuesMayDiffer(condition->type);
+  const Function* function = nullptr;
+  if (const Call* const call = As<Call>(condition)) function = call->function;
+  if (const auto* const in = As<InExpression>(condition)) function = in->equal;
+  if (const auto* const any = As<ArrayComparisonExpression>(condition)) function = any->function;
+  const bool compares = function != nullptr ? function->comparison != Comparison::kNone
+                                            : As<IsNullExpression>(condition) != nullptr;
+  return std::ranges::any_of(PartsOf(*condition), [&](const ExpressionPtr& part) {
+    return !(compares && IsLeaf(*part)) && TellsEqualKeysApart(part, keys);
+  });
+}
+
+bool HasCorrelatedSubquery(const ExpressionPtr& condition) {
+  return AnyPart(*condition, [](const Expression& part) {
+    const auto* const subquery = std::get_if<SubqueryExpression>(&part.node);
+    return subquery != nullptr && !subquery->arguments.empty();
+  });
 }
 
 // Whether a condition tells nothing about the values of `hidden`, by an error or an effect.
@@ -201,48 +213,33 @@ class PushDown {
   RelationPtr operator()(logical::Join node);
   RelationPtr operator()(logical::PairJoin node);
   RelationPtr operator()(logical::Extend node) {
-    Conditions below = TakeSubstituted(&conditions_, node.columns, node.input->attributes);
+    const auto may_move = [this](const ExpressionPtr&) {
+      return Allows(PlanRewrite::kPushBelowColumns);
+    };
+    Conditions below =
+        TakeSubstituted(&conditions_, node.columns, node.input->attributes, may_move);
     node.input = Into(std::move(node.input), std::move(below));
     return Make(std::move(node));
   }
-  RelationPtr operator()(logical::Aggregation node) {
-    // Only conditions on the grouping keys can run before the aggregation.
-    AttributeSet calls;
-    for (const logical::Aggregation::Call& call : node.calls) calls.Add(call.result);
-    Conditions of_groups = TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
-      return !AttributesOf(*condition).HasAnyOf(calls) && !node.groups.empty();
-    });
-    Conditions below = TakeSubstituted(&of_groups, node.groups, node.input->attributes);
-    MoveBehind(&conditions_, std::move(of_groups));
-    if (node.groups.empty() && node.calls.size() == 1 &&
-        node.calls[0].plan.aggregate->Has(kGreatest)) {
-      // max() ignores nulls. Filtering them out lets it read just the last entry of an index.
-      const ExpressionPtr& value = node.calls[0].plan.arguments[0];
-      if (As<ColumnRef>(value) != nullptr && !IsNeverNull(*node.input, *value))
-        below.push_back(IsNotNull(value));
-    }
-    node.input = Into(std::move(node.input), std::move(below));
-    return Make(std::move(node));
-  }
+  RelationPtr operator()(logical::Aggregation node);
   RelationPtr operator()(logical::Distinct node) {
-    const AttributeSet keys = AttributesOf(node.keys);
-    AttributeSet others = node.input->attributes;
-    others.Remove(keys);
-    const bool columns = std::all_of(node.keys.begin(), node.keys.end(),
-                                     [](const auto& key) { return As<ColumnRef>(key) != nullptr; });
-    Conditions below;
-    if (columns) below = TakeWithin(&conditions_, keys, others);
+    Conditions below = TakeOnKeys(PlanRewrite::kPushBelowDistinct, PlainColumnsAmong(node.keys),
+                                  node.input->attributes);
     node.input = Into(std::move(node.input), std::move(below));
     return Make(std::move(node));
   }
+  // Precondition: none. As in PostgreSQL, even a volatile condition runs before the sort.
   RelationPtr operator()(logical::Sort node) {
-    node.input = Into(std::move(node.input), std::exchange(conditions_, {}));
+    node.input = Into(std::move(node.input), TakeAll(PlanRewrite::kPushBelowSort));
     return Make(std::move(node));
   }
+  // Precondition: the condition is not volatile, and does not read the subquery's result.
   RelationPtr operator()(logical::Apply node) {
     AttributeSet result;
     result.Add(node.subquery.result);
-    Conditions below = TakeWithin(&conditions_, node.input->attributes, result);
+    Conditions below;
+    if (Allows(PlanRewrite::kPushBelowColumns))
+      below = TakeWithin(&conditions_, node.input->attributes, result);
     node.input = Into(std::move(node.input), std::move(below));
     node.subquery.query = Into(std::move(node.subquery.query), {});
     return Make(std::move(node));
@@ -251,23 +248,34 @@ class PushDown {
     node.query = Into(std::move(node.query), {});
     return Make(std::move(node));
   }
+  // Precondition: the step is a barrier, and the condition is leakproof. Nothing passes a LIMIT.
   RelationPtr operator()(logical::Limit node) {
+    const bool passes = node.barrier && Allows(PlanRewrite::kPushBelowBarrier);
     const AttributeSet hidden = node.barrier ? node.input->attributes : AttributeSet();
     Conditions below = TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
-      return node.barrier && IsLeakproof(condition, hidden);
+      return passes && IsLeakproof(condition, hidden);
     });
     node.input = Into(std::move(node.input), std::move(below));
     // A barrier that has nothing to hold back would only keep joins from using an index.
-    if (node.barrier && !JoinsAbove{&conditions_, nullptr, above_}.MayReveal(hidden))
-      return node.input;
+    if (passes && !JoinsAbove{&conditions_, nullptr, above_}.MayReveal(hidden)) return node.input;
     return Make(std::move(node));
   }
+  // As in PostgreSQL, a row that a condition above rejects is not locked.
   RelationPtr operator()(logical::LockRows node) {
     node.input = Into(std::move(node.input), std::exchange(conditions_, {}));
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::Window node) {
-    node.input = Into(std::move(node.input), {});
+    AttributeSet keys = node.input->attributes;
+    for (const logical::Window::Call& call : node.calls) {
+      AttributeSet others = keys;
+      others.Remove(PlainColumnsAmong(call.plan.partition_by));
+      keys.Remove(others);
+    }
+    AttributeSet all = node.input->attributes;
+    for (const logical::Window::Call& call : node.calls) all.Add(call.result);
+    Conditions below = TakeOnKeys(PlanRewrite::kPushBelowWindows, keys, all);
+    node.input = Into(std::move(node.input), std::move(below));
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::SetOperation node);
@@ -291,6 +299,29 @@ class PushDown {
   PushDown(Estimator* estimator, Conditions conditions, const JoinsAbove* above)
       : estimator_(estimator), conditions_(std::move(conditions)), above_(above) {}
 
+  bool Allows(PlanRewrite rewrite) const { return estimator_->Allows(rewrite); }
+  Conditions TakeAll(PlanRewrite rewrite) {
+    return Allows(rewrite) ? std::exchange(conditions_, {}) : Conditions();
+  }
+  // Like TakeWithin(), for one side of a join.
+  Conditions TakeFor(Conditions* conditions, const AttributeSet& side,
+                     const AttributeSet& others) const {
+    if (!Allows(PlanRewrite::kPushIntoJoins)) return {};
+    return TakeWithin(conditions, side, others);
+  }
+  // Takes the conditions that keep or drop all rows with equal `keys` together. Precondition: they
+  // read no other of the attributes `all`, are not volatile, and cannot tell equal keys apart.
+  Conditions TakeOnKeys(PlanRewrite rewrite, const AttributeSet& keys, AttributeSet all) {
+    all.Remove(keys);
+    return TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
+      const AttributeSet read = AttributesOf(*condition);
+      return Allows(rewrite) && read.HasAnyOf(keys) && !read.HasAnyOf(all) &&
+             !IsVolatile(condition) && !TellsEqualKeysApart(condition, keys);
+    });
+  }
+  // Returns the kind of join that suffices under the conditions above it.
+  JoinKind ReducedKind(const logical::PairJoin& node) const;
+
   RelationPtr Into(RelationPtr relation, Conditions conditions,
                    const JoinsAbove* above = nullptr) const {
     return Run(estimator_, std::move(relation), std::move(conditions), above);
@@ -309,52 +340,6 @@ RelationPtr Nothing(const AttributeSet& attributes) {
   return logical::Make(std::move(nothing));
 }
 
-// Turns a semi join with a much smaller right side into an inner join with the distinct right keys.
-// The left rows can then be looked up instead of scanned.
-RelationPtr DriveByRight(logical::PairJoin join, Estimator* estimator) {
-  constexpr double kFewer = 10;
-  std::vector<ExpressionPtr> keys;
-  for (const ExpressionPtr& condition : join.conditions) {
-    const Call* const call = As<Call>(condition);
-    if (call == nullptr || call->function->comparison != Comparison::kEqual) break;
-    for (const ExpressionPtr& side : call->arguments) {
-      const AttributeSet wanted = AttributesOf(*side);
-      if (wanted.HasAnyOf(join.right->attributes) && !wanted.HasAnyOf(join.left->attributes))
-        keys.push_back(side);
-    }
-  }
-  if (keys.empty() || keys.size() != join.conditions.size() ||
-      kFewer * estimator->RowsOf(*join.right) > estimator->RowsOf(*join.left))
-    return logical::Make(std::move(join));
-  RelationPtr few =
-      logical::Make(logical::Distinct{.input = std::move(join.right), .keys = std::move(keys)});
-  return Filter(Combine(std::move(join.left), std::move(few)), std::move(join.conditions));
-}
-
-// Whether the left side is one relation with a correlated subquery that the join does not need.
-bool HasSubqueryToDelay(const logical::PairJoin& join) {
-  const auto* const left = logical::As<logical::Join>(join.left);
-  if (left == nullptr || left->inputs.size() != 2 ||
-      logical::As<logical::Subquery>(left->inputs[0]) != nullptr ||
-      logical::As<logical::Subquery>(left->inputs[1]) == nullptr)
-    return false;
-  AttributeSet needed = AttributesOf(join.conditions);
-  needed.AddAll(OuterAttributesOf(*join.right));
-  return OuterAttributesOf(*left->inputs[1]).HasAnyOf(left->inputs[0]->attributes) &&
-         !needed.HasAnyOf(left->inputs[1]->attributes) &&
-         VolatilityOf(*MakeAnd(left->conditions)) != Volatility::kVolatile;
-}
-
-// Moves that subquery above a semi join, so that it runs only for the rows that remain.
-RelationPtr DelaySubquery(logical::PairJoin join, Estimator* estimator) {
-  logical::Join left = std::get<logical::Join>(std::move(join.left->node));
-  RelationPtr subquery = std::move(left.inputs[1]);
-  Conditions above = TakeWithin(&left.conditions, subquery->attributes, {});
-  join.left = Filter(std::move(left.inputs[0]), std::move(left.conditions));
-  return Filter(Combine(DriveByRight(std::move(join), estimator), std::move(subquery)),
-                std::move(above));
-}
-
 // Whether the relation is a table, perhaps with a filter, in which a join can look rows up.
 bool IsFilteredScan(const RelationPtr& relation) {
   const auto* const filter = logical::As<logical::Join>(relation);
@@ -364,6 +349,9 @@ bool IsFilteredScan(const RelationPtr& relation) {
 
 // Turns (a LEFT JOIN b) JOIN c into (a JOIN c) LEFT JOIN b, so that c can lead to the rows of a.
 // Returns null if no input allows that. `terms` are the conditions of the inner join.
+//
+// Precondition: no term joins b with c, nothing is lateral or volatile, and no term waits. A term
+// on b may be a guard, so the terms that would overtake it are harmless.
 RelationPtr DelayLeftJoin(std::vector<RelationPtr>* inputs, const Conditions& terms) {
   const auto is_tied = [](const RelationPtr& input) {
     return logical::As<logical::Subquery>(input) != nullptr || !OuterAttributesOf(*input).empty();
@@ -376,6 +364,16 @@ RelationPtr DelayLeftJoin(std::vector<RelationPtr>* inputs, const Conditions& te
       return IsVolatile(term) || Waits(*term) ||
              (used.HasAnyOf(pair->right->attributes) && !input->attributes.HasAll(used));
     };
+    const auto reads_right = [&](const ExpressionPtr& term) {
+      return AttributesOf(*term).HasAnyOf(pair->right->attributes);
+    };
+    const auto needs_guard = [&](const ExpressionPtr& term) {
+      const AttributeSet used = AttributesOf(*term);
+      return used.HasAnyOf(input->attributes) && !input->attributes.HasAll(used) &&
+             !IsHarmless(term);
+    };
+    if (std::ranges::any_of(terms, reads_right) && std::ranges::any_of(terms, needs_guard))
+      continue;
     if (std::ranges::any_of(terms, is_obstacle) || std::ranges::any_of(*inputs, is_tied) ||
         is_tied(pair->right) || std::ranges::any_of(pair->conditions, IsVolatile))
       continue;
@@ -389,19 +387,49 @@ RelationPtr DelayLeftJoin(std::vector<RelationPtr>* inputs, const Conditions& te
   return nullptr;
 }
 
-RelationPtr PushDown::operator()(logical::Join node) {
-  Conditions terms;
-  for (const Conditions& conditions : {node.conditions, std::exchange(conditions_, {})}) {
-    for (const ExpressionPtr& condition : conditions) AddTerms(condition, &terms);
+// Precondition: the condition reads no aggregate, and cannot tell the rows of a group apart. As in
+// PostgreSQL, a subquery on the keys runs only for the groups that reach it.
+RelationPtr PushDown::operator()(logical::Aggregation node) {
+  AttributeSet calls;
+  for (const logical::Aggregation::Call& call : node.calls) calls.Add(call.result);
+  AttributeSet keys;
+  for (const logical::Computed& group : node.groups) keys.Add(group.attribute);
+  const auto may_move = [&](const ExpressionPtr& condition) {
+    return Allows(PlanRewrite::kPushBelowGroups) && !node.groups.empty() &&
+           !AttributesOf(*condition).HasAnyOf(calls) && !TellsEqualKeysApart(condition, keys) &&
+           !HasCorrelatedSubquery(condition);
+  };
+  Conditions below = TakeSubstituted(&conditions_, node.groups, node.input->attributes, may_move);
+  if (node.groups.empty() && node.calls.size() == 1 && Allows(PlanRewrite::kExtremes) &&
+      node.calls[0].plan.aggregate->Has(kGreatest) && node.calls[0].plan.filter == nullptr) {
+    // max() ignores nulls. Filtering them out lets it read just the last entry of an index.
+    const ExpressionPtr& value = node.calls[0].plan.arguments[0];
+    if (As<ColumnRef>(value) != nullptr && !IsNeverNull(*node.input, *value) &&
+        !logical::AnyExpression(node.input, HasEffects))
+      below.push_back(IsNotNull(value));
   }
+  node.input = Into(std::move(node.input), std::move(below));
+  return Make(std::move(node));
+}
+
+// Precondition: a condition that moves into an input reads no other input, and is not volatile.
+RelationPtr PushDown::operator()(logical::Join node) {
+  MoveBehind(&node.conditions, std::exchange(conditions_, {}));
+  Conditions terms = SimplifiedTerms(node.conditions, *estimator_);
   AttributeSet all;
   for (const RelationPtr& input : node.inputs) all.AddAll(input->attributes);
-  if (std::any_of(terms.begin(), terms.end(), NeverHolds)) return Nothing(all);
-  if (estimator_->informed()) {
+  if (Allows(PlanRewrite::kFoldConditions) && std::ranges::any_of(terms, NeverHolds))
+    return Nothing(all);
+  if (estimator_->informed() && Allows(PlanRewrite::kDelayLeftJoin)) {
     if (RelationPtr outer = DelayLeftJoin(&node.inputs, terms))
       return Into(std::move(outer), std::move(terms), above_);
   }
-  if (node.inputs.size() > 1) {
+  // A semi join may become an inner join. A volatile term must still see only its result.
+  const bool stays_above =
+      node.inputs.size() == 1 && logical::As<logical::PairJoin>(node.inputs[0]) != nullptr &&
+      logical::As<logical::PairJoin>(node.inputs[0])->kind == JoinKind::kSemi &&
+      std::ranges::any_of(terms, IsVolatile);
+  if (node.inputs.size() > 1 && Allows(PlanRewrite::kCarryConstants)) {
     // Without statistics, a table gets its constant through the lookups of the join.
     AttributeSet receivers;
     for (const RelationPtr& input : node.inputs) {
@@ -415,57 +443,70 @@ RelationPtr PushDown::operator()(logical::Join node) {
     if (runtime::Interrupted()) return Nothing(all);  // The planner will fail.
     AttributeSet others = all;
     others.Remove(input->attributes);
-    for (size_t i = 0, written = terms.size(); i < written; ++i) {
+    for (size_t i = 0, written = terms.size(); i < written && Allows(PlanRewrite::kRestrictByOr);
+         ++i) {
       if (ExpressionPtr implied = RestrictionOf(terms[i], input->attributes, others))
         terms.push_back(std::move(implied));
     }
     if (logical::As<logical::Scan>(input) == nullptr) {
-      Conditions below = TakeWithin(&terms, input->attributes, others);
+      Conditions below = node.inputs.size() == 1 ? TakeWithin(&terms, input->attributes, others)
+                                                 : TakeFor(&terms, input->attributes, others);
       const JoinsAbove here{&terms, &node.inputs, above_};
       input = Into(std::move(input), std::move(below), &here);
     }
     joined = joined == nullptr ? std::move(input) : Combine(std::move(joined), std::move(input));
   }
-  return Filter(std::move(joined), std::move(terms));
+  if (!stays_above) return Filter(std::move(joined), std::move(terms));
+  return logical::Make(
+      logical::Join{.inputs = {std::move(joined)}, .conditions = std::move(terms)});
 }
 
+// Precondition: a condition above the join holds in no row that the join has filled with nulls.
+JoinKind PushDown::ReducedKind(const logical::PairJoin& node) const {
+  const auto rejects = [&](const RelationPtr& side) {
+    return std::ranges::any_of(conditions_, [&](const ExpressionPtr& condition) {
+      return RejectsNulls(condition, side->attributes);
+    });
+  };
+  JoinKind kind = node.kind;
+  if (!Allows(PlanRewrite::kReduceOuterJoins)) return kind;
+  if (kind == JoinKind::kFull && rejects(node.left)) kind = JoinKind::kLeft;
+  if (kind == JoinKind::kFull && rejects(node.right)) kind = JoinKind::kRight;
+  const bool inner = (kind == JoinKind::kLeft && rejects(node.right)) ||
+                     (kind == JoinKind::kRight && rejects(node.left));
+  return inner ? JoinKind::kInner : kind;
+}
+
+// Precondition: a condition from above moves only into a side that is not nullable. One of the join
+// moves only into a side whose unmatched rows are dropped. NOT IN tells null from false, so it
+// keeps its conditions.
 RelationPtr PushDown::operator()(logical::PairJoin node) {
   const AttributeSet left = node.left->attributes;
   const AttributeSet right = node.right->attributes;
-  const auto rejects = [&](const AttributeSet& side) {
-    return std::any_of(conditions_.begin(), conditions_.end(), [&](const ExpressionPtr& condition) {
-      return RejectsNulls(condition, side);
-    });
-  };
-  if (node.kind == JoinKind::kFull && rejects(left)) node.kind = JoinKind::kLeft;
-  if (node.kind == JoinKind::kFull && rejects(right)) node.kind = JoinKind::kRight;
-  if ((node.kind == JoinKind::kLeft && rejects(right)) ||
-      (node.kind == JoinKind::kRight && rejects(left))) {
+  const JoinKind written = std::exchange(node.kind, ReducedKind(node));
+  if (node.kind == JoinKind::kInner && written != JoinKind::kInner) {
     RelationPtr inner =
         Filter(Combine(std::move(node.left), std::move(node.right)), std::move(node.conditions));
     return Into(std::move(inner), std::exchange(conditions_, {}), above_);
   }
 
-  Conditions terms;
-  for (const ExpressionPtr& condition : node.conditions) AddTerms(condition, &terms);
-  node.conditions = std::move(terms);
+  node.conditions = SimplifiedTerms(node.conditions, *estimator_);
   Conditions to_left;
   Conditions to_right;
   if (node.kind != JoinKind::kFull && node.kind != JoinKind::kRight)
-    to_left = TakeWithin(&conditions_, left, right);
+    to_left = TakeFor(&conditions_, left, right);
   if (node.kind == JoinKind::kRight) {
-    to_right = TakeWithin(&conditions_, right, left);
-    to_left = TakeWithin(&node.conditions, left, right);
+    to_right = TakeFor(&conditions_, right, left);
+    to_left = TakeFor(&node.conditions, left, right);
   }
   if (node.kind == JoinKind::kLeft || node.kind == JoinKind::kSemi ||
       node.kind == JoinKind::kAnti) {
-    to_right = TakeWithin(&node.conditions, right, left);
-    if (!IsFilteredScan(node.right)) {
+    to_right = TakeFor(&node.conditions, right, left);
+    if (!IsFilteredScan(node.right) && Allows(PlanRewrite::kCarryConstants)) {
       Conditions known = node.conditions;
       MoveBehind(&known, to_left);
-      if (const auto* const filter = logical::As<logical::Join>(node.left)) {
-        for (const ExpressionPtr& condition : filter->conditions) AddTerms(condition, &known);
-      }
+      if (const auto* const filter = logical::As<logical::Join>(node.left))
+        MoveBehind(&known, SimplifiedTerms(filter->conditions, *estimator_));
       AttributeSet both = left;
       both.AddAll(right);
       MoveBehind(&to_right, CarryConstants(known, both, right));
@@ -476,11 +517,16 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
   node.left = Into(std::move(node.left), std::move(to_left), &here);
   node.right = Into(std::move(node.right), std::move(to_right), &here);
   if (node.kind != JoinKind::kSemi) return Make(std::move(node));
-  return HasSubqueryToDelay(node) ? DelaySubquery(std::move(node), estimator_)
-                                  : DriveByRight(std::move(node), estimator_);
+  return SimplifySemiJoin(std::move(node), estimator_);
 }
 
+// Precondition: neither the condition nor a value that it reads is volatile. Below INTERSECT and
+// EXCEPT, it cannot tell duplicates apart. EXCEPT may remove the rows on which it would fail, so
+// there it is harmless too.
 RelationPtr PushDown::operator()(logical::SetOperation node) {
+  using Kind = logical::SetOperation::Kind;
+  AttributeSet keys;
+  for (const Attribute column : node.columns) keys.Add(column);
   std::vector<std::vector<logical::Computed>> columns(node.inputs.size());
   for (size_t i = 0; i < node.inputs.size(); ++i) {
     for (size_t j = 0; j < node.columns.size(); ++j)
@@ -491,9 +537,10 @@ RelationPtr PushDown::operator()(logical::SetOperation node) {
   for (const ExpressionPtr& condition : conditions_) {
     Conditions substituted;
     for (const auto& of_input : columns) substituted.push_back(Substitute(condition, of_input));
-    const bool possible =
-        VolatilityOf(*condition) != Volatility::kVolatile &&
-        std::find(substituted.begin(), substituted.end(), nullptr) == substituted.end();
+    const bool possible = Allows(PlanRewrite::kPushIntoSets) && !IsVolatile(condition) &&
+                          std::ranges::count(substituted, nullptr) == 0 &&
+                          (node.kind == Kind::kUnionAll || !TellsEqualKeysApart(condition, keys)) &&
+                          (node.kind != Kind::kExcept || IsHarmless(condition));
     if (!possible) {
       stay.push_back(condition);
       continue;
@@ -508,8 +555,25 @@ RelationPtr PushDown::operator()(logical::SetOperation node) {
 
 }  // namespace
 
-RelationPtr Simplify(RelationPtr relation, Estimator* estimator) {
+RelationPtr Simplify(RelationPtr relation, Estimator* estimator,
+                     const std::vector<ExpressionPtr*>& outputs) {
+  DelayColumns(&relation, outputs, *estimator);
   return PushDown::Run(estimator, std::move(relation), {}, nullptr);
+}
+
+Query Simplify(Query query, Estimator* estimator) {
+  std::vector<ExpressionPtr*> outputs;
+  outputs.reserve(query.columns.size());
+  for (Query::Column& column : query.columns) outputs.push_back(&column.value);
+  query.relation = Simplify(std::move(query.relation), estimator, outputs);
+  return query;
+}
+
+logical::Subquery Simplify(logical::Subquery subquery, Estimator* estimator) {
+  std::vector<ExpressionPtr*> outputs;
+  if (subquery.value != nullptr) outputs.push_back(&subquery.value);
+  subquery.query = Simplify(std::move(subquery.query), estimator, outputs);
+  return subquery;
 }
 
 }  // namespace sql

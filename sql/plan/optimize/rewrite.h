@@ -1,16 +1,26 @@
 // Rewrites a logical tree into a cheaper equivalent.
 //
-// Constants are folded. Conditions are pushed down to their tables, through FROM subqueries,
-// groupings and UNIONs. An outer join becomes an inner join if a condition rejects its
-// null-extended rows. Constants are carried over the equalities of joins.
+// The columns of FROM subqueries move up to their uses. Constants are folded. Conditions are pushed
+// down to their tables, through FROM subqueries, groupings and UNIONs. An outer join becomes an
+// inner join if a condition rejects its null-extended rows. Constants are carried over the
+// equalities of joins. sql/plan/rewrites.h names each of these rewrites.
 #ifndef SQL_PLAN_OPTIMIZE_REWRITE_H_
 #define SQL_PLAN_OPTIMIZE_REWRITE_H_
 
+#include <vector>
+
+#include "sql/plan/bind/query_binder.h"
 #include "sql/plan/logical.h"
 
 namespace sql {
 
-logical::RelationPtr Simplify(logical::RelationPtr relation, Estimator* estimator);
+// `outputs` are expressions that read the result. They take over the columns that may fail, so that
+// a CASE among them guards such a column. The result has all attributes of `relation`.
+logical::RelationPtr Simplify(logical::RelationPtr relation, Estimator* estimator,
+                              const std::vector<ExpressionPtr*>& outputs = {});
+// These two do that with the columns of the query, and with the value of the subquery.
+Query Simplify(Query query, Estimator* estimator);
+logical::Subquery Simplify(logical::Subquery subquery, Estimator* estimator);
 
 }  // namespace sql
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/guarded_keys.h"
@@ -81,6 +82,7 @@ Step PhysicalPlanner::ScanView(const logical::Scan& scan,
     view.keys_in_array = keyed->test.array;
   }
   if (frame_ == nullptr || !frame_->repeated || table.table->sequence || AnyWaits(conditions) ||
+      !Allows(PlanRewrite::kHashedScans) ||
       VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) {
     return Filter(MakeStep(std::move(view), std::move(layout), table.rows), conditions);
   }
@@ -118,8 +120,8 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
        .rows_wanted = wanted.rows,
        .may_unite = may_unite && !table.table->partitioning && !table.table->partition});
   if (!path.branches.empty()) return ScanUnion(scan, path, wanted.attributes, this);
-  const bool may_hash =
-      frame_ != nullptr && frame_->repeated && IsShared(scan.lock) && !AnyWaits(conditions);
+  const bool may_hash = frame_ != nullptr && frame_->repeated && IsShared(scan.lock) &&
+                        !AnyWaits(conditions) && Allows(PlanRewrite::kHashedScans);
   if (table.partitions != nullptr) {
     Step step = ScanPartitions(scan, conditions, path, wanted);
     if (may_hash) AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
@@ -137,7 +139,8 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   });
   ScanPlan plan = MakeScan(scan, path, layout, {});
   plan.keys = std::move(keys);
-  const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries;
+  const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries &&
+                       Allows(PlanRewrite::kAtShards);
   plan.filter_at_shards =
       is_long && plan.filter != nullptr && IsShared(scan.lock) && 2 * path.rows <= path.entries;
   double rows = path.rows;
@@ -178,6 +181,8 @@ void AddHashKey(const ExpressionPtr& condition, const AttributeSet& own, HashedS
 
 // The switch comes when the single runs have cost as much as reading all rows would. The total is
 // then at most twice that of the better choice, however many outer rows there are.
+//
+// Precondition: no condition waits or is volatile, and the scan takes no exclusive lock.
 void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions conditions,
                                     const Wanted& wanted, double cost, Step* step) {
   constexpr double kTestsPerRead = 10;  // Testing a kept row is much cheaper than reading one.
@@ -234,6 +239,7 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
 Step PhysicalPlanner::Scan(const logical::WorkingTable& table, const Conditions& conditions) {
   Step all = BuildNode(table, {});
   if (table.query == nullptr || frame_ == nullptr || !frame_->repeated ||
+      !Allows(PlanRewrite::kHashedScans) || AnyWaits(conditions) ||
       VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile)
     return Filter(std::move(all), conditions);
   // A materialized query has no index, so a correlated subquery searches a hash table of its rows.
@@ -291,7 +297,7 @@ std::shared_ptr<const Subplan> PhysicalPlanner::SubplanOf(const SubqueryExpressi
     plan.variables.push_back(binding_.AddVariable());
     frame.variables.emplace_back(attribute, plan.variables.back());
   }
-  bound.subquery.query = Simplify(std::move(bound.subquery.query), &binding_.estimator());
+  bound.subquery = Simplify(std::move(bound.subquery), &binding_.estimator());
   plan.query = BuildSubquery(bound.subquery, &frame);
   bound.plan = std::make_shared<const Subplan>(std::move(plan));
   return bound.plan;
@@ -311,7 +317,8 @@ Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
 }
 
 Step PhysicalPlanner::BuildNode(const logical::Apply& node, const Wanted& wanted) {
-  if (!wanted.attributes.Has(node.subquery.result)) return Build(*node.input, wanted);
+  if (IsUnused(node.subquery.result, wanted) && !IsVolatileSubquery(&binding_, node.subquery))
+    return Build(*node.input, wanted);
   Wanted below = wanted;
   const auto ours = [&](const OrderColumn& column) {
     return column.attribute == node.subquery.result;
@@ -319,7 +326,9 @@ Step PhysicalPlanner::BuildNode(const logical::Apply& node, const Wanted& wanted
   if (std::any_of(wanted.order.begin(), wanted.order.end(), ours))
     below = {.attributes = wanted.attributes};
   below.attributes.AddAll(OuterAttributesOf(node.subquery));
-  return Apply(Build(*node.input, below), node.subquery);
+  const bool has_effects = !below.order.empty() && IsVolatileSubquery(&binding_, node.subquery);
+  return Apply(has_effects ? BuildBelowEffects(node.input, below) : Build(*node.input, below),
+               node.subquery);
 }
 
 Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relation& right,

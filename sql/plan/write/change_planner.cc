@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/table_expression.h"
+#include "sql/plan/optimize/delayed_columns.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/placement.h"
 #include "sql/plan/write/batch_rules.h"
@@ -288,6 +289,10 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
                    BindReturning(update.table, update.returning, /*new_rows=*/true));
   RETURN_IF_ERROR(Authorize(privilege::kUpdate, plan.columns));
   ASSIGN_OR_RETURN(plan.policies.updated, PolicyChecksOf(CheckedRow::kUpdated));
+  std::vector<ExpressionPtr*> outputs;
+  outputs.reserve(plan.values.size());
+  for (ExpressionPtr& value : plan.values) outputs.push_back(&value);
+  DelayColumns(&rows.relation, outputs, binding_.estimator());
   AttributeSet wanted = returning.Inputs();
   wanted.AddAll(AttributesOf(plan.values));
   Step input =

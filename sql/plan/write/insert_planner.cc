@@ -304,7 +304,7 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
   }
   RETURN_IF_ERROR(AddDefaults(&row));
   return planner_.Build(
-      Query{Simplify(std::move(query.relation), &binding_.estimator()), Named(row)});
+      Simplify(Query{std::move(query.relation), Named(row)}, &binding_.estimator()));
 }
 
 absl::Status ChangePlanner::PassStampsOn(const InsertPlan::Conflict& plan, Attribute excluded,

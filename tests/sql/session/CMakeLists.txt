@@ -38,6 +38,7 @@ add_isochron_test(
     lock_waits_test.cc
     internal_error_test.cc
     coordination_test.cc
+    rewrites_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test

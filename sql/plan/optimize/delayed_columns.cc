@@ -1,0 +1,233 @@
+#include "sql/plan/optimize/delayed_columns.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <variant>
+
+#include "runtime/interrupt.h"
+#include "sql/plan/conditions.h"
+#include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/term_order.h"
+#include "sql/plan/rewrites.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+
+// Counts the nodes of the expression, up to just above `most`.
+size_t CountNodes(const Expression& expression, size_t most = SIZE_MAX) {
+  size_t nodes = 0;
+  AnyPart(expression, [&](const Expression&) { return ++nodes > most; });
+  return nodes;
+}
+
+// Whether the value is null, without an error, in a row in which all of `side` is null.
+bool VanishesWith(const Expression& value, const AttributeSet& side) {
+  const AttributeSet read = AttributesOf(value);
+  return !read.empty() && side.HasAll(read) && !AnyPart(value, [](const Expression& part) {
+    const auto* const call = std::get_if<Call>(&part.node);
+    return call != nullptr ? !call->function->strict : !IsLeaf(part);
+  });
+}
+
+// Whether a join tests all conditions of the relation before its own, even if it takes them over.
+bool IsPlainSource(const RelationPtr& relation) {
+  if (const auto* const filter = logical::As<logical::Join>(relation)) {
+    return filter->inputs.size() == 1 && !AnyWaits(filter->conditions) &&
+           IsPlainSource(filter->inputs[0]);
+  }
+  return logical::As<logical::Scan>(relation) != nullptr ||
+         logical::As<logical::Values>(relation) != nullptr;
+}
+
+class ColumnDelayer {
+ public:
+  // Takes definitions out of the tree. Returns the attributes that the relation no longer gives.
+  AttributeSet Open(RelationPtr* relation) {
+    if (runtime::Interrupted()) return {};
+    const size_t taken = taken_;
+    std::visit([&](auto& node) { Visit(&node, relation); }, (*relation)->node);
+    if (taken == taken_) return {};
+    AttributeSet delayed = (*relation)->attributes;
+    // An empty step stays above a join, whose conditions may be the guards of the definitions.
+    auto* const extend = logical::As<logical::Extend>(*relation);
+    const bool vanishes =
+        extend != nullptr && extend->columns.empty() && IsPlainSource(extend->input);
+    *relation = vanishes ? RelationPtr(extend->input) : logical::Make(std::move((*relation)->node));
+    delayed.Remove((*relation)->attributes);
+    return delayed;
+  }
+
+  void Substitute(ExpressionPtr* expression) const {
+    if (definitions_.empty()) return;
+    *expression = Rewrite(*expression, [this](const ExpressionPtr& part) -> ExpressionPtr {
+      const ColumnRef* const column = As<ColumnRef>(part);
+      const auto found = column != nullptr ? definitions_.find(column->slot) : definitions_.end();
+      return found != definitions_.end() ? Relabelled(found->second, part->type) : nullptr;
+    });
+  }
+
+  // Lets the relation compute these delayed columns.
+  void Compute(RelationPtr* relation, const AttributeSet& delayed) {
+    std::vector<logical::Computed> columns;
+    AttributeSet read;
+    delayed.ForEach([&](Attribute attribute) {
+      auto definition = definitions_.extract(attribute);
+      if (definition.empty()) return;
+      AddAttributes(*definition.mapped(), &read);
+      columns.push_back({attribute, std::move(definition.mapped())});
+    });
+    if (columns.empty()) return;
+    logical::Extend extend{.input = *relation, .columns = {}};
+    const auto is_read = [&](const logical::Computed& column) {
+      return read.Has(column.attribute);
+    };
+    if (auto* const top = logical::As<logical::Extend>(*relation);
+        top != nullptr && std::ranges::none_of(top->columns, is_read))
+      extend = std::move(*top);
+    extend.columns.insert(extend.columns.end(), columns.begin(), columns.end());
+    *relation = logical::Make(std::move(extend));
+  }
+
+ private:
+  // Opens the relation, and then lets it compute the delayed columns that satisfy `needed`.
+  template <typename Needed>
+  void OpenExcept(RelationPtr* relation, const Needed& needed) {
+    AttributeSet kept;
+    Open(relation).ForEach([&](Attribute attribute) {
+      const auto found = definitions_.find(attribute);
+      if (found != definitions_.end() && needed(attribute, *found->second)) kept.Add(attribute);
+    });
+    Compute(relation, kept);
+  }
+  // Delays columns only within the relation.
+  void OpenWithin(RelationPtr* relation) { Compute(relation, Open(relation)); }
+
+  // Precondition: no column of the step is volatile. OFFSET, which applications write to have a
+  // subquery computed on its own, keeps the columns too.
+  void Visit(logical::Extend* node, RelationPtr*) {
+    // Nested subqueries that each use a column twice would otherwise grow exponentially.
+    constexpr size_t kAddedNodesMax = 400;
+    Open(&node->input);
+    const auto* const limit = logical::As<logical::Limit>(node->input);
+    const bool stay = (limit != nullptr && limit->offset != nullptr) ||
+                      std::ranges::any_of(node->columns, IsVolatile, &logical::Computed::value);
+    const auto leaves = [&](logical::Computed& column) {
+      const size_t nodes_max = CountNodes(*column.value) + kAddedNodesMax;
+      Substitute(&column.value);
+      return !stay && !IsHarmless(column.value) &&
+             CountNodes(*column.value, nodes_max) <= nodes_max;
+    };
+    for (logical::Computed& column : TakeIf(&node->columns, leaves)) {
+      definitions_[column.attribute] = std::move(column.value);
+      ++taken_;
+    }
+  }
+
+  void Visit(logical::Join* node, RelationPtr*) {
+    for (RelationPtr& input : node->inputs) {
+      OpenExcept(&input, [&](Attribute attribute, const Expression& value) {
+        return Waits(value) && std::ranges::any_of(node->inputs, [&](const RelationPtr& other) {
+                 return &other > &input && OuterAttributesOf(*other).Has(attribute);
+               });
+      });
+    }
+    for (ExpressionPtr& condition : node->conditions) Substitute(&condition);
+  }
+
+  // Precondition: a column of a nullable side is null in the rows that the join adds.
+  void Visit(logical::PairJoin* node, RelationPtr*) {
+    const bool full = node->kind == JoinKind::kFull;
+    OpenExcept(&node->left, [&](Attribute attribute, const Expression& value) {
+      if (full || node->kind == JoinKind::kRight)
+        return !VanishesWith(value, node->left->attributes);
+      return Waits(value) && OuterAttributesOf(*node->right).Has(attribute);
+    });
+    OpenExcept(&node->right, [&](Attribute, const Expression& value) {
+      return (full || node->kind == JoinKind::kLeft) &&
+             !VanishesWith(value, node->right->attributes);
+    });
+    for (ExpressionPtr& condition : node->conditions) Substitute(&condition);
+  }
+
+  // As in a join, a value that waits is not copied into a subquery, which would compute it for each
+  // of its own rows.
+  void Visit(logical::Apply* node, RelationPtr*) {
+    OpenExcept(&node->input, [node](Attribute attribute, const Expression& value) {
+      return Waits(value) && OuterAttributesOf(node->subquery).Has(attribute);
+    });
+    Open(&node->subquery.query);
+    if (node->subquery.value != nullptr) Substitute(&node->subquery.value);
+  }
+
+  // Every row needs the keys of these two steps.
+  void Visit(logical::Sort* node, RelationPtr*) {
+    std::vector<ExpressionPtr> keys;
+    keys.reserve(node->keys.size());
+    for (const SortKey& key : node->keys) keys.push_back(key.expression);
+    OpenExceptKeys(&node->input, keys);
+    for (SortKey& key : node->keys) Substitute(&key.expression);
+  }
+  void Visit(logical::Distinct* node, RelationPtr*) {
+    OpenExceptKeys(&node->input, node->keys);
+    for (ExpressionPtr& key : node->keys) Substitute(&key);
+  }
+  void OpenExceptKeys(RelationPtr* input, const std::vector<ExpressionPtr>& keys) {
+    const AttributeSet columns = PlainColumnsAmong(keys);
+    OpenExcept(input,
+               [&](Attribute attribute, const Expression&) { return columns.Has(attribute); });
+  }
+
+  // No definition leaves a security barrier, the recheck of a locked row, or the queries that it
+  // may read.
+  void Visit(logical::Limit* node, RelationPtr* step) {
+    if (node->barrier) return OpenWithin(&node->input);
+    VisitAny(step);
+  }
+  void Visit(logical::LockRows* node, RelationPtr*) { OpenWithin(&node->input); }
+  void Visit(logical::With* node, RelationPtr*) {
+    for (logical::With::Query& query : node->queries) {
+      const AttributeSet delayed = Open(&query.rows.relation);
+      for (ExpressionPtr& value : query.rows.values) Substitute(&value);
+      // Grouping sets read the kept rows under the same attributes.
+      delayed.ForEach([this](Attribute attribute) { definitions_.erase(attribute); });
+    }
+    OpenWithin(&node->input);
+  }
+
+  // Above this step, the attribute of a key stands for the group's value.
+  void Visit(logical::Aggregation* node, RelationPtr* step) {
+    VisitAny(step);
+    for (const logical::Computed& group : node->groups) definitions_.erase(group.attribute);
+  }
+
+  template <typename Other>
+  void Visit(Other*, RelationPtr* step) {
+    VisitAny(step);
+  }
+  void VisitAny(RelationPtr* step) {
+    logical::VisitParts(
+        &(*step)->node, [this](RelationPtr* input) { Open(input); },
+        [this](ExpressionPtr* expression) { Substitute(expression); });
+  }
+
+  std::map<Attribute, ExpressionPtr> definitions_;  // Those that no step computes.
+  size_t taken_ = 0;
+};
+
+}  // namespace
+
+void DelayColumns(RelationPtr* relation, const std::vector<ExpressionPtr*>& outputs,
+                  const Estimator& estimator) {
+  if (!estimator.Allows(PlanRewrite::kDelayColumns)) return;
+  ColumnDelayer delayer;
+  const AttributeSet delayed = delayer.Open(relation);
+  for (ExpressionPtr* const output : outputs) delayer.Substitute(output);
+  delayer.Compute(relation, delayed);
+}
+
+}  // namespace sql

@@ -1,0 +1,90 @@
+#include "sql/plan/optimize/semi_joins.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "sql/plan/conditions.h"
+#include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/term_order.h"
+#include "sql/plan/rewrites.h"
+
+namespace sql {
+namespace {
+
+using logical::RelationPtr;
+
+// If the condition equates a value of the right row with one that does not read that row, returns
+// the former. Otherwise returns null.
+ExpressionPtr RightKeyOf(const ExpressionPtr& condition, const logical::PairJoin& join) {
+  if (!IsEquality(condition) || IsVolatile(condition)) return nullptr;
+  const std::vector<ExpressionPtr>& sides = As<Call>(condition)->arguments;
+  for (const size_t side : {0, 1}) {
+    const AttributeSet read = AttributesOf(*sides[side]);
+    if (read.HasAnyOf(join.right->attributes) && !read.HasAnyOf(join.left->attributes) &&
+        !AttributesOf(*sides[1 - side]).HasAnyOf(join.right->attributes))
+      return sides[side];
+  }
+  return nullptr;
+}
+
+// Turns a semi join with a much smaller right side into an inner join with the distinct right keys.
+// The left rows can then be looked up instead of scanned.
+//
+// Precondition: each condition has a RightKeyOf(). Right rows with equal keys then match the same
+// left rows, and a left row matches one value of the keys at most.
+RelationPtr DriveByRight(logical::PairJoin join, Estimator* estimator) {
+  constexpr double kFewer = 10;
+  std::vector<ExpressionPtr> keys;
+  keys.reserve(join.conditions.size());
+  for (const ExpressionPtr& condition : join.conditions)
+    keys.push_back(RightKeyOf(condition, join));
+  if (!estimator->Allows(PlanRewrite::kDriveByRight) || keys.empty() ||
+      std::ranges::count(keys, nullptr) > 0 ||
+      kFewer * estimator->RowsOf(*join.right) > estimator->RowsOf(*join.left))
+    return logical::Make(std::move(join));
+  RelationPtr few =
+      logical::Make(logical::Distinct{.input = std::move(join.right), .keys = std::move(keys)});
+  return Filter(Combine(std::move(join.left), std::move(few)), std::move(join.conditions));
+}
+
+// Whether the left side is one relation with a correlated subquery that may run after the join.
+//
+// Precondition: the join does not read the subquery's result, and no condition is volatile. The
+// test of that result may be a guard, so all that would overtake it is harmless.
+bool HasSubqueryToDelay(const logical::PairJoin& join) {
+  const auto* const left = logical::As<logical::Join>(join.left);
+  if (left == nullptr || left->inputs.size() != 2 ||
+      logical::As<logical::Subquery>(left->inputs[0]) != nullptr ||
+      logical::As<logical::Subquery>(left->inputs[1]) == nullptr)
+    return false;
+  AttributeSet needed = AttributesOf(join.conditions);
+  needed.AddAll(OuterAttributesOf(*join.right));
+  return OuterAttributesOf(*left->inputs[1]).HasAnyOf(left->inputs[0]->attributes) &&
+         !needed.HasAnyOf(left->inputs[1]->attributes) &&
+         std::ranges::none_of(left->conditions, IsVolatile) &&
+         std::ranges::all_of(join.conditions, IsHarmless);
+}
+
+// Moves that subquery above the join, so that it runs only for the rows that remain.
+RelationPtr DelaySubquery(logical::PairJoin join, Estimator* estimator) {
+  logical::Join left = std::get<logical::Join>(std::move(join.left->node));
+  RelationPtr subquery = std::move(left.inputs[1]);
+  Conditions above = TakeIf(&left.conditions, [&](const ExpressionPtr& condition) {
+    return HasSubquery(condition) || AttributesOf(*condition).HasAnyOf(subquery->attributes);
+  });
+  join.left = Filter(std::move(left.inputs[0]), std::move(left.conditions));
+  return Filter(Combine(DriveByRight(std::move(join), estimator), std::move(subquery)),
+                std::move(above));
+}
+
+}  // namespace
+
+RelationPtr SimplifySemiJoin(logical::PairJoin join, Estimator* estimator) {
+  if (estimator->Allows(PlanRewrite::kDelaySubquery) && HasSubqueryToDelay(join))
+    return DelaySubquery(std::move(join), estimator);
+  return DriveByRight(std::move(join), estimator);
+}
+
+}  // namespace sql

@@ -1,0 +1,16 @@
+// Rewrites the semi joins that EXISTS and IN have become.
+#ifndef SQL_PLAN_OPTIMIZE_SEMI_JOINS_H_
+#define SQL_PLAN_OPTIMIZE_SEMI_JOINS_H_
+
+#include "sql/plan/estimates.h"
+#include "sql/plan/logical.h"
+
+namespace sql {
+
+// Returns the join, or a cheaper equivalent that may have further attributes. Both sides are
+// simplified already.
+logical::RelationPtr SimplifySemiJoin(logical::PairJoin join, Estimator* estimator);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_SEMI_JOINS_H_
