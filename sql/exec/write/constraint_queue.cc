@@ -48,6 +48,21 @@ std::string EncodedPrimaryKey(const Table& table, const Row& row) {
   return key;
 }
 
+// Whether `reference` is the foreign key of `original`, or the copy that a partition has of it.
+bool IsCopyOf(const Catalog& catalog, const BoundReference& reference,
+              const BoundReference& original) {
+  const Table* table = reference.child;
+  const ForeignKey* key = reference.definition;
+  while (key != original.definition && !key->parent.empty()) {
+    table = catalog.unrecorded().ParentOf(*table);
+    if (table == nullptr) return false;
+    const auto copied = std::ranges::find(table->foreign_keys, key->parent, &ForeignKey::name);
+    if (copied == table->foreign_keys.end()) return false;
+    key = &*copied;
+  }
+  return key == original.definition;
+}
+
 absl::StatusOr<PlanPtr> PlanActionOnLoop(const Catalog& catalog, const BoundReference& reference,
                                          bool on_update) {
   const runtime::OnLoop on_loop;
@@ -69,13 +84,11 @@ absl::Status ConstraintQueue::AddToSet(const Subject& subject, Row key) {
     if (same) return work->keys->Add(std::move(key));
   }
   if (is_action && !acted_) {
-    const auto children = std::ranges::find_if(checks_, [&](const Work& check) {
-      return check.subject.kind == Kind::kNewChild &&
-             check.subject.reference->definition == subject.reference->definition;
-    });
-    if (children != checks_.end()) {
-      early_checks_.push_back(std::move(*children));
-      checks_.erase(children);
+    for (Work& check : std::exchange(checks_, {})) {
+      const bool is_early =
+          check.subject.kind == Kind::kNewChild &&
+          IsCopyOf(*context_.catalog, *check.subject.reference, *subject.reference);
+      (is_early ? early_checks_ : checks_).push_back(std::move(check));
     }
   }
   // Deletes go first, because an update may have taken the key of a deleted row.
