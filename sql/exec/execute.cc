@@ -63,6 +63,9 @@ class StatementCursor final : public Cursor {
     if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
     if (context->writes == nullptr) context->writes = context->rows;
     context->has_several_writers = !statement.changes.empty();
+    context->row_by_row = statement.row_by_row;
+    context->changes_overlap = statement.changes_overlap;
+    context->has_volatile_calls = (statement.traits & kVolatile) != 0;
     context->constraints = &constraints_;
     context->kept = &kept_;
     context->subqueries = &subqueries_;
@@ -84,6 +87,7 @@ class StatementCursor final : public Cursor {
     co_return batch;
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
+  bool Alternate() override { return !statement_.changes_rows && input_->Alternate(); }
 
  private:
   // Completes the statement before it returns a row, because the client need not fetch them all.

@@ -54,9 +54,9 @@ class Cursor {
   virtual void ExpectTop(const TopRows& /*top*/) {}
   // Allows the cursor to return its rows in any order. Call it before the first Next().
   virtual void IgnoreOrder() {}
-  // Says that the caller calls functions with effects for each row. A cursor that does so too then
-  // returns one row at a time, so that the calls of both alternate as in PostgreSQL. Returns
-  // whether the batches become smaller. Call it before the first Next().
+  // Says that the caller has effects for each row, or may stop early. A cursor with effects then
+  // returns one row at a time, and makes no call for the next row until it is asked for that.
+  // Returns whether it does so. Call it before the first Next().
   virtual bool Alternate() { return false; }
 };
 
@@ -108,6 +108,10 @@ struct ExecutionContext {
   bool is_referential_action = false;  // Such a plan changes the newest rows at every level.
   // Set it if reads may go to other nodes, so that saving some is worth work (read_ahead.h).
   bool reads_ahead = false;
+  // Open() takes these from the PlannedStatement.
+  bool row_by_row = false;
+  bool changes_overlap = false;
+  bool has_volatile_calls = false;
   ReadAhead* ahead = nullptr;      // The innermost step that is within ReadAhead::Run().
   Rehearsal* rehearsal = nullptr;  // Null in the real run.
 };

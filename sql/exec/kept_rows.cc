@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/types/error.h"
@@ -28,15 +29,23 @@ class CommonTableCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     // Each query of a chain is planned on its own, so the planner has not seen the whole depth.
     CO_RETURN_IF_ERROR(CheckStackDepth());
-    CO_ASSIGN_OR_RETURN(Batch batch, co_await context_.kept->Of(plan_, &context_).Read(next_));
+    MaterializedQuery& query = context_.kept->Of(plan_, &context_);
+    if (alternates_) query.Alternate();
+    CO_ASSIGN_OR_RETURN(Batch batch, co_await query.Read(next_));
     next_ += batch.size();
     co_return batch;
+  }
+  bool Alternate() override {
+    alternates_ = alternates_ || (plan_.query != nullptr ? RunHasEffects(*plan_.query, context_)
+                                                         : context_.has_volatile_calls);
+    return alternates_;
   }
 
  private:
   const CommonTablePlan& plan_;
   ExecutionContext& context_;
   size_t next_ = 0;
+  bool alternates_ = false;
 };
 
 class WithCursor final : public Cursor {
@@ -52,6 +61,7 @@ class WithCursor final : public Cursor {
     return input_->Next();
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   KeptRows& kept_;

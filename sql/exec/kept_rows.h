@@ -31,10 +31,15 @@ class MaterializedQuery {
   // Returns a batch that starts with the row at `first`.
   runtime::Task<absl::StatusOr<Batch>> Read(size_t first);
   runtime::Task<absl::Status> RunToEnd();
+  // See Cursor::Alternate(). It holds for all readers from now on.
+  void Alternate() {
+    if (query_ != nullptr && !std::exchange(alternates_, true)) query_->Alternate();
+  }
 
  private:
   CursorPtr query_;  // Null after its end.
   RowStore rows_;
+  bool alternates_ = false;
 };
 
 // The hash table of a HashedScan. Its rows are sorted by hash, so they can spill to disk.

@@ -91,6 +91,7 @@ class LockRowsCursor final : public Cursor {
     wanted_ = rows;
     input_->Expect(rows + kLikelySkipped);
   }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   enum class State : uint8_t { kUnchanged, kChanged, kDropped };

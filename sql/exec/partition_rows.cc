@@ -33,6 +33,7 @@ Row PartitionRows::ValuesFor(size_t leaf, const Row& row) const {
 }
 
 void PartitionRows::TakeValues(size_t leaf, Row stored, Row* row) const {
+  (*row)[tree_.table_oid_column()] = Datum(int64_t{OidOf(*tree_.leaves()[leaf].table)});
   const std::vector<size_t>& columns = tree_.leaves()[leaf].columns;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (columns[i] != PartitionTree::Leaf::kAbsent) (*row)[i] = std::move(stored[columns[i]]);
@@ -40,7 +41,6 @@ void PartitionRows::TakeValues(size_t leaf, Row stored, Row* row) const {
 }
 
 void PartitionRows::Take(size_t leaf, Row stored, Row* row) {
-  (*row)[tree_.table_oid_column()] = Datum(int64_t{OidOf(*tree_.leaves()[leaf].table)});
   (*row)[tree_.row_key_column()] = Datum(CodecOf(leaf).KeyOf(stored));
   TakeValues(leaf, std::move(stored), row);
 }

@@ -27,9 +27,9 @@ class PartitionRows {
   absl::StatusOr<Row> AsStored(const Row& row);
   // Returns the row's values in the columns of a leaf. A row id is left null.
   Row ValuesFor(size_t leaf, const Row& row) const;
-  // Copies the visible values of a leaf's row into a row of the table.
+  // Copies the visible values of a leaf's row into a row of the table, and records the leaf.
   void TakeValues(size_t leaf, Row stored, Row* row) const;
-  // The same, and records where the row is stored.
+  // The same, and records the row's key.
   void Take(size_t leaf, Row stored, Row* row);
 
  private:

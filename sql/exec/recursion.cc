@@ -5,6 +5,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -38,6 +39,10 @@ class RecursionCursor final : public Cursor {
       if (!batch.empty()) co_return batch;
     }
   }
+  bool Alternate() override {
+    alternates_ = round_->Alternate() || RunHasEffects(*plan_.next, context_);
+    return alternates_;
+  }
 
  private:
   // Starts a round with the previous round's rows as the working table.
@@ -49,6 +54,7 @@ class RecursionCursor final : public Cursor {
     found_->Clear();
     context_.working_tables[plan_.table] = working_.get();
     round_ = OpenPlan(*plan_.next, &context_);
+    if (alternates_) round_->Alternate();
     co_return absl::OkStatus();
   }
 
@@ -71,6 +77,7 @@ class RecursionCursor final : public Cursor {
   const RecursionPlan& plan_;
   ExecutionContext& context_;
   CursorPtr round_;
+  bool alternates_ = false;
   std::optional<KeyTable> seen_;  // Removes duplicates for UNION without ALL.
   RowStorePtr working_;
   RowStorePtr found_;  // The rows of the current round.

@@ -83,7 +83,7 @@ class FilterCursor final : public Cursor {
         input_(std::move(input)),
         context_(*context),
         ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
-    if (!HasEffects(condition_)) return;
+    if (!has_effects_) return;
     rows_max_ = 1;
     input_->Alternate();
   }
@@ -113,7 +113,7 @@ class FilterCursor final : public Cursor {
     ahead_.Expect(rows);
     input_->Expect(rows);
   }
-  bool Alternate() override { return input_->Alternate(); }
+  bool Alternate() override { return has_effects_ || input_->Alternate(); }
 
  private:
   Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
@@ -123,6 +123,7 @@ class FilterCursor final : public Cursor {
   }
 
   const ExpressionPtr& condition_;
+  const bool has_effects_ = HasEffects(condition_);
   const CursorPtr input_;
   const ExecutionContext& context_;
   size_t rows_max_ = kBatchRows;
@@ -225,6 +226,11 @@ class AppendCursor final : public Cursor {
   }
   void Expect(size_t rows) override {
     for (const CursorPtr& input : inputs_) input->Expect(rows);
+  }
+  bool Alternate() override {
+    bool any = false;
+    for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Alternate();
+    return any;
   }
 
  private:

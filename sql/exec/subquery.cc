@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/batch_meter.h"
@@ -60,6 +61,7 @@ Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan
   if (kind == SubqueryPlan::Kind::kArray)
     co_return co_await AllValues(subquery.get(), plan->output[0].type.array, context);
   subquery->Expect(1);
+  subquery->Alternate();
   CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
   co_return Datum(!batch.empty());
 }
@@ -70,7 +72,9 @@ class SubqueryCursor final : public Cursor {
       : plan_(*plan),
         input_(OpenPlan(*plan->input, context)),
         context_(*context),
-        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {}
+        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
+    if (has_effects_) input_->Alternate();
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (rows_.empty()) {
@@ -91,7 +95,11 @@ class SubqueryCursor final : public Cursor {
     co_return std::exchange(rows_, SplitBatch(&rows_, done));
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override { return input_->Alternate(); }
+  bool Alternate() override {
+    if (has_effects_ && reads_input_ && !std::exchange(single_, true))
+      input_ = OneByOne(std::move(input_));
+    return input_->Alternate();
+  }
 
  private:
   Task<absl::StatusOr<Datum>> Result() const {
@@ -114,8 +122,10 @@ class SubqueryCursor final : public Cursor {
   }
 
   const SubqueryPlan& plan_;
-  const CursorPtr input_;
+  CursorPtr input_;
   ExecutionContext& context_;
+  const bool has_effects_ = RunHasEffects(*plan_.subquery, context_);
+  bool single_ = false;  // `input_` returns one row at a time.
   // Otherwise the subquery reads at most the rows of outer queries, and runs only once.
   const bool reads_input_ = std::ranges::any_of(plan_.arguments, [](const SubqueryArgument& one) {
     return As<VariableRef>(one.value) == nullptr;
@@ -133,7 +143,10 @@ class LateralJoinCursor final : public Cursor {
         context_(*context),
         joined_(plan->kind, plan->condition.get(), plan->input->output.size(),
                 plan->subquery->output.size(), context),
-        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {}
+        meter_(plan->condition, input_.get()),
+        ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
+    if (has_effects_) input_->Alternate();
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
@@ -152,6 +165,7 @@ class LateralJoinCursor final : public Cursor {
         for (const size_t slot : plan_.unneeded) left_rows_[next_left_][slot] = Datum();
         joined_.Begin(std::move(left_rows_[next_left_++]));
         subquery_ = OpenPlan(*plan_.subquery, &context_);
+        if (meter_.alternates()) subquery_->Alternate();
       }
       if (next_right_ == right_rows_.size()) {
         CO_ASSIGN_OR_RETURN(
@@ -177,6 +191,7 @@ class LateralJoinCursor final : public Cursor {
     ahead_.Expect(rows);
     input_->Expect(rows);
   }
+  bool Alternate() override { return meter_.Alternate(input_->Alternate() || has_effects_); }
 
  private:
   Task<absl::Status> Rehearse(size_t left, ExecutionContext* context) const {
@@ -194,8 +209,9 @@ class LateralJoinCursor final : public Cursor {
   const LateralJoinPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
+  const bool has_effects_ = RunHasEffects(*plan_.subquery, context_);
   JoinedRows joined_;
-  BatchMeter meter_;
+  JoinMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   CursorPtr subquery_;  // The running subquery for the current left row.

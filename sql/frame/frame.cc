@@ -93,9 +93,14 @@ void Frame::ActAsOwnerOf(const Object& object) {
 
 bool Frame::IsUsedByCaller(TableId table) const {
   for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
-    if (frame->plan_ != nullptr && std::ranges::count(frame->plan_->relations, table) > 0) {
-      return true;
-    }
+    if (frame->plan_ != nullptr && frame->plan_->Uses(table)) return true;
+  }
+  return false;
+}
+
+bool Frame::IsChangedByCaller(TableId table) const {
+  for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
+    if (frame->plan_ != nullptr && frame->plan_->Changes(table)) return true;
   }
   return false;
 }

@@ -81,8 +81,9 @@ class Frame final : public SessionFacts {
   const std::shared_ptr<const Catalog>& stored_catalog() const;
   // The catalog with the session's database and search path.
   const std::shared_ptr<const Catalog>& visible_catalog() const;
-  // Whether a query that this frame runs inside uses the table.
+  // Whether a query that this frame runs inside uses or changes the table, also as a partition.
   bool IsUsedByCaller(TableId table) const;
+  bool IsChangedByCaller(TableId table) const;
   // Makes this the frame of a query, whose plan must outlive it.
   void set_plan(const PlannedStatement* plan) { plan_ = plan; }
   // Whether the frame runs a plan that changes the table.

@@ -54,6 +54,8 @@ class QueryRun {
   void Expect(size_t rows) {
     if (!started_) cursor_->Expect(rows);
   }
+  // For a caller that may not take all rows (Cursor::Alternate()). Call it before the first Next().
+  bool Alternate() { return cursor_->Alternate(); }
   // For a plan from PlanBatch(). Call it before the first Next().
   void KeepTo(BatchRange batch) { context_.batch = std::move(batch); }
   // Returns an empty batch at the end.

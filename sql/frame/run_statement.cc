@@ -46,7 +46,10 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   if (!frame->block().open() && run->plan().changes_rows) transaction.Speculate();
   uint64_t given = 0;
   const size_t rows_max = run->plan().changes_rows ? 0 : frame->statement().rows_max;
-  if (rows_max > 0) run->Expect(rows_max);
+  if (rows_max > 0) {
+    run->Expect(rows_max);
+    run->Alternate();
+  }
   for (bool first = true; rows_max == 0 || given < rows_max; first = false) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
     if (first) {

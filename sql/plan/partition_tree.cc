@@ -53,7 +53,13 @@ absl::StatusOr<PartitionLevel> BindLevel(const Catalog& catalog, const Table& ta
 bool HasOwnRules(const Catalog& catalog, const Table& parent, const Table& partition) {
   const auto is_own = [](const auto& part) { return part.parent.empty(); };
   const auto is_own_trigger = [](const Trigger& trigger) { return !trigger.inherited; };
+  const auto generated_columns = [](const Table& table) {
+    return std::ranges::count_if(table.columns, [](const Column& column) {
+      return column.generated() && !column.is_index_expression();
+    });
+  };
   return partition.checks.size() > parent.checks.size() ||
+         generated_columns(partition) > generated_columns(parent) ||
          std::ranges::any_of(partition.foreign_keys, is_own) ||
          std::ranges::any_of(partition.triggers, is_own_trigger) ||
          !catalog.ReferencesTo(partition.id).empty();

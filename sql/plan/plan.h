@@ -407,7 +407,6 @@ struct InsertPlan {
   std::vector<ExpressionPtr> returning = {};  // The output, evaluated on the new row.
   // If set, the new row is followed by 1 if it was updated, and by 0 if it was inserted.
   bool marks_updates = false;
-  bool row_by_row = false;  // A function that the statement calls must see its earlier rows.
   PolicyChecks policies = {};
 };
 // Each input row starts with all columns of the old row, which is locked. No table row appears
@@ -422,7 +421,6 @@ struct UpdatePlan {
 
   // Evaluated on the input row, with the new row in place of the old row.
   std::vector<ExpressionPtr> returning = {};
-  bool row_by_row = false;  // As in InsertPlan.
   PolicyChecks policies = {};
 };
 struct DeletePlan {
@@ -450,7 +448,6 @@ struct MergePlan {
   std::vector<Action> actions = {};
   size_t choice = 0;  // The input column with a position in `actions`, or NULL for no action.
   std::vector<size_t> assigned = {};  // The columns that any update assigns.
-  bool row_by_row = false;            // As in InsertPlan.
   PolicyChecks policies = {};
 };
 

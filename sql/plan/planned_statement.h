@@ -2,6 +2,7 @@
 #ifndef SQL_PLAN_PLANNED_STATEMENT_H_
 #define SQL_PLAN_PLANNED_STATEMENT_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -45,6 +46,9 @@ struct PlannedStatement {
   bool changes_rows = false;
   // The statement reads tables after it has written, and those reads must not see the writes.
   bool needs_read_point = false;
+  // Each row passes through all its clauses and writes before the next (write/write_order.h).
+  bool row_by_row = false;
+  bool changes_overlap = false;          // Two of its parts may update or delete the same row.
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
@@ -67,6 +71,18 @@ struct PlannedStatement {
     std::vector<OutputColumn> columns = plan->output;
     for (const CursorKey& key : cursor_keys) columns.resize(columns.size() - key.columns);
     return columns;
+  }
+
+  // Whether the table is among `relations`, or `targets`, or is a partition of such a table.
+  bool Uses(TableId table) const { return IsWithin(relations, table); }
+  bool Changes(TableId table) const { return IsWithin(targets, table); }
+  bool IsWithin(const std::vector<TableId>& tables, TableId id) const {
+    while (std::ranges::count(tables, id) == 0) {
+      const Table* const table = catalog != nullptr ? catalog->FindTable(id) : nullptr;
+      if (table == nullptr || !table->partition) return false;
+      id = table->partition->parent;
+    }
+    return true;
   }
 
   // Whether it writes or locks rows, or calls a function that may.

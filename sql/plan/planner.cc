@@ -12,6 +12,7 @@
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/write/batch_rules.h"
 #include "sql/plan/write/change_planner.h"
+#include "sql/plan/write/write_order.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -78,6 +79,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.writes = planned.changes_rows || binding->locks_rows();
   planned.isolation = binding->isolation();
   planned.traits = binding->resolver().traits();
+  RETURN_IF_ERROR(ChooseWriteOrder(&planned, binding));
+  planned.needs_read_point |= planned.row_by_row;
   // A function that reads must not see what the statement has written so far.
   planned.needs_read_point |= planned.changes_rows && (planned.traits & kReadsRows) != 0;
   planned.routines = RoutinesInPlan(binding);

@@ -238,7 +238,7 @@ Task<absl::StatusOr<uint64_t>> Portal::PassRows(Frame* frame, uint64_t rows_max,
   if (output != nullptr) CO_RETURN_IF_ERROR(co_await output->Columns(frame));
   uint64_t given = 0;
   while (given < rows_max) {
-    if (read_.empty() && has_more_) CO_RETURN_IF_ERROR(co_await ReadBatch(frame, rows_max));
+    if (read_.empty() && has_more_) CO_RETURN_IF_ERROR(co_await ReadBatch(frame, rows_max - given));
     if (read_.empty()) {
       state_ = State::kAtEnd;
       current_.reset();
@@ -262,7 +262,8 @@ Task<absl::StatusOr<uint64_t>> Portal::Scroll(Frame* frame, const syntax::Fetch*
   int64_t target = TargetOf(*fetch);
   state_ = State::kClosed;  // After an error, it stays so.
   while (has_more_ && (from_end || std::ssize(read_) < target)) {
-    CO_RETURN_IF_ERROR(co_await ReadBatch(frame, /*rows_wanted=*/0));
+    const int64_t missing = from_end ? 0 : target - std::ssize(read_);
+    CO_RETURN_IF_ERROR(co_await ReadBatch(frame, static_cast<uint64_t>(missing)));
   }
   state_ = State::kOpen;
   const int64_t rows = std::ssize(read_);

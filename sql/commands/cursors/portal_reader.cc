@@ -29,6 +29,7 @@ struct PortalReader::State {
       run.reset();
       ahead.clear();
       CO_ASSIGN_OR_RETURN(run, co_await QueryRun::Open(frame, &frame->statement()));
+      alternates = step->extent != Extent::kAll && run->Alternate();
     }
     if (run != nullptr) run->Resume(frame, read_point);
     if (run != nullptr && step->rows_wanted > 0 && step->rows_wanted < kBatchRows) {
@@ -39,19 +40,27 @@ struct PortalReader::State {
     } else if (step->extent == Extent::kAll || (step->opens && run->plan().changes_rows)) {
       for (std::optional<size_t> rows; rows != 0;) {
         rows.reset();
-        CO_RETURN_IF_ERROR(co_await Pass(&rows, transaction, sink));
+        CO_RETURN_IF_ERROR(co_await Pass(&rows, 1, transaction, sink));
       }
     } else {
-      CO_RETURN_IF_ERROR(co_await Pass(&step->rows, transaction, sink));
+      CO_RETURN_IF_ERROR(co_await Pass(&step->rows, RowsToGather(*step), transaction, sink));
     }
     if (closed && step->number == steps) Rewind();
     co_return absl::OkStatus();
   }
 
-  // Passes `*rows` rows on. If that is not set, passes one batch and sets it.
-  Task<absl::Status> Pass(std::optional<size_t>* rows, SqlTransaction* transaction,
+  // A run with effects returns single rows. One step passes all that its caller wants.
+  size_t RowsToGather(const Step& step) const {
+    if (!alternates || step.opens) return 1;
+    return step.rows_wanted > 0 ? step.rows_wanted : kBatchRows;
+  }
+
+  // Passes `*rows` rows on. If that is not set, passes one batch and sets it. The batch has
+  // `gathered` rows, unless it is full or the last.
+  Task<absl::Status> Pass(std::optional<size_t>* rows, size_t gathered, SqlTransaction* transaction,
                           ResultSink* sink) {
-    while (run != nullptr && ahead.size() < std::max<size_t>(rows->value_or(1), 1)) {
+    for (BatchMeter meter; run != nullptr && (ahead.size() < rows->value_or(0) ||
+                                              (ahead.size() < gathered && !meter.IsFull(ahead)));) {
       CO_RETURN_IF_ERROR(co_await ReadAhead(transaction));
     }
     const size_t count = std::min(rows->value_or(SIZE_MAX), ahead.size());
@@ -90,6 +99,7 @@ struct PortalReader::State {
   // Covers the writes from before the portal was made. Null until the transaction writes again.
   txn::ReadPoint read_point;
   uint64_t steps = 0;
+  bool alternates = false;
   bool closed = false;
 };
 

@@ -76,8 +76,7 @@ bool Portals::IsReading(const Frame& frame, TableId table) const {
   bool is_reading = false;
   ForEach(frame, [&](const std::string&, const Portal& portal) {
     const PortalReader* const reader = portal.reader_.get();
-    is_reading |= reader != nullptr && reader->plan() != nullptr &&
-                  std::ranges::count(reader->plan()->relations, table) > 0;
+    is_reading |= reader != nullptr && reader->plan() != nullptr && reader->plan()->Uses(table);
   });
   return is_reading;
 }

@@ -74,6 +74,14 @@ absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Por
                                  is_read ? "is being used by active queries in this session"
                                          : "has pending trigger events"));
   }
+  // A running write would go on with the old bound of a default partition.
+  for (const RowWork& work : step.edit.row_work) {
+    if (work.bound != RowWork::Bound::kNarrowed || !frame.IsChangedByCaller(work.table)) continue;
+    return SqlError(sqlstate::kObjectInUse,
+                    absl::StrCat("cannot ", command, " because default partition \"",
+                                 step.before->FindTable(work.table)->name,
+                                 "\" is being used by active queries in this session"));
+  }
   return absl::OkStatus();
 }
 

@@ -35,6 +35,7 @@ class SortedAggregateCursor final : public Cursor {
     if (groups_ == nullptr || groups_->size() == 0) CO_RETURN_IF_ERROR(co_await ReadGroups());
     co_return Guarded([&] { return groups_->TakeBatch(); });
   }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   // Reads the groups that begin in the current batch of input.

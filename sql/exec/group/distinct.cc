@@ -1,9 +1,12 @@
 // Executes DISTINCT, INTERSECT and EXCEPT.
+#include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/group/distinct_rows.h"
 #include "sql/exec/join/hash_join.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
 
@@ -19,6 +22,14 @@ std::vector<ExpressionPtr> AllColumnsOf(const Plan& plan) {
   for (const OutputColumn& column : plan.output)
     columns.push_back(MakeColumnRef(column.type, columns.size(), column.name));
   return columns;
+}
+
+// Whether calls with effects compute the rows of a SELECT DISTINCT or a UNION. PostgreSQL sorts or
+// hashes such rows, so it makes all calls before it returns the first.
+bool ComputesWithEffects(const Plan& input, const ExecutionContext& context) {
+  if (const auto* const project = std::get_if<ProjectPlan>(&input.node))
+    return std::ranges::any_of(project->expressions, HasEffects);
+  return std::holds_alternative<AppendPlan>(input.node) && RunHasEffects(input, context);
 }
 
 class DistinctCursor final : public Cursor {
@@ -41,6 +52,7 @@ class DistinctCursor final : public Cursor {
         [&] { return CollectBatch(rows_.remaining(), [&] { return rows_.Take(); }); });
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
+  bool Alternate() override { return input_->Alternate(); }
 
  private:
   absl::Status KeepFirsts(Batch* batch) {
@@ -63,9 +75,10 @@ class DistinctCursor final : public Cursor {
 }  // namespace
 
 CursorPtr OpenStep(const DistinctPlan& node, ExecutionContext* context) {
-  return std::make_unique<DistinctCursor>(OpenPlan(*node.input, context),
-                                          node.keys.empty() ? AllColumnsOf(*node.input) : node.keys,
-                                          context);
+  CursorPtr input = OpenPlan(*node.input, context);
+  if (ComputesWithEffects(*node.input, *context)) input = AllFirst(std::move(input), context);
+  return std::make_unique<DistinctCursor>(
+      std::move(input), node.keys.empty() ? AllColumnsOf(*node.input) : node.keys, context);
 }
 
 // INTERSECT is a semi join on all columns, and EXCEPT an anti join.
@@ -79,6 +92,7 @@ CursorPtr OpenStep(const SetOperationPlan& node, ExecutionContext* context) {
                                  .nulls_match = true,
                                  .matches_once = node.all},
                                 context);
+  if (RunHasEffects(*node.left, *context)) rows = AllFirst(std::move(rows), context);
   if (node.all) return rows;
   return std::make_unique<DistinctCursor>(std::move(rows), columns, context);
 }

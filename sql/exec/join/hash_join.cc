@@ -6,6 +6,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/join/partitioned_join.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/types/internal_error.h"
 
@@ -96,7 +97,8 @@ class HashJoinCursor final : public Cursor {
         right_(OpenPlan(*rules_.plan.right, context)),
         context_(*context),
         table_(std::make_unique<JoinTable>(&rules_, context)),
-        width_(table_->width()) {
+        width_(table_->width()),
+        meter_(rules_.plan.condition, left_.get()) {
     if (rules_.plan.kind == JoinKind::kNullAnti)
       null_keys_ = std::make_unique<NullKeyFilter>(&rules_.plan, context);
   }
@@ -113,6 +115,7 @@ class HashJoinCursor final : public Cursor {
     }
   }
   void Expect(size_t /*rows*/) override { may_end_early_ = true; }
+  bool Alternate() override { return meter_.Alternate(left_ != nullptr && left_->Alternate()); }
   // Dropping a row must not leave a row of the other side unmatched, or free it for another match.
   void ExpectMatches(const JoinFilter& filter) override {
     const JoinKind kind = rules_.plan.kind;
@@ -165,7 +168,7 @@ class HashJoinCursor final : public Cursor {
   // The join's kind or order can force the larger input to be the right side.
   bool ShouldFilterRight() const {
     const HashJoinPlan& plan = rules_.plan;
-    if (may_end_early_ || plan.right->rows < 8 * kBatchRows ||
+    if (may_end_early_ || meter_.alternates() || plan.right->rows < 8 * kBatchRows ||
         !std::holds_alternative<ScanPlan>(plan.right->node)) {
       return false;
     }
@@ -266,7 +269,7 @@ class HashJoinCursor final : public Cursor {
   RowStorePtr stored_left_;  // Rows that precede the rest of `left_`.
   size_t next_stored_ = 0;
   bool begun_ = false;
-  BatchMeter meter_;
+  JoinMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;

@@ -50,7 +50,7 @@ absl::Status JoinTable::Begin(Row left) {
   return absl::OkStatus();
 }
 
-absl::Status JoinTable::Continue(BatchMeter* meter, Batch* batch) {
+absl::Status JoinTable::Continue(JoinMeter* meter, Batch* batch) {
   for (; candidate_ != kNone && !joined_.decided(); candidate_ = next_[candidate_]) {
     if (meter->IsFull(*batch)) return absl::OkStatus();
     ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
@@ -63,7 +63,7 @@ absl::Status JoinTable::Continue(BatchMeter* meter, Batch* batch) {
   return absl::OkStatus();
 }
 
-absl::Status JoinTable::AddUnmatched(BatchMeter* meter, Batch* batch) {
+absl::Status JoinTable::AddUnmatched(JoinMeter* meter, Batch* batch) {
   if (!joined_.keeps_unmatched_right()) return absl::OkStatus();
   for (; next_unmatched_ < rows_.size() && !meter->IsFull(*batch); ++next_unmatched_) {
     if (matched_[next_unmatched_]) continue;

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/plan/plan.h"
@@ -40,12 +41,12 @@ class JoinTable {
   // Starts to join a left row. Continue() appends its output until the row is done, the batch is
   // full or the condition waits. In the last case, await Wait() first.
   absl::Status Begin(Row left);
-  absl::Status Continue(BatchMeter* meter, Batch* batch);
+  absl::Status Continue(JoinMeter* meter, Batch* batch);
   bool waits() const { return joined_.waits(); }
   runtime::Task<> Wait() { return joined_.Wait(); }
   bool in_row() const { return in_row_; }
   // After the last left row, appends the next unmatched right rows of a RIGHT or FULL join.
-  absl::Status AddUnmatched(BatchMeter* meter, Batch* batch);
+  absl::Status AddUnmatched(JoinMeter* meter, Batch* batch);
 
  private:
   static constexpr size_t kNone = ~size_t{0};

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/join/hash_join.h"
 #include "sql/exec/joined_rows.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/scan/scan_hints.h"
@@ -98,6 +99,7 @@ class ResumedCursor final : public Cursor {
     if (!taken_.empty()) co_return std::exchange(taken_, {});
     co_return co_await rest_.Next();
   }
+  bool Alternate() override { return rest_.Alternate(); }
 
  private:
   Batch taken_;
@@ -114,7 +116,8 @@ class LookupJoinCursor final : public Cursor {
         context_(*context),
         found_(context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
-                plan->right.columns.size(), context) {}
+                plan->right.columns.size(), context),
+        meter_(plan->condition, left_.get()) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
@@ -134,6 +137,7 @@ class LookupJoinCursor final : public Cursor {
     co_return batch;
   }
   void Expect(size_t rows) override { left_->Expect(rows); }
+  bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
   void ExpectMatches(const JoinFilter& filter) override {
     if (filter.slot < left_width_) left_->ExpectMatches(filter);
   }
@@ -177,7 +181,7 @@ class LookupJoinCursor final : public Cursor {
   std::map<size_t, Source> sources_;  // By leaf.
   FoundRows found_;
   JoinedRows joined_;
-  BatchMeter meter_;
+  JoinMeter meter_;
 
   CursorPtr hashed_;  // Set once the hash join has taken over.
   size_t left_rows_seen_ = 0;
@@ -203,6 +207,7 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
         hashed_ = OpenHashJoin(
             {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
             std::make_unique<ResumedCursor>(std::exchange(left_rows_, {}), left_.get()));
+        if (meter_.alternates()) hashed_->Alternate();
       }));
     }
   }

@@ -5,8 +5,8 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
-#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -74,8 +74,13 @@ class MergeJoinCursor final : public Cursor {
         right_(*plan->right, &plan->right_keys, TypesOf(plan->left_keys), context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
+        meter_(plan->condition, &left_.cursor()),
         group_(context->memory) {}
 
+  bool Alternate() override {
+    const bool right_alternates = right_.cursor().Alternate();
+    return meter_.Alternate(left_.cursor().Alternate() || right_alternates);
+  }
   // A filter of a left key also holds for the right key that equals it.
   void ExpectMatches(const JoinFilter& filter) override {
     if (filter.slot >= plan_.left->output.size()) return;
@@ -154,7 +159,7 @@ class MergeJoinCursor final : public Cursor {
   SortedInput left_;
   SortedInput right_;
   JoinedRows joined_;
-  BatchMeter meter_;
+  JoinMeter meter_;
   // The right rows that match `key_`, the most recent left key.
   RowStore group_;
   RowStore::Reader reader_{&group_};

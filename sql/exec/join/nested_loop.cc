@@ -3,7 +3,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
-#include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -21,6 +21,7 @@ class NestedLoopCursor final : public Cursor {
         right_(OpenPlan(*plan->right, context)),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
+        meter_(plan->condition, left_.get()),
         rows_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -40,6 +41,7 @@ class NestedLoopCursor final : public Cursor {
     if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
   }
+  bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
 
  private:
   Task<absl::Status> ReadRight() {
@@ -83,7 +85,7 @@ class NestedLoopCursor final : public Cursor {
   bool begun_ = false;
   std::vector<bool> matched_;
   JoinedRows joined_;
-  BatchMeter meter_;
+  JoinMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;

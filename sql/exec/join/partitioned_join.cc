@@ -23,7 +23,7 @@ absl::Status MoveToRun(Batch* batch, int64_t number, RowSorter* output) {
 
 runtime::Task<absl::Status> ProbeAll(RowStore* left, JoinTable* table, RowSorter* output) {
   Batch batch;
-  BatchMeter meter;
+  JoinMeter meter;
   int64_t number = 0;
   for (size_t next = 0; table->in_row() || next < left->size();) {
     const absl::Status probed = Guarded([&]() -> absl::Status {

@@ -61,6 +61,12 @@ class ConstraintQueue {
   bool keeps_order() const { return keeps_order_; }
   // Returns the existence locks for the parents of the last few rows that were noted, once.
   std::vector<txn::Lock> TakeParentLocks();
+  // Remembers a row that a part of the statement has updated or deleted (RowChanger).
+  absl::Status NoteOwnChange(txn::Key key) {
+    const size_t bytes = sizeof(txn::Key) + key.size();
+    return own_changes_.insert(std::move(key)).second ? own_memory_.Take(bytes) : absl::OkStatus();
+  }
+  bool IsOwnChange(const txn::Key& key) const { return own_changes_.contains(key); }
   // Whether the running action must leave this row of its table alone.
   bool Skips(const Row& child) const;
   // Fails with 23503 or 23505. Violations of deferred constraints go to the PendingChecks instead.
@@ -125,6 +131,8 @@ class ConstraintQueue {
   std::vector<Subject> subjects_;
   std::vector<std::unique_ptr<ChangeSet>> change_sets_;
   MemoryShare memory_;  // Holds the keys of the moved children.
+  absl::flat_hash_set<txn::Key> own_changes_;
+  MemoryShare own_memory_{context_.memory};
 };
 
 }  // namespace sql

@@ -36,23 +36,22 @@ RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* 
   }
 }
 
-absl::Status RowConstraints::Generate(Row* row) const {
+absl::Status RowConstraints::Apply(Row* row) const {
+  if (waits_) return InternalError("a check that waits was applied at once");
   if (row->size() < table_.columns.size())
     return InternalError("a row has fewer values than its table has columns");
-  if (waits_) return absl::OkStatus();
   for (const ComputedColumn& generated : rules_.generated) {
     ASSIGN_OR_RETURN((*row)[generated.column], Evaluate(*generated.value, On(&context_, row)));
   }
-  return absl::OkStatus();
+  return Guarded([&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckNotNull(*row));
+    for (size_t i = 0; i < rules_.checks.size(); ++i)
+      RETURN_IF_ERROR(Judge(i, Evaluate(*rules_.checks[i], On(&context_, row)), *row));
+    return CheckBound(*row);
+  });
 }
 
-absl::Status RowConstraints::Apply(Row* row) const {
-  RETURN_IF_ERROR(Generate(row));
-  if (waits_) return absl::OkStatus();
-  return Guarded([&] { return Check(*row); });
-}
-
-absl::Status RowConstraints::Check(const Row& row) const {
+absl::Status RowConstraints::CheckNotNull(const Row& row) const {
   for (const size_t i : not_null_) {
     if (!row[i].is_null()) continue;
     const std::string& column = table_.columns[i].name;
@@ -64,9 +63,7 @@ absl::Status RowConstraints::Check(const Row& row) const {
                      .column = column,
                      .schema = table_.schema});
   }
-  for (size_t i = 0; i < rules_.checks.size() && !waits_; ++i)
-    RETURN_IF_ERROR(Judge(i, Evaluate(*rules_.checks[i], On(&context_, &row)), row));
-  return CheckBound(row);
+  return absl::OkStatus();
 }
 
 absl::Status RowConstraints::CheckBound(const Row& row) const {
@@ -81,19 +78,23 @@ absl::Status RowConstraints::CheckBound(const Row& row) const {
                    .schema = table_.schema});
 }
 
-runtime::Task<absl::Status> RowConstraints::Finish(Row* row) const {
+runtime::Task<absl::Status> RowConstraints::Generate(Row* row) const {
   for (const ComputedColumn& generated : rules_.generated) {
     Evaluator value(*generated.value, On(&context_, row));
     if (!value.Run()) co_await value.Finish();
     CO_ASSIGN_OR_RETURN((*row)[generated.column], value.TakeValue());
   }
-  CO_RETURN_IF_ERROR(Guarded([&] { return Check(*row); }));
+  co_return absl::OkStatus();
+}
+
+runtime::Task<absl::Status> RowConstraints::Check(const Row* row) const {
+  CO_RETURN_IF_ERROR(Guarded([&] { return CheckNotNull(*row); }));
   for (size_t i = 0; i < rules_.checks.size(); ++i) {
     Evaluator check(*rules_.checks[i], On(&context_, row));
     if (!check.Run()) co_await check.Finish();
     CO_RETURN_IF_ERROR(Guarded([&] { return Judge(i, check.TakeValue(), *row); }));
   }
-  co_return absl::OkStatus();
+  co_return Guarded([&] { return CheckBound(*row); });
 }
 
 absl::Status RowConstraints::Judge(size_t check, const absl::StatusOr<Datum>& result,

@@ -24,17 +24,17 @@ class RowConstraints {
   RowConstraints(const TableRules* rules, const ExecutionContext* context);
 
   // Computes the generated columns of a new row.
-  absl::Status Generate(Row* row) const;
-  // Does that, and then fails with 23502 (NOT NULL) or 23514 (CHECK).
-  absl::Status Apply(Row* row) const;
-  // The part of Apply() that tests the bound of a partition.
-  absl::Status CheckBound(const Row& row) const;
-  // Whether a generated column or a CHECK may wait. Apply() then leaves its work to Finish().
+  runtime::Task<absl::Status> Generate(Row* row) const;
+  // Fails with 23502 (NOT NULL) or 23514 (CHECK, or the bound of a partition).
+  runtime::Task<absl::Status> Check(const Row* row) const;
+  // Whether a generated column or a CHECK may wait. If not, Apply() does the work of both above.
   bool waits() const { return waits_; }
-  runtime::Task<absl::Status> Finish(Row* row) const;
+  absl::Status Apply(Row* row) const;
+  // The part of Check() that tests the bound.
+  absl::Status CheckBound(const Row& row) const;
 
  private:
-  absl::Status Check(const Row& row) const;
+  absl::Status CheckNotNull(const Row& row) const;
   // Returns the violation of CHECK number `check` if `result` is false.
   absl::Status Judge(size_t check, const absl::StatusOr<Datum>& result, const Row& row) const;
   std::string FailingRow(const Row& row) const;

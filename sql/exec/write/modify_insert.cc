@@ -1,11 +1,10 @@
 // The cursor for INSERT.
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/kept_rows.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/on_conflict.h"
 #include "sql/exec/write/row_changer.h"
@@ -39,24 +38,31 @@ class InsertCursor final : public Cursor {
       : plan_(*plan),
         input_(std::move(input)),
         context_(*context),
-        changer_(plan->rules, plan->conflict ? &plan->conflict->columns : nullptr, context),
-        streams_(plan->row_by_row || ReadsNoTable(*plan->input)),
-        read_(context->memory) {
+        changer_(plan->rules, plan->conflict ? &plan->conflict->columns : nullptr, context) {
     changer_.Obey(&plan->policies);
     if (plan->conflict) on_conflict_.emplace(plan, &changer_, context);
-    if (changer_.waits(Trigger::kInsert) || plan->row_by_row) alternates_ = input_->Alternate();
+    if (context->row_by_row) {
+      input_->Alternate();
+    } else if (!ReadsNoTable(*plan->input)) {
+      input_ = AllFirst(std::move(input_), context);
+    }
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true)) {
-      if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await BeginStatement());
-      if (!streams_) CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &read_));
-    }
+    if (!std::exchange(begun_, true) && changer_.triggers() != nullptr)
+      CO_RETURN_IF_ERROR(co_await BeginStatement());
     for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await NextProposed());
-      if (batch.empty()) {
-        if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await EndStatement());
-        co_return batch;
+      if (next_ == proposed_.size()) {
+        CO_ASSIGN_OR_RETURN(proposed_, co_await input_->Next());
+        next_ = 0;
+        if (proposed_.empty()) break;
+        if (ReadsAhead()) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(&proposed_));
+      }
+      Batch batch;
+      if (context_.row_by_row) {
+        batch.push_back(std::move(proposed_[next_++]));
+      } else {
+        batch.swap(proposed_);
       }
       CO_RETURN_IF_ERROR(co_await (GoesRowByRow() ? WriteEach(&batch) : Write(&batch)));
       if (plan_.counted) context_.rows_changed += batch.size();
@@ -66,15 +72,23 @@ class InsertCursor final : public Cursor {
       }
       co_return batch;
     }
+    if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await EndStatement());
+    co_return Batch();
   }
-  bool Alternate() override { return streams_ && input_->Alternate(); }
+  bool Alternate() override { return context_.row_by_row; }
 
  private:
   bool updates() const { return on_conflict_ && on_conflict_->updates(); }
   bool GoesRowByRow() const {
-    return plan_.row_by_row || changer_.goes_row_by_row(Trigger::kInsert) ||
+    return changer_.goes_row_by_row(Trigger::kInsert) ||
            (updates() && changer_.goes_row_by_row(Trigger::kUpdate)) ||
-           (on_conflict_ && on_conflict_->GoesRowByRow());
+           (on_conflict_ && on_conflict_->goes_row_by_row());
+  }
+  // Whether one read should serve the keys of all proposed rows, which are written one by one.
+  bool ReadsAhead() const {
+    const bool locks_conflicts =
+        !on_conflict_ || updates() || context_.rows->isolation() == Isolation::kSerializable;
+    return proposed_.size() > 1 && locks_conflicts && GoesRowByRow();
   }
 
   Task<absl::Status> BeginStatement() {
@@ -87,29 +101,8 @@ class InsertCursor final : public Cursor {
     co_return co_await changer_.triggers()->EndStatement(Trigger::kInsert);
   }
 
-  // The calls of the source, such as nextval(), alternate with the triggers. As long as those write
-  // nothing, the source runs ahead, so that one read serves the keys of many rows.
-  Task<absl::StatusOr<Batch>> NextProposed() {
-    if (!streams_) co_return read_.TakeBatch(&next_);
-    if (ended_) co_return Batch();
-    const bool runs_ahead = alternates_ && std::exchange(proposed_, true) &&
-                            !context_.rows->has_read_point() &&
-                            changer_.goes_row_by_row(Trigger::kInsert);
-    if (!runs_ahead) co_return co_await input_->Next();
-    Batch batch;
-    for (BatchMeter meter; !ended_ && !meter.IsFull(batch);) {
-      CO_ASSIGN_OR_RETURN(Batch rows, co_await input_->Next());
-      ended_ = rows.empty();
-      std::ranges::move(rows, std::back_inserter(batch));
-    }
-    co_return batch;
-  }
-
   // These replace `rows` with those that were inserted or updated.
   Task<absl::Status> WriteEach(Batch* rows) {
-    const bool locks_conflicts =
-        !on_conflict_ || updates() || context_.rows->isolation() == Isolation::kSerializable;
-    if (locks_conflicts && rows->size() > 1) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(rows));
     for (Row& row : std::exchange(*rows, {})) {
       Batch one;
       one.push_back(std::move(row));
@@ -137,16 +130,12 @@ class InsertCursor final : public Cursor {
   }
 
   const InsertPlan& plan_;
-  const CursorPtr input_;
+  CursorPtr input_;
   ExecutionContext& context_;
   RowChanger changer_;
   std::optional<OnConflict> on_conflict_;
-  bool alternates_ = false;
-  bool proposed_ = false;  // The source has been called.
-  bool ended_ = false;
   bool begun_ = false;
-  const bool streams_;
-  RowStore read_;
+  Batch proposed_;
   size_t next_ = 0;
 };
 

@@ -1,7 +1,7 @@
 // The cursor for MERGE.
 //
-// As in UPDATE, all rows are read before the first is written. The actions run in the order of the
-// joined rows, and their changes are written in batches unless something could tell.
+// The actions run in the order of the joined rows. As in UPDATE, all rows are read first and
+// written in batches, unless something could tell.
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -10,8 +10,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/kept_rows.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/row_changer.h"
 #include "sql/types/error.h"
@@ -40,22 +40,13 @@ class MergeCursor final : public Cursor {
     TableTriggers* const triggers = changer_.triggers();
     for (size_t i = 0; triggers != nullptr && i < events_.size(); ++i)
       CO_RETURN_IF_ERROR(co_await triggers->BeginStatement(events_[i]));
-    RowStore joined(context_.memory);
     CursorPtr input = OpenPlan(*plan_.input, &context_);
-    CO_RETURN_IF_ERROR(co_await StoreAll(input.get(), &joined));
-    input.reset();
-    const bool row_by_row =
-        plan_.row_by_row || std::ranges::any_of(events_, [this](Trigger::Event event) {
-          return changer_.goes_row_by_row(event);
-        });
-    for (size_t next = 0; next < joined.size();) {
-      for (BatchMeter of_old, of_new;
-           next < joined.size() && !of_old.IsFull(before_) && !of_new.IsFull(after_);) {
-        CO_ASSIGN_OR_RETURN(Row row, joined.Take(next++));
-        if (!row[plan_.choice].is_null()) CO_RETURN_IF_ERROR(co_await Prepare(std::move(row)));
-        if (row_by_row) break;
-      }
-      CO_RETURN_IF_ERROR(co_await Write());
+    input =
+        context_.row_by_row ? OneByOne(std::move(input)) : AllFirst(std::move(input), &context_);
+    for (;;) {
+      CO_ASSIGN_OR_RETURN(Batch joined, co_await input->Next());
+      if (joined.empty()) break;
+      CO_RETURN_IF_ERROR(co_await Apply(std::move(joined)));
     }
     for (size_t i = events_.size(); triggers != nullptr && i-- > 0;)
       CO_RETURN_IF_ERROR(co_await triggers->EndStatement(events_[i]));
@@ -63,13 +54,29 @@ class MergeCursor final : public Cursor {
   }
 
  private:
+  Task<absl::Status> Apply(Batch joined) {
+    const bool row_by_row = std::ranges::any_of(
+        events_, [this](Trigger::Event event) { return changer_.goes_row_by_row(event); });
+    for (size_t next = 0; next < joined.size();) {
+      for (BatchMeter of_old, of_new;
+           next < joined.size() && !of_old.IsFull(before_) && !of_new.IsFull(after_);) {
+        Row& row = joined[next++];
+        if (!row[plan_.choice].is_null()) CO_RETURN_IF_ERROR(co_await Prepare(std::move(row)));
+        if (row_by_row) break;
+      }
+      CO_RETURN_IF_ERROR(co_await Write());
+    }
+    co_return absl::OkStatus();
+  }
+
   // Adds the change for a joined row to the batch, unless a trigger skips it.
   Task<absl::Status> Prepare(Row row) {
     const MergePlan::Action& action = plan_.actions[row[plan_.choice].integer()];
     const bool inserts = action.event == Trigger::kInsert;
     const bool deletes = action.event == Trigger::kDelete;
     txn::Key key = inserts ? txn::Key() : changer_.KeyOf(row);
-    if (changed_.contains(key)) {
+    CO_ASSIGN_OR_RETURN(const bool by_other_part, inserts ? false : changer_.IsOwnChange(key));
+    if (by_other_part || changed_.contains(key)) {
       co_return SqlError(
           {.sqlstate = sqlstate::kCardinalityViolation,
            .message = "MERGE command cannot affect row a second time",

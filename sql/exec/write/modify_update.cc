@@ -2,11 +2,13 @@
 //
 // All rows are read before the first is written. Otherwise the scan could find an updated row again
 // at its new position (the Halloween problem). The rows wait in a RowStore, which spills to disk.
+// A statement that goes row by row scans at a read point, and writes each row as it is found.
 #include <iterator>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/pacing.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/step.h"
@@ -18,7 +20,7 @@ using runtime::Task;
 
 namespace {
 
-// Writes all rows at the first call, and then returns them for RETURNING.
+// Writes the rows that it has read, and then returns them for RETURNING.
 template <typename ChangePlan>
 class ChangeCursor : public Cursor {
  public:
@@ -32,17 +34,26 @@ class ChangeCursor : public Cursor {
         returned_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(done_, true)) {
-      TableTriggers* const triggers = changer_.triggers();
+    TableTriggers* const triggers = changer_.triggers();
+    if (!std::exchange(begun_, true)) {
       if (triggers != nullptr) CO_RETURN_IF_ERROR(co_await triggers->BeginStatement(event_));
-      CursorPtr input = OpenPlan(*plan_.input, &context_);
-      CO_RETURN_IF_ERROR(co_await StoreAll(input.get(), &found_));
-      input.reset();
+      input_ = OpenPlan(*plan_.input, &context_);
+      if (context_.row_by_row) input_ = OneByOne(std::move(input_));
+    }
+    while (input_ != nullptr && next_returned_ == returned_.size()) {
+      if (context_.row_by_row) {
+        CO_RETURN_IF_ERROR(co_await ReadOne());
+      } else {
+        CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &found_));
+        input_.reset();
+      }
       CO_RETURN_IF_ERROR(co_await WriteAll());
-      if (triggers != nullptr) CO_RETURN_IF_ERROR(co_await triggers->EndStatement(event_));
+      if (input_ == nullptr && triggers != nullptr)
+        CO_RETURN_IF_ERROR(co_await triggers->EndStatement(event_));
     }
     co_return returned_.TakeBatch(&next_returned_);
   }
+  bool Alternate() override { return context_.row_by_row; }
 
  protected:
   virtual Task<absl::Status> WriteAll() = 0;
@@ -75,8 +86,19 @@ class ChangeCursor : public Cursor {
   RowChanger changer_;
 
  private:
+  Task<absl::Status> ReadOne() {
+    found_.Clear();
+    returned_.Clear();
+    next_found_ = next_returned_ = 0;
+    CO_ASSIGN_OR_RETURN(Batch one, co_await input_->Next());
+    if (!one.empty()) co_return found_.Add(std::move(one.front()));
+    input_.reset();
+    co_return absl::OkStatus();
+  }
+
   const Trigger::Event event_;
-  bool done_ = false;
+  bool begun_ = false;
+  CursorPtr input_;  // Null after its end.
   RowStore found_;
   size_t next_found_ = 0;
   RowStore returned_;
@@ -96,7 +118,7 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
   using Pass = RowChanger::Pass;
 
   Task<absl::Status> WriteAll() override {
-    const bool row_by_row = plan_.row_by_row || changer_.goes_row_by_row(Trigger::kUpdate);
+    const bool row_by_row = changer_.goes_row_by_row(Trigger::kUpdate);
     for (Batch rest; !rest.empty() || has_more();) {
       Batch rows = std::exchange(rest, {});
       if (rows.empty()) {

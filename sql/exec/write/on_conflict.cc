@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -30,12 +31,13 @@ bool IsColumn(const ExpressionPtr& expression, size_t slot) {
   return column != nullptr && column->slot == slot;
 }
 
-}  // namespace
+// Whether an exclusion constraint is among the arbiters. A null `arbiter` stands for all indexes.
+bool ArbiterExcludes(const Table& table, const Index* arbiter) {
+  return arbiter != nullptr ? arbiter->excludes()
+                            : std::ranges::any_of(table.indexes, &Index::excludes);
+}
 
-struct OnConflict::Leaf {
-  InsertPlan plan;
-  std::optional<OnConflict> clause = {};
-};
+}  // namespace
 
 OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionContext* context)
     : table_(*plan->table),
@@ -43,16 +45,26 @@ OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionCon
       conflict_(*plan->conflict),
       changer_(*changer),
       context_(*context),
-      writer_(changer->writer()),
       memory_(context),
-      keeps_order_(!plan->returning.empty()),
       marks_updates_(plan->marks_updates) {}
 
-OnConflict::~OnConflict() = default;
-
-bool OnConflict::ExcludesRows() const {
-  return conflict_.index != nullptr ? conflict_.index->excludes()
-                                    : std::ranges::any_of(table_.indexes, &Index::excludes);
+bool OnConflict::MustGoRowByRow() const {
+  if (ArbiterExcludes(table_, conflict_.index) || MovesArbiter()) return true;
+  if (rules_.partitions == nullptr) return false;
+  if (updates()) {
+    // A column of the arbiter may be generated in one partition only.
+    return std::ranges::any_of(rules_.partitions->with_own_rules(), [this](const Table* partition) {
+      return std::ranges::any_of(conflict_.index->columns, [&](const IndexColumn& key) {
+        const Column& column = table_.columns[key.column];
+        const std::optional<size_t> own = partition->FindColumn(column.name);
+        return !column.generated() && own && partition->columns[*own].generated();
+      });
+    });
+  }
+  return conflict_.index == nullptr &&
+         std::ranges::any_of(rules_.partitions->leaves(), [](const PartitionTree::Leaf& leaf) {
+           return ArbiterExcludes(*leaf.table, nullptr);
+         });
 }
 
 // Assigning a column's own value, or the same column of `excluded`, changes nothing.
@@ -72,159 +84,129 @@ bool OnConflict::MovesArbiter() const {
   });
 }
 
-absl::StatusOr<OnConflict*> OnConflict::ForLeaf(size_t leaf) {
-  if (const auto known = leaves_.find(leaf); known != leaves_.end()) return &*known->second->clause;
-  const PartitionTree& tree = changer_.partitions()->tree();
-  const auto& [table, columns] = tree.leaves()[leaf];
-  ASSIGN_OR_RETURN(RowChanger* const changer, changer_.partitions()->ChangerOf(leaf));
-  InsertPlan::Conflict conflict = conflict_;
-  if (conflict.index != nullptr) {
-    conflict.index = tree.IndexOf(*conflict_.index, leaf);
-    if (conflict.index == nullptr)
-      return SqlError(sqlstate::kInvalidColumnReference, "a partition lacks the arbiter index");
-  }
-  conflict.update.assign(updates() ? table->columns.size() : 0, nullptr);
-  for (size_t& column : conflict.columns) {
-    conflict.update[columns[column]] = tree.OnLeaf(conflict_.update[column], leaf, /*rows=*/2);
-    column = columns[column];
-  }
-  conflict.condition = tree.OnLeaf(conflict.condition, leaf, /*rows=*/2);
-  for (ViewCondition& view : conflict.views)
-    view.condition = tree.OnLeaf(view.condition, leaf, /*rows=*/2);
-  Leaf& added = *(leaves_[leaf] = std::make_unique<Leaf>());
-  added.plan = {.table = table,
-                .rules = &changer->rules(),
-                .conflict = std::move(conflict),
-                .marks_updates = marks_updates_};
-  OnConflict& clause = added.clause.emplace(&added.plan, changer, &context_);
-  clause.root_ = &changer_;
-  clause.leaf_ = leaf;
-  return &clause;
-}
-
-Task<absl::Status> OnConflict::WriteToLeaves(std::vector<Row>* rows) {
+Task<absl::StatusOr<OnConflict::Findings>> OnConflict::SearchLeaves(const Batch* rows) {
   PartitionChanger& partitions = *changer_.partitions();
-  const auto leaf_of = [&partitions](const Row& row) { return partitions.tree().SourceOf(row); };
-  if (!keeps_order_ && partitions.tree().triggered_events() == 0) {
-    std::multimap<size_t, Row> by_leaf;
-    for (Row& row : std::exchange(*rows, {})) by_leaf.emplace(leaf_of(row), std::move(row));
-    for (auto& [leaf, row] : by_leaf) rows->push_back(std::move(row));
-  } else if (!std::ranges::is_sorted(*rows, {}, leaf_of) &&
-             (updates() || context_.rows->isolation() == Isolation::kSerializable)) {
+  const PartitionTree& tree = partitions.tree();
+  std::map<size_t, std::vector<size_t>> positions_by_leaf;
+  for (size_t i = 0; i < rows->size(); ++i)
+    positions_by_leaf[tree.SourceOf((*rows)[i])].push_back(i);
+  // For the order of the triggers, a leaf may get several writes. They share one read.
+  if (positions_by_leaf.size() > 1 && tree.triggered_events() != 0 &&
+      (updates() || context_.rows->isolation() == Isolation::kSerializable)) {
     CO_RETURN_IF_ERROR(co_await partitions.ReadAhead(rows));
   }
-  const Batch proposed = std::exchange(*rows, {});
-  for (size_t next = 0; next < proposed.size();) {
-    const size_t leaf = leaf_of(proposed[next]);
-    CO_ASSIGN_OR_RETURN(OnConflict* const clause, ForLeaf(leaf));
-    const size_t end = clause->GoesRowByRow() ? next + 1 : proposed.size();
-    Batch run;
-    for (; next < end && leaf_of(proposed[next]) == leaf; ++next) {
-      CO_ASSIGN_OR_RETURN(run.emplace_back(), partitions.rows().AsStored(proposed[next]));
+  Findings findings(rows->size());
+  for (const auto& group : positions_by_leaf) {
+    const size_t leaf = group.first;
+    const Index* const arbiter =
+        conflict_.index != nullptr ? tree.IndexOf(*conflict_.index, leaf) : nullptr;
+    if (conflict_.index != nullptr && arbiter == nullptr)
+      co_return SqlError(sqlstate::kInvalidColumnReference, "a partition lacks the arbiter index");
+    Batch stored;
+    for (const size_t position : group.second) {
+      CO_ASSIGN_OR_RETURN(stored.emplace_back(), partitions.rows().AsStored((*rows)[position]));
     }
-    CO_RETURN_IF_ERROR(co_await clause->WriteToTable(&run));
-    for (Row& row : run) {
-      Row& returned = rows->emplace_back(table_.columns.size());
-      if (marks_updates_) {
-        returned.push_back(row.back());
-        row.pop_back();
+    CO_ASSIGN_OR_RETURN(RowChanger* const changer, partitions.ChangerOf(leaf));
+    CO_ASSIGN_OR_RETURN(Findings found, co_await Search(changer, arbiter, &stored));
+    for (size_t i = 0; i < found.size(); ++i) {
+      Finding& finding = findings[group.second[i]] = std::move(found[i]);
+      if (finding.existing.empty()) continue;
+      Row existing = std::exchange(finding.existing, Row(table_.columns.size()));
+      partitions.rows().Take(leaf, std::move(existing), &finding.existing);
+    }
+  }
+  co_return findings;
+}
+
+Task<absl::StatusOr<OnConflict::Findings>> OnConflict::Search(RowChanger* changer,
+                                                              const Index* arbiter,
+                                                              const Batch* rows) {
+  TableWriter& writer = changer->writer();
+  Findings findings(rows->size());
+  if (writer.index_waits()) CO_RETURN_IF_ERROR(co_await writer.LearnProposed(rows));
+  if (ArbiterExcludes(*changer->rules().table, arbiter)) {
+    CO_ASSIGN_OR_RETURN(findings[0].conflicts, co_await writer.IsExcluded(rows->data(), arbiter));
+    if (findings[0].conflicts) co_return findings;
+  }
+  // DO NOTHING locks no row that the snapshot has.
+  if (context_.rows->isolation() != Isolation::kSerializable && !updates()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<bool> visible,
+                        co_await writer.FindVisibleConflicts(rows, arbiter));
+    for (size_t i = 0; i < visible.size(); ++i) findings[i].conflicts = visible[i];
+  }
+  CO_RETURN_IF_ERROR(co_await SearchWithLocks(&writer, arbiter, rows, &findings));
+  co_return findings;
+}
+
+Task<absl::Status> OnConflict::SearchWithLocks(TableWriter* writer, const Index* arbiter,
+                                               const Batch* rows, Findings* findings) {
+  std::vector<const Row*> open;
+  for (size_t i = 0; i < rows->size(); ++i) {
+    if (!(*findings)[i].conflicts) open.push_back(&(*rows)[i]);
+  }
+  CO_RETURN_IF_ERROR(co_await writer->ReadConflicts(open));
+  std::vector<txn::Key> keys;
+  std::vector<Finding*> conflicting;
+  CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
+    for (const Row* const row : open) {
+      Finding& finding = (*findings)[static_cast<size_t>(row - rows->data())];
+      ASSIGN_OR_RETURN(std::optional<txn::Key> key, writer->ConflictOf(*row, arbiter));
+      finding.conflicts = key.has_value();
+      if (key) {
+        keys.push_back(*std::move(key));
+        conflicting.push_back(&finding);
+      } else if (open.size() > 1) {
+        ASSIGN_OR_RETURN(finding.claims, writer->UniqueKeys(*row, arbiter));
       }
-      partitions.rows().Take(leaf, std::move(row), &returned);
     }
+    return absl::OkStatus();
+  }));
+  if (context_.rows->isolation() == Isolation::kRepeatableRead)
+    CO_RETURN_IF_ERROR(co_await context_.rows->LockUnchanged(keys, RowLock::kExclusive));
+  if (!updates() || keys.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(Batch existing, co_await writer->ReadRows(keys));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    conflicting[i]->existing = std::move(existing[i]);
+    conflicting[i]->key = std::move(keys[i]);
   }
   co_return absl::OkStatus();
 }
 
-absl::Status OnConflict::Capture(const std::vector<TableWriter::Change>& changes) const {
-  const PartitionRows& rows = root_->partitions()->rows();
-  Row before(root_->rules().table->columns.size());
-  Row after = before;
-  for (const TableWriter::Change& change : changes) {
-    if (change.before != nullptr) rows.TakeValues(leaf_, *change.before, &before);
-    rows.TakeValues(leaf_, *change.after, &after);
-    RETURN_IF_ERROR(root_->triggers()->Capture(change.before ? &before : nullptr, &after));
-  }
-  return absl::OkStatus();
-}
-
-Task<absl::Status> OnConflict::WriteToTable(std::vector<Row>* rows) {
-  const Isolation isolation = context_.rows->isolation();
-  if (writer_.index_waits()) CO_RETURN_IF_ERROR(co_await writer_.LearnProposed(rows));
-  if (!rows->empty() && ExcludesRows()) {
-    CO_ASSIGN_OR_RETURN(const bool excluded,
-                        co_await writer_.IsExcluded(&rows->front(), conflict_.index));
-    if (excluded) rows->clear();
-  }
-  // DO NOTHING locks no row that the snapshot has.
-  if (isolation != Isolation::kSerializable && !updates()) {
-    CO_RETURN_IF_ERROR(co_await writer_.DropVisibleConflicts(rows, conflict_.index));
-  }
-  CO_RETURN_IF_ERROR(co_await writer_.ReadConflicts(rows));
-  CO_ASSIGN_OR_RETURN(Decision decision, Guarded([&] { return Decide(std::move(*rows)); }));
-  rows->clear();
-  if (isolation == Isolation::kRepeatableRead) {
-    CO_RETURN_IF_ERROR(
-        co_await context_.rows->LockUnchanged(std::move(decision.conflicts), RowLock::kExclusive));
-  }
-  std::vector<Row> existing;
-  if (!decision.refused.empty()) {
-    CO_ASSIGN_OR_RETURN(existing, co_await writer_.ReadRows(decision.refused_by));
-  }
-  std::vector<const Row*> replaced;  // The old version of each written row; null for an insert.
-  size_t inserts = 0;
-  size_t updates = 0;
-  for (const bool is_insert : decision.is_insert) {
-    if (is_insert) {
-      rows->push_back(std::move(decision.inserted[inserts++]));
+Task<absl::Status> OnConflict::Write(Batch* rows) {
+  Batch proposed = std::exchange(*rows, {});
+  auto search = changer_.partitions() != nullptr ? SearchLeaves(&proposed)
+                                                 : Search(&changer_, conflict_.index, &proposed);
+  CO_ASSIGN_OR_RETURN(const Findings findings, co_await std::move(search));
+  std::vector<const Row*> replaced;       // The old version of each row; null for an insert.
+  absl::flat_hash_set<txn::Key> claimed;  // The unique keys that this batch's inserts take.
+  const auto is_claimed = [&claimed](const txn::Key& key) { return claimed.contains(key); };
+  for (size_t i = 0; i < proposed.size(); ++i) {
+    const Finding& finding = findings[i];
+    if (!finding.conflicts && std::ranges::none_of(finding.claims, is_claimed)) {
+      claimed.insert(finding.claims.begin(), finding.claims.end());
+      if (updates()) CO_RETURN_IF_ERROR(NoteWritten(changer_.KeyOf(proposed[i])));
+      rows->push_back(std::move(proposed[i]));
       replaced.push_back(nullptr);
       continue;
     }
-    const size_t i = updates++;
-    CO_RETURN_IF_ERROR(CheckUnwritten(decision.refused_by[i]));
+    if (!updates()) continue;
+    CO_RETURN_IF_ERROR(finding.conflicts ? CheckUnwritten(finding.key) : WrittenTwice());
     CO_ASSIGN_OR_RETURN(std::optional<Row> updated,
-                        co_await Updated(&existing[i], std::move(decision.refused[i])));
+                        co_await Updated(&finding.existing, std::move(proposed[i])));
     if (!updated) continue;
     // A later row of this batch finds the row under its old key, and later batches under the new.
-    CO_RETURN_IF_ERROR(NoteWritten(decision.refused_by[i]));
-    if (writer_.moves_unique_keys()) CO_RETURN_IF_ERROR(NoteWritten(writer_.KeyOf(*updated)));
+    CO_RETURN_IF_ERROR(NoteWritten(finding.key));
+    if (changer_.moves_unique_keys()) CO_RETURN_IF_ERROR(NoteWritten(changer_.KeyOf(*updated)));
     rows->push_back(*std::move(updated));
-    replaced.push_back(&existing[i]);
+    replaced.push_back(&finding.existing);
   }
-  std::vector<TableWriter::Change> changes;
+  std::vector<RowChanger::Change> changes;
+  changes.reserve(rows->size());
   for (size_t i = 0; i < rows->size(); ++i) changes.push_back({replaced[i], &(*rows)[i]});
-  if (root_ != nullptr && root_->triggers() != nullptr) CO_RETURN_IF_ERROR(Capture(changes));
   CO_RETURN_IF_ERROR(co_await changer_.Write(std::move(changes)));
   for (size_t i = 0; marks_updates_ && i < rows->size(); ++i)
     (*rows)[i].emplace_back(int64_t{replaced[i] != nullptr ? 1 : 0});
   co_return absl::OkStatus();
-}
-
-absl::StatusOr<OnConflict::Decision> OnConflict::Decide(std::vector<Row> rows) {
-  Decision decision;
-  absl::flat_hash_set<txn::Key> claimed;  // Unique keys taken by this batch's inserts.
-  for (Row& row : rows) {
-    ASSIGN_OR_RETURN(std::optional<txn::Key> there, writer_.ConflictOf(row, conflict_.index));
-    if (there) decision.conflicts.push_back(*there);
-    if (there && !updates()) continue;
-    if (there) {
-      decision.refused.push_back(std::move(row));
-      decision.refused_by.push_back(*std::move(there));
-      decision.is_insert.push_back(false);
-      continue;
-    }
-    if (rows.size() > 1) {
-      ASSIGN_OR_RETURN(std::vector<txn::Key> keys, writer_.UniqueKeys(row, conflict_.index));
-      const bool again = std::any_of(keys.begin(), keys.end(),
-                                     [&](const txn::Key& key) { return claimed.contains(key); });
-      if (again && updates()) return WrittenTwice();
-      if (again) continue;
-      for (txn::Key& key : keys) claimed.insert(std::move(key));
-    }
-    if (updates()) RETURN_IF_ERROR(NoteWritten(writer_.KeyOf(row)));
-    decision.inserted.push_back(std::move(row));
-    decision.is_insert.push_back(true);
-  }
-  return decision;
 }
 
 Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing, Row refused) {
@@ -252,16 +234,21 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing
     if (!value.Run()) co_await value.Finish();
     CO_ASSIGN_OR_RETURN(updated[i], value.TakeValue());
   }
-  if (root_ != nullptr && !rules_.bound->Holds(updated).value_or(true)) {
+  const bool waits = changer_.waits(Trigger::kUpdate);
+  if (waits) {
+    CO_ASSIGN_OR_RETURN(const bool kept, co_await changer_.FireBefore(existing, &updated));
+    if (!kept) co_return std::nullopt;
+  }
+  CO_ASSIGN_OR_RETURN(const bool stays, changer_.StaysInPartition(updated));
+  if (!stays) {
     co_return SqlError(
         {.sqlstate = sqlstate::kFeatureNotSupported,
          .message = "invalid ON UPDATE specification",
          .detail =
              "The result tuple would appear in a different partition than the original tuple."});
   }
-  if (changer_.waits(Trigger::kUpdate)) {
-    CO_ASSIGN_OR_RETURN(const bool kept, co_await changer_.Prepare(existing, &updated));
-    if (!kept) co_return std::nullopt;
+  if (waits) {
+    CO_RETURN_IF_ERROR((co_await changer_.Check(existing, &updated)).status());
   } else {
     CO_RETURN_IF_ERROR(changer_.PrepareAtOnce(&updated));
   }

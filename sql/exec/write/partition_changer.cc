@@ -80,22 +80,33 @@ absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
   });
 }
 
-Task<absl::StatusOr<bool>> PartitionChanger::Route(const Row* before, Row* after) {
+Task<absl::StatusOr<std::optional<PartitionChanger::Routed>>> PartitionChanger::Route(
+    const Row* before, const Row* after) {
   CO_ASSIGN_OR_RETURN(Routed routed, Guarded([&] { return FindLeaf(*after); }));
-  const bool moves = before != nullptr && !routed.stays;
-  if (moves) {
+  if (routed.stays) co_return routed;
+  if (before != nullptr) {
     CO_ASSIGN_OR_RETURN(const bool deleted, co_await FireBefore(before, nullptr));
-    if (!deleted) co_return false;
+    if (!deleted) co_return std::nullopt;
+    // The triggers and checks of the new leaf must not see the row in the old one.
+    if (routed.changer->goes_row_by_row(Trigger::kInsert))
+      CO_RETURN_IF_ERROR(co_await Remove(before, after));
   }
-  if (!routed.stays) {
-    CO_ASSIGN_OR_RETURN(const bool kept, co_await routed.changer->FireBefore(nullptr, &routed.row));
-    // As in PostgreSQL, the row has left its old partition even if the new one does not take it.
-    if (!kept && moves) CO_RETURN_IF_ERROR(co_await Write({{before}}, RowChanger::Pass::kBoth));
-    if (!kept) co_return false;
-  }
-  CO_RETURN_IF_ERROR((co_await routed.changer->Check(nullptr, &routed.row)).status());
-  rows_.Take(routed.leaf, std::move(routed.row), after);
-  co_return true;
+  CO_ASSIGN_OR_RETURN(const bool kept, co_await routed.changer->FireBefore(nullptr, &routed.row));
+  if (kept) co_return routed;
+  // As in PostgreSQL, the row has left its old partition even if the new one does not take it.
+  if (before != nullptr) CO_RETURN_IF_ERROR(co_await Write({{before}}, RowChanger::Pass::kBoth));
+  co_return std::nullopt;
+}
+
+Task<absl::Status> PartitionChanger::Remove(const Row* before, const Row* after) {
+  const size_t leaf = tree_.SourceOf(*before);
+  CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(leaf));
+  CO_ASSIGN_OR_RETURN(const Row old, rows_.AsStored(*before));
+  CO_RETURN_IF_ERROR(changer->CheckUnchanged(old, Trigger::kDelete));
+  const Row moved = rows_.ValuesFor(leaf, *after);
+  std::vector<RowChanger::Change> removal = {{.before = &old, .moved_to = &moved}};
+  has_removed_ = true;
+  co_return co_await changer->Write(std::move(removal), RowChanger::Pass::kRemovals);
 }
 
 Task<absl::Status> PartitionChanger::ReadAhead(const Batch* rows) {
@@ -123,6 +134,7 @@ absl::StatusOr<const Row*> PartitionChanger::KeepAsStored(const Row* row, std::d
 
 Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> changes,
                                            RowChanger::Pass pass) {
+  if (std::exchange(has_removed_, false)) pass = RowChanger::Pass::kAdditions;
   std::deque<Row> stored;
   // Each write to a leaf costs a read, and only triggers can tell the order. So without them, all
   // changes belong to run 0.

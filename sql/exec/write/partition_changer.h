@@ -23,6 +23,14 @@ namespace sql {
 
 class PartitionChanger {
  public:
+  // A new row in the columns of its leaf.
+  struct Routed {
+    size_t leaf = 0;
+    RowChanger* changer = nullptr;
+    Row row = {};
+    bool stays = false;  // It is an update within one leaf.
+  };
+
   // The arguments are those of RowChanger, and so are the methods of the same names.
   PartitionChanger(const TableRules* rules, const std::vector<size_t>* assigned,
                    ExecutionContext* context);
@@ -34,8 +42,12 @@ class PartitionChanger {
 
   bool Precede(Trigger::Event event) const;
   runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
-  // The rest of Prepare(), after FireBefore() for an update.
-  runtime::Task<absl::StatusOr<bool>> Route(const Row* before, Row* after);
+  // Finds the leaf of a new row, and fires the triggers of an insert into it, or of a move. Returns
+  // nullopt if one skips the row.
+  runtime::Task<absl::StatusOr<std::optional<Routed>>> Route(const Row* before, const Row* after);
+  // Whether Route() has removed a moving row from its old leaf. The next Write() must be that
+  // row's.
+  bool has_removed() const { return has_removed_; }
   absl::Status PrepareAtOnce(Row* after);
   runtime::Task<absl::Status> ReadAhead(const Batch* rows);
   runtime::Task<absl::Status> Write(std::vector<RowChanger::Change> changes, RowChanger::Pass pass);
@@ -45,15 +57,9 @@ class PartitionChanger {
     std::vector<size_t> assigned;
     std::optional<RowChanger> changer;
   };
-  // A new row in the columns of its leaf.
-  struct Routed {
-    size_t leaf = 0;
-    RowChanger* changer = nullptr;
-    Row row = {};
-    bool stays = false;  // It is an update within one leaf.
-  };
 
   absl::StatusOr<Routed> FindLeaf(const Row& row);
+  runtime::Task<absl::Status> Remove(const Row* before, const Row* after);
   // Returns null for a null row.
   absl::StatusOr<const Row*> KeepAsStored(const Row* row, std::deque<Row>* kept);
 
@@ -64,6 +70,7 @@ class PartitionChanger {
   const RowConstraints constraints_;
   PartitionRows rows_;
   std::map<size_t, Leaf> leaves_;
+  bool has_removed_ = false;
 };
 
 }  // namespace sql

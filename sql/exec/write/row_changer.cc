@@ -1,6 +1,7 @@
 #include "sql/exec/write/row_changer.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -48,7 +49,9 @@ absl::Status RowChanger::PrepareAtOnce(Row* after) const {
 }
 
 bool RowChanger::goes_row_by_row(Trigger::Event event) const {
-  if (Precede(event) || (triggers_ != nullptr && triggers_->conditions_wait())) return true;
+  if (context_.row_by_row || Precede(event) ||
+      (triggers_ != nullptr && triggers_->conditions_wait()))
+    return true;
   // Actions that run one by one need keys that have changed one by one. Otherwise the children of a
   // key that has moved on could be taken for those of the key's next owner.
   const auto acts = [](const BoundReference& reference) {
@@ -77,22 +80,29 @@ Task<absl::StatusOr<bool>> RowChanger::Prepare(const Row* before, Row* after) {
 }
 
 Task<absl::StatusOr<bool>> RowChanger::Check(const Row* before, Row* after) {
+  std::optional<PartitionChanger::Routed> routed;
+  if (partitions_) {
+    CO_ASSIGN_OR_RETURN(routed, co_await partitions_->Route(before, after));
+    if (!routed) co_return false;
+  }
+  const RowConstraints& constraints = routed ? routed->changer->constraints_ : constraints_;
+  Row* const stored = routed ? &routed->row : after;
+  CO_RETURN_IF_ERROR(co_await constraints.Generate(stored));
   if (has_policies()) {
-    // The triggers of a partition may still change the row.
-    if (partitions_) {
-      CO_ASSIGN_OR_RETURN(const bool kept, co_await partitions_->Route(before, after));
-      if (!kept) co_return false;
-    } else {
-      CO_RETURN_IF_ERROR(constraints_.Generate(after));
-    }
+    if (routed) partitions_->rows().TakeValues(routed->leaf, *stored, after);
     CO_RETURN_IF_ERROR(co_await CheckPolicies(
         before != nullptr ? &policies_->updated : &policies_->inserted, after));
-    if (partitions_) co_return true;
   }
-  if (partitions_) co_return co_await partitions_->Route(before, after);
-  CO_RETURN_IF_ERROR(constraints_.Apply(after));
-  if (constraints_.waits()) CO_RETURN_IF_ERROR(co_await constraints_.Finish(after));
+  CO_RETURN_IF_ERROR(co_await constraints.Check(stored));
+  if (routed) partitions_->rows().Take(routed->leaf, std::move(*stored), after);
   co_return true;
+}
+
+absl::StatusOr<bool> RowChanger::StaysInPartition(const Row& after) const {
+  if (!partitions_) return rules_.bound != nullptr ? rules_.bound->Holds(after) : true;
+  const size_t leaf = partitions_->tree().SourceOf(after);
+  ASSIGN_OR_RETURN(const RowChanger* const changer, partitions_->ChangerOf(leaf));
+  return changer->StaysInPartition(partitions_->rows().ValuesFor(leaf, after));
 }
 
 Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* checks,
@@ -106,15 +116,20 @@ Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* che
   co_return absl::OkStatus();
 }
 
+absl::StatusOr<bool> RowChanger::IsOwnChange(const txn::Key& key) const {
+  if (notes_own_changes()) return context_.constraints->IsOwnChange(key);
+  return context_.changes_overlap ? context_.rows->IsWrittenAfterReadPoint(key) : false;
+}
+
 absl::Status RowChanger::SkipWritten(Batch* rows) const {
   // BULK-ONCE: a scan keeps to the batch by itself, but a lookup join does not.
   if (const std::optional<BatchRange>& batch = context_.batch)
     std::erase_if(*rows, [&](const Row& row) { return !batch->keys.Contains(KeyOf(row)); });
   if (context_.is_referential_action)
     std::erase_if(*rows, [&](const Row& row) { return context_.constraints->Skips(row); });
-  if (!context_.has_several_writers || is_view()) return absl::OkStatus();
+  if (!context_.changes_overlap || is_view()) return absl::OkStatus();
   for (Row& row : std::exchange(*rows, {})) {
-    ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(KeyOf(row)));
+    ASSIGN_OR_RETURN(const bool written, IsOwnChange(KeyOf(row)));
     if (!written) rows->push_back(std::move(row));
   }
   return absl::OkStatus();
@@ -122,6 +137,7 @@ absl::Status RowChanger::SkipWritten(Batch* rows) const {
 
 absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event) const {
   if (!context_.rows->has_read_point() || is_view()) return absl::OkStatus();
+  if (partitions_ && partitions_->has_removed()) return absl::OkStatus();  // It has made the check.
   ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(KeyOf(before)));
   if (!written) return absl::OkStatus();
   return SqlError(
@@ -136,6 +152,19 @@ absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event)
 Task<absl::Status> RowChanger::Write(std::vector<Change> changes, Pass pass) {
   if (partitions_ && triggers_ == nullptr) return partitions_->Write(std::move(changes), pass);
   if (partitions_) return CaptureAndRoute(std::move(changes), pass);
+  if (notes_own_changes() && !is_view()) return NoteAndWrite(std::move(changes), pass);
+  return WriteToTable(std::move(changes), pass);
+}
+
+Task<absl::Status> RowChanger::NoteAndWrite(std::vector<Change> changes, Pass pass) {
+  for (const Change& change : changes) {
+    if (change.before != nullptr)
+      CO_RETURN_IF_ERROR(context_.constraints->NoteOwnChange(KeyOf(*change.before)));
+  }
+  co_return co_await WriteToTable(std::move(changes), pass);
+}
+
+Task<absl::Status> RowChanger::WriteToTable(std::vector<Change> changes, Pass pass) {
   if (triggers_ != nullptr && pass != Pass::kRemovals)
     return WriteAndQueue(std::move(changes), pass);
   return writer_.Write(std::move(changes), pass, /*notes=*/pass != Pass::kRemovals);

@@ -1,9 +1,10 @@
 // RowChanger: takes rows of one table through the steps of a change, in PostgreSQL's order.
 //
-//   1. Prepare(): BEFORE row triggers, generated columns, NOT NULL and CHECK.
+//   1. Prepare(): BEFORE row triggers, generated columns, policies, NOT NULL and CHECK.
 //   2. Write():   the row and its index entries. Foreign keys and AFTER row triggers are queued.
 //
-// A partitioned table passes each row on to the RowChanger of its leaf (partition_changer.h).
+// Write steps use only the RowChanger of the table that they name, which applies its policies. For
+// the other steps, a partitioned table passes each row on to its leaf (partition_changer.h).
 // A view takes only the first step, in which its INSTEAD OF triggers fire. In all calls, `before`
 // is null for an insert and `after` for a delete. A row may have more values than the table.
 #ifndef SQL_EXEC_WRITE_ROW_CHANGER_H_
@@ -74,6 +75,11 @@ class RowChanger {
   runtime::Task<absl::StatusOr<bool>> FireBefore(const Row* before, Row* after);
   runtime::Task<absl::StatusOr<bool>> Check(const Row* before, Row* after);
 
+  // Whether the new version of a row still belongs to the partition that stores the old one.
+  absl::StatusOr<bool> StaysInPartition(const Row& after) const;
+
+  // Whether another part of the statement, and not a trigger or a function, has changed the row.
+  absl::StatusOr<bool> IsOwnChange(const txn::Key& key) const;
   // Drops the rows that another part of the statement has changed, so each changes only once.
   absl::Status SkipWritten(Batch* rows) const;
   // Fails with 27000 if a trigger or a function has changed the row since the statement read it.
@@ -85,6 +91,10 @@ class RowChanger {
  private:
   bool Precede(Trigger::Event event) const;
   bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
+  // Whether the statement's own changes must be told from those of its triggers and functions.
+  bool notes_own_changes() const { return context_.changes_overlap && context_.row_by_row; }
+  runtime::Task<absl::Status> NoteAndWrite(std::vector<Change> changes, Pass pass);
+  runtime::Task<absl::Status> WriteToTable(std::vector<Change> changes, Pass pass);
   runtime::Task<absl::Status> CaptureAndRoute(std::vector<Change> changes, Pass pass);
   runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
 

@@ -313,8 +313,8 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
   return absl::OkStatus();
 }
 
-Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows,
-                                                     const Index* index) const {
+Task<absl::StatusOr<std::vector<bool>>> TableWriter::FindVisibleConflicts(
+    const std::vector<Row>* rows, const Index* index) const {
   std::vector<txn::Key> keys;
   std::vector<size_t> ends;  // Where the keys of each row end.
   for (const Row& row : *rows) {
@@ -322,17 +322,14 @@ Task<absl::Status> TableWriter::DropVisibleConflicts(std::vector<Row>* rows,
     for (txn::Key& key : own) keys.push_back(std::move(key));
     ends.push_back(keys.size());
   }
-  if (keys.empty()) co_return absl::OkStatus();
+  std::vector<bool> conflicts(rows->size());
+  if (keys.empty()) co_return conflicts;
   CO_ASSIGN_OR_RETURN(const txn::Values values,
                       co_await context_.writes->Get(std::move(keys), RowLock::kPlain));
-  std::vector<Row> kept;
   for (size_t i = 0, next = 0; i < rows->size(); ++i) {
-    bool conflicts = false;
-    for (; next < ends[i]; ++next) conflicts = conflicts || values[next].has_value();
-    if (!conflicts) kept.push_back(std::move((*rows)[i]));
+    for (; next < ends[i]; ++next) conflicts[i] = conflicts[i] || values[next].has_value();
   }
-  *rows = std::move(kept);
-  co_return absl::OkStatus();
+  co_return conflicts;
 }
 
 Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* index) const {
@@ -357,11 +354,11 @@ Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* 
   co_return false;
 }
 
-Task<absl::Status> TableWriter::ReadConflicts(const std::vector<Row>* rows) {
+Task<absl::Status> TableWriter::ReadConflicts(std::vector<const Row*> rows) {
   std::vector<txn::Key> keys;
-  for (const Row& row : *rows) {
+  for (const Row* const row : rows) {
     CO_ASSIGN_OR_RETURN(std::vector<txn::Key> own,
-                        Guarded([&] { return UniqueKeys(row, nullptr); }));
+                        Guarded([&] { return UniqueKeys(*row, nullptr); }));
     for (txn::Key& key : own) keys.push_back(std::move(key));
   }
   co_return co_await locked_.Read(std::move(keys));

@@ -57,14 +57,14 @@ class TableWriter {
   // If this holds, the rows must first be passed to LearnProposed() (IndexRows::waits()).
   bool index_waits() const { return index_waits_; }
   runtime::Task<absl::Status> LearnProposed(const std::vector<Row>* proposed);
-  // Removes the rows that conflict in `index` with a row that a plain read finds. A null `index`
-  // means all unique indexes.
-  runtime::Task<absl::Status> DropVisibleConflicts(std::vector<Row>* rows,
-                                                   const Index* index) const;
+  // Returns which rows conflict in `index` with a row that a plain read finds. A null `index` means
+  // all unique indexes.
+  runtime::Task<absl::StatusOr<std::vector<bool>>> FindVisibleConflicts(
+      const std::vector<Row>* rows, const Index* index) const;
   // Whether the exclusion constraint of `index` forbids the row, or any does if `index` is null.
   runtime::Task<absl::StatusOr<bool>> IsExcluded(const Row* row, const Index* index) const;
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
-  runtime::Task<absl::Status> ReadConflicts(const std::vector<Row>* rows);
+  runtime::Task<absl::Status> ReadConflicts(std::vector<const Row*> rows);
   // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
   absl::StatusOr<std::vector<txn::Key>> UniqueKeys(const Row& row, const Index* index) const;
   // Returns the primary key of the row that conflicts with `row` in `index`, if any. If `index` is

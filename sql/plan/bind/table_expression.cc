@@ -92,6 +92,8 @@ absl::Status BindPartitionRules(const Catalog& catalog, TableRules* rules) {
   for (const Table* partition : rules->partitions->with_own_rules()) {
     ASSIGN_OR_RETURN(const TableRules* const own, RulesOf(catalog.unrecorded(), *partition));
     rules->partition_checks_wait |= AnyWaits(own->checks);
+    for (const ComputedColumn& generated : own->generated)
+      rules->partition_checks_wait |= Waits(*generated.value);
   }
   return absl::OkStatus();
 }

@@ -284,7 +284,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Update& update) {
     plan.columns.push_back(i);
     plan.values.push_back(values[i]);
   }
-  plan.row_by_row = CallsSeeRows();
   ASSIGN_OR_RETURN(Returning returning,
                    BindReturning(update.table, update.returning, /*new_rows=*/true));
   RETURN_IF_ERROR(Authorize(privilege::kUpdate, plan.columns));

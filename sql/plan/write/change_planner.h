@@ -59,9 +59,6 @@ class ChangePlanner {
     return {.table = &table(), .rules = &target_->rules(), .counted = role_ != Role::kWithQuery};
   }
 
-  // Whether a function that was bound so far runs statements that see all writes.
-  bool CallsSeeRows() const { return (binding_.resolver().traits() & kWritesRows) != 0; }
-
   absl::Status BindWith(const std::vector<syntax::CommonTable>& with);
   absl::Status FindTarget(const syntax::TableName& name, Trigger::Event event, int position);
   // Binds a SET list for the row whose attributes start at `first`.

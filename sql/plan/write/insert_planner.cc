@@ -384,8 +384,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Insert& insert) {
     ASSIGN_OR_RETURN(plan.conflict, PlanConflict(insert));
     if (table().kind == Table::Kind::kView) plan.conflict.reset();  // It has no unique index.
   }
-  plan.row_by_row = CallsSeeRows();
-  if (plan.row_by_row) binding_.NeedReadPoint();
   // A resolved tree has no way to name a system column.
   std::optional<Attribute> xmax;
   if (!insert.returning.empty() && target_->named().kind == Table::Kind::kStored &&
@@ -451,8 +449,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
   }
   auto plan = NewPlan<InsertPlan>();
   plan.input = rows.plan;
-  plan.row_by_row = CallsSeeRows();
-  if (plan.row_by_row) binding_.NeedReadPoint();
   return Finish(std::move(plan), 1, {}, {});
 }
 

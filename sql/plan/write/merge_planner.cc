@@ -146,7 +146,6 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Merge& merge) {
   ASSIGN_OR_RETURN(From join, BindMergeJoin(merge));
   auto plan = NewPlan<MergePlan>();
   ASSIGN_OR_RETURN(ExpressionPtr choose, BindMergeClauses(merge, join.scope, &plan));
-  plan.row_by_row = CallsSeeRows();
   RETURN_IF_ERROR(AuthorizeMerge(&plan));
 
   const Attribute choice = binding_.Add("action", kIntegerType);

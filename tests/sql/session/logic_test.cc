@@ -1,10 +1,19 @@
 // Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
 // the files are overwritten with the actual output; review the diff.
+// The files about writes run a second time, on partitioned tables.
 #include <gtest/gtest.h>
 
+#include <istream>
+#include <sstream>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
 #include "tests/sql/session/logic_story.h"
 #include "tests/told_file.h"
 
@@ -23,6 +32,70 @@ TEST_P(LogicTest, MatchesTheExpectedOutput) {
 std::vector<std::string> Files() { return absl::StrSplit(ISOCHRON_LOGIC, ' '); }
 
 INSTANTIATE_TEST_SUITE_P(Files, LogicTest, testing::ValuesIn(Files()),
+                         [](const auto& test) { return test.param; });
+
+// Returns what follows the columns of CREATE TABLE to partition it by its first column. Returns
+// nothing if a key may lack that column.
+std::string PartitionsFor(const std::string& table, const std::string& columns) {
+  const std::string first = columns.substr(0, columns.find(','));
+  const std::string rest = columns.substr(first.size());
+  const std::vector<std::string> words = absl::StrSplit(first, ' ');
+  const auto has_key = [&rest](const char* word) { return absl::StrContains(rest, word); };
+  if (words.size() < 2 || words[0] == "LIKE" || has_key("PRIMARY KEY") || has_key("UNIQUE") ||
+      has_key("EXCLUDE")) {
+    return "";
+  }
+  return absl::Substitute(" PARTITION BY RANGE ($1); CREATE TABLE $0_leaf PARTITION OF $0 DEFAULT",
+                          table, words[0]);
+}
+
+std::string WithPartitionedTables(std::string text) {
+  const std::string create = "CREATE TABLE ";
+  for (size_t at = text.find(create); at != std::string::npos; at = text.find(create, at)) {
+    at += create.size();
+    const size_t open = text.find(' ', at) + 1;
+    if (text[open] != '(') continue;
+    size_t end = open + 1;
+    for (int depth = 1; depth > 0; ++end) depth += text[end] == '(' ? 1 : text[end] == ')' ? -1 : 0;
+    if (text[end] != ';' && text.compare(end, 2, "\n\n") != 0) continue;
+    text.insert(
+        end, PartitionsFor(text.substr(at, open - 1 - at), text.substr(open + 1, end - open - 2)));
+  }
+  return text;
+}
+
+// An error or a trigger may name the partition in place of the table.
+std::string WithoutMessages(const std::string& text) {
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (std::string& line : lines) {
+    if (absl::StartsWith(line, "statement error ") || absl::StartsWith(line, "copy error "))
+      line = line.substr(0, line.find("error ") + std::string_view("error 23505").size());
+  }
+  return absl::StrReplaceAll(absl::StrJoin(lines, "\n"), {{"_leaf", ""}});
+}
+
+class PartitionedLogicTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(PartitionedLogicTest, MatchesTheOutputForPlainTables) {
+  const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + GetParam() + ".slt";
+  tests::TellAgain(path, [](std::istream& original) {
+    std::stringstream plain;
+    plain << original.rdbuf();
+    std::stringstream file(WithPartitionedTables(plain.str()));
+    EXPECT_NE(file.str(), plain.str());
+    SqlCluster cluster;
+    const std::string told = LogicStory(&cluster).Retell(file);
+    EXPECT_EQ(WithoutMessages(told), WithoutMessages(file.str()));
+    return plain.str();
+  });
+}
+
+INSTANTIATE_TEST_SUITE_P(Writes, PartitionedLogicTest,
+                         testing::Values("changed_twice", "deferred_constraints",
+                                         "foreign_key_writes", "identity", "insert", "merge",
+                                         "row_by_row", "row_security", "trigger_order",
+                                         "update_delete", "upsert_outcome", "view_writes",
+                                         "with_changes"),
                          [](const auto& test) { return test.param; });
 
 }  // namespace

@@ -1,0 +1,131 @@
+#include "sql/plan/write/routine_reach.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "sql/expression/function.h"
+#include "sql/syntax/lexeme.h"
+
+namespace sql {
+namespace {
+
+using syntax::Lexeme;
+
+// No statement can use a table or a cursor without one of these words, or FROM.
+constexpr const char* kStatementWords[] = {
+    "alter", "call",   "copy",  "create", "discard", "do",    "drop",     "execute",
+    "fetch", "insert", "merge", "move",   "refresh", "table", "truncate", "update"};
+// The arguments of these functions may be separated by FROM.
+constexpr std::string_view kFunctionsWithFrom[] = {"extract", "overlay", "substring", "trim"};
+
+class ReachFinder {
+ public:
+  explicit ReachFinder(Binding* binding) : binding_(*binding) {}
+
+  RoutineReach Find(const Routine& first) {
+    Open(&first);
+    while (!open_.empty()) {
+      const Routine& routine = *open_.back();
+      open_.pop_back();
+      if (!IsReadable(routine)) return {.outside = true, .sequences = true};
+      Read(routine.source);
+    }
+    return reach_;
+  }
+
+ private:
+  void Open(const Routine* routine) {
+    if (seen_.insert(routine->id).second) open_.push_back(routine);
+  }
+
+  // Whether the text of the body names all that the routine calls, along the caller's search path.
+  bool IsReadable(const Routine& routine) const {
+    const auto has_default = [](const Routine::Parameter& one) {
+      return !one.default_value.empty();
+    };
+    if (routine.source.empty() || std::ranges::any_of(routine.parameters, has_default))
+      return false;
+    for (const auto& [name, value] : routine.settings) {
+      if (name != "search_path") continue;
+      const std::vector<std::string> schemas =
+          absl::StrSplit(value, absl::ByAnyChar(", \"'"), absl::SkipEmpty());
+      for (const std::string& schema : schemas) {
+        if (schema != "pg_temp" &&
+            std::ranges::count(binding_.catalog().lookup_path(), schema) == 0)
+          return false;
+      }
+    }
+    return true;
+  }
+
+  void Read(std::string_view text) {
+    std::vector<std::string> name;    // The parts of the name that has just been read.
+    std::vector<std::string> within;  // For each open parenthesis, the word before it.
+    for (Lexeme last; !text.empty();) {
+      const Lexeme next = syntax::FirstLexeme(text, last);
+      text.remove_prefix(next.text.size());
+      if (next.kind == Lexeme::Kind::kBlank) continue;
+      const bool goes_on = last.text == "." && !name.empty();
+      if (next.kind == Lexeme::Kind::kWord || next.kind == Lexeme::Kind::kQuotedName) {
+        if (!goes_on) name.clear();
+        name.push_back(NameOf(next));
+        if (!goes_on) NoteWord(next, last, within.empty() ? std::string_view() : within.back());
+        // A function of a row may be called like its field.
+        if (goes_on) NoteCall({name.back()});
+      } else if (next.text != ".") {
+        if (next.text == "(" && !name.empty()) NoteCall(name);
+        if (next.text == "(") within.push_back(name.empty() ? "" : name.back());
+        if (next.text == ")" && !within.empty()) within.pop_back();
+        name.clear();
+      }
+      last = next;
+    }
+  }
+
+  static std::string NameOf(const Lexeme& lexeme) {
+    const std::string text(lexeme.text);
+    if (lexeme.kind == Lexeme::Kind::kWord) return absl::AsciiStrToLower(text);
+    return absl::StrReplaceAll(text, {{"\"\"", "\""}, {"\"", ""}});
+  }
+
+  // `function` is the one among whose arguments the word stands.
+  void NoteWord(const Lexeme& word, const Lexeme& last, std::string_view function) {
+    const auto is_word = [&word](const char* one) { return word.IsWord(one); };
+    reach_.outside |= std::ranges::any_of(kStatementWords, is_word) ||
+                      (word.IsWord("from") && !last.IsWord("distinct") &&
+                       std::ranges::count(kFunctionsWithFrom, function) == 0);
+    reach_.sequences |= word.IsWord("execute");
+  }
+
+  void NoteCall(const std::vector<std::string>& name) {
+    const absl::StatusOr<Overloads> found = binding_.resolver().FindFunctions(name, -1);
+    if (!found.ok()) return;
+    for (const Routine* const routine : found->routines) Open(routine);
+    if (std::ranges::none_of(found->functions, &Function::waits)) return;
+    reach_.outside = true;
+    reach_.sequences |= IsSequenceFunction(name.back());
+  }
+
+  Binding& binding_;
+  std::set<ObjectId> seen_;
+  std::vector<const Routine*> open_;
+  RoutineReach reach_;
+};
+
+}  // namespace
+
+RoutineReach ReachOf(const Routine& routine, Binding* binding) {
+  return ReachFinder(binding).Find(routine);
+}
+
+bool IsSequenceFunction(std::string_view name) {
+  return name == "nextval" || name == "currval" || name == "lastval" || name == "setval";
+}
+
+}  // namespace sql

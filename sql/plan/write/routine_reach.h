@@ -1,0 +1,28 @@
+// RoutineReach: what a routine may touch besides its arguments, judged by the words of its body and
+// of the routines that it names. In doubt, the answer is that it may.
+#ifndef SQL_PLAN_WRITE_ROUTINE_REACH_H_
+#define SQL_PLAN_WRITE_ROUTINE_REACH_H_
+
+#include <string_view>
+
+#include "sql/catalog/routine.h"
+#include "sql/plan/binding.h"
+
+namespace sql {
+
+struct RoutineReach {
+  // It may use a table, a cursor or a built-in function that waits.
+  bool outside = false;
+  // It may call nextval(), currval(), lastval() or setval().
+  bool sequences = false;
+};
+
+// The names are looked up in the binding's catalog, so a change of a routine outdates the plan.
+RoutineReach ReachOf(const Routine& routine, Binding* binding);
+
+// Whether this is the name of one of the four functions above.
+bool IsSequenceFunction(std::string_view name);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_WRITE_ROUTINE_REACH_H_
