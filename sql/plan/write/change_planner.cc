@@ -106,7 +106,10 @@ absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindAssignments(
     }
     ASSIGN_OR_RETURN(ExpressionPtr value, BindAssigned(assignment, binder, &row));
     if (value == nullptr) {
-      ASSIGN_OR_RETURN(values[i], target_->DefaultOf(i));
+      // Unlike INSERT, SET does not look for a default below the view that it names.
+      const Table& named = target_->named();
+      ASSIGN_OR_RETURN(const size_t own, FindColumn(named, assignment.column, assignment.position));
+      ASSIGN_OR_RETURN(values[i], binding_.Use(DefaultOf(binding_.catalog(), named, own)));
       continue;
     }
     const Column& column = table().columns[i];
