@@ -164,6 +164,15 @@ TEST(PageMaker, RequestsExtraRowsToOffsetBufferedDeletions) {
   EXPECT_EQ(page.rows_wanted(), 5);
 }
 
+TEST(PageMaker, LooksNoFurtherThanTheWritesThatFillThePage) {
+  WriteBuffer writes(kPlenty);
+  ASSERT_TRUE(writes.Set("b", std::nullopt).ok());
+  ASSERT_TRUE(writes.Set("c", "own").ok());
+  ASSERT_TRUE(writes.Set("d", std::nullopt).ok());
+  const PageMaker page({.range = {"a", "m"}, .rows_max = 1}, &writes);
+  EXPECT_EQ(page.rows_wanted(), 2);
+}
+
 TEST(PageMaker, CombinesConsecutiveRanges) {
   WriteBuffer writes(kPlenty);
   ASSERT_TRUE(writes.Set("n", "own").ok());

@@ -25,13 +25,17 @@ PageMaker::PageMaker(ScanQuery query, const WriteBuffer* writes)
 }
 
 size_t PageMaker::rows_wanted() const {
+  const size_t missing = query_.rows_max - rows_.size();
   size_t hidden = 0;
   size_t looked_at = 0;
   WriteReader own(&writes_, *left_, query_.backward);
-  for (; own.valid() && looked_at < kLookedAtMax; own.Next(), ++looked_at) {
+  // Once the written rows alone would fill the page, later deletions cannot matter.
+  while (own.valid() && looked_at < kLookedAtMax && looked_at - hidden < missing) {
     if (own.deleted()) ++hidden;
+    own.Next();
+    ++looked_at;
   }
-  return query_.rows_max - rows_.size() + hidden;
+  return missing + hidden;
 }
 
 void PageMaker::Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
