@@ -191,8 +191,9 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
     return NotSupported("placing a table together with other changes", written.position);
   }
   if (!passes.contains(Pass::kSetType)) return absl::OkStatus();
+  const auto check = [editor](Table* each) { return CheckNewTypes(*editor, each); };
   for (const Table* each : TreeOf(*editor, *table))
-    RETURN_IF_ERROR(CheckNewTypes(*editor, editor->Edit(each->id)));
+    RETURN_IF_ERROR(editor->EditInStep(each->id, check));
   return absl::OkStatus();
 }
 

@@ -162,6 +162,7 @@ absl::Status RecordDefinitions(Editor* editor) {
   const bool has_older_nodes = editor->context().level < runtime::kNewestLevel;
   if (has_older_nodes) editor->Publish();
   for (const TableId id : concerned) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
     const Table& table = *editor->Find(id);
     std::vector<std::string> texts;
     bool differs = false;

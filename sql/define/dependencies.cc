@@ -176,7 +176,7 @@ std::vector<Dependent> CopiesOf(const Editor& editor, const Table& table, const 
 void AddKeysToAncestors(const Editor& editor, const Table& table, std::vector<Dependent>* found) {
   const Table* const parent = ParentOf(editor, table);
   if (parent == nullptr) return;
-  for (const auto& [user, key] : editor.original().ReferencesToRowsOf(*parent)) {
+  for (const auto& [user, key] : editor.ReferencesToRowsOf(*parent)) {
     if (ReferencesFollowedTable(editor, *user, *key)) continue;
     found->push_back({{Part::Kind::kForeignKey, user->id, key->name}});
   }

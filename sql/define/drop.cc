@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -26,7 +27,7 @@ namespace {
 
 using syntax::ObjectKind;
 
-// The parts that a DROP removes.
+// The parts that a DROP removes. Some are missing after an interrupt.
 class DropSet {
  public:
   DropSet(const Editor* editor, const std::vector<Part>& named) : editor_(*editor) {
@@ -51,7 +52,7 @@ class DropSet {
 
  private:
   void Add(const Part& part) {
-    if (!parts_.insert(part).second) return;
+    if (runtime::Interrupted() || !parts_.insert(part).second) return;
     for (const Dependent& dependent : DependentsOf(editor_, part)) {
       if (dependent.automatic) {
         Add(dependent.part);
@@ -95,14 +96,13 @@ absl::Status ReportCascade(const std::vector<Part>& named, const DropSet& set, b
   return absl::OkStatus();
 }
 
-absl::Status ErasePart(const Part& part, Editor* editor) {
-  if (part.kind == Part::Kind::kObject) {
-    const Object& object = *editor->FindObject(part.object);
-    if (object.kind == Object::Kind::kSchema) RenamePublishedSchema(object.name, "", editor);
-    RemoveObject(object, editor);
-    return absl::OkStatus();
-  }
-  Table* const table = editor->Edit(part.object);
+void EraseObject(ObjectId id, Editor* editor) {
+  const Object& object = *editor->FindObject(id);
+  if (object.kind == Object::Kind::kSchema) RenamePublishedSchema(object.name, "", editor);
+  RemoveObject(object, editor);
+}
+
+absl::Status ErasePart(const Part& part, Table* table, Editor* editor) {
   const auto named = [&part](const auto& each) { return each.name == part.name; };
   switch (part.kind) {
     case Part::Kind::kForeignKey:
@@ -168,16 +168,28 @@ absl::Status MissingForDrop(const absl::Status& error, ObjectKind kind, const st
                NameOf(kind), " ", Quoted(name), " does not exist");
 }
 
+struct TruncatedTables {
+  // Returns false if the table is there already.
+  bool Add(TableId id) {
+    if (!ids.insert(id).second) return false;
+    in_order.push_back(id);
+    return true;
+  }
+
+  std::set<TableId> ids;
+  std::vector<TableId> in_order;
+};
+
 // Appends the tables that must be truncated together with `table`.
-absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<TableId>* tables,
+absl::Status AddTruncatedChildren(const Table& table, bool cascade, TruncatedTables* tables,
                                   Editor* editor) {
   std::vector<const Table*> children = InterleavedIn(*editor, table.id);
-  for (const Catalog::Reference& reference : editor->original().ReferencesToRowsOf(table)) {
+  for (const Catalog::Reference& reference : editor->ReferencesToRowsOf(table)) {
     if (ReferencesFollowedTable(*editor, *reference.table, *reference.key)) continue;
     children.push_back(reference.table);
   }
   for (const Table* child : children) {
-    if (std::ranges::count(*tables, child->id) > 0) continue;
+    if (tables->ids.contains(child->id)) continue;
     if (!cascade) {
       const bool interleaved = child->interleave_in == table.id;
       return SqlError(
@@ -192,10 +204,23 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, std::vector<
                                 " at the same time, or use TRUNCATE ... CASCADE.")});
     }
     for (const Table* each : TreeOf(*editor, *child)) {
-      if (std::ranges::count(*tables, each->id) > 0) continue;
+      if (!tables->Add(each->id)) continue;
       editor->Notice(absl::StrCat("truncate cascades to table ", Quoted(each->name)));
-      tables->push_back(each->id);
     }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status TruncateTable(const syntax::Truncate& written, Table* table, Editor* editor) {
+  RenewIndexes(table);
+  if (editor->context().Allows(runtime::feature::kChangeStreams)) {
+    ++table->replication.truncations;
+    table->replication.restarted_identity = written.restart_identity;
+  }
+  if (!written.restart_identity) return absl::OkStatus();
+  for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
+    RETURN_IF_ERROR(editor->rights().RequireOwner(*owned));
+    Restart(*editor, owned->sequence->start, &*editor->Edit(owned->id)->sequence);
   }
   return absl::OkStatus();
 }
@@ -221,10 +246,15 @@ absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
 
 absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor) {
   const DropSet set(editor, parts);
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(ReportCascade(parts, set, cascade, editor));
   for (const Part& part : set.parts()) {
-    if (part.kind != Part::Kind::kObject && set.DropsObject(part.object)) continue;
-    RETURN_IF_ERROR(ErasePart(part, editor));
+    if (part.kind == Part::Kind::kObject) {
+      EraseObject(part.object, editor);
+    } else if (!set.DropsObject(part.object)) {
+      RETURN_IF_ERROR(editor->EditInStep(
+          part.object, [&](Table* table) { return ErasePart(part, table, editor); }));
+    }
   }
   return absl::OkStatus();
 }
@@ -251,7 +281,7 @@ absl::Status Apply(const syntax::Drop& written, Editor* editor) {
 }
 
 absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
-  std::vector<TableId> tables;
+  TruncatedTables tables;
   for (size_t i = 0; i < written.tables.size(); ++i) {
     ASSIGN_OR_RETURN(const Table* const table,
                      Require(*editor, ObjectKind::kTable, written.tables[i]));
@@ -262,27 +292,17 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
                                "partitions directly."});
     }
     RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
-    for (const Table* each : TreeOf(*editor, *table)) {
-      if (std::ranges::count(tables, each->id) == 0) tables.push_back(each->id);
-    }
+    for (const Table* each : TreeOf(*editor, *table)) tables.Add(each->id);
   }
-  const size_t named = tables.size();  // Their partitions need no privileges of their own.
-  for (size_t next = 0; next < tables.size(); ++next) {
-    Table* const table = editor->Edit(tables[next]);
-    if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
-    RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
-    RenewIndexes(table);
-    if (editor->context().Allows(runtime::feature::kChangeStreams)) {
-      ++table->replication.truncations;
-      table->replication.restarted_identity = written.restart_identity;
-    }
-    if (!written.restart_identity) continue;
-    for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {
-      RETURN_IF_ERROR(editor->rights().RequireOwner(*owned));
-      Restart(*editor, owned->sequence->start, &*editor->Edit(owned->id)->sequence);
-    }
+  const size_t named = tables.ids.size();  // Their partitions need no privileges of their own.
+  for (size_t next = 0; next < tables.in_order.size(); ++next) {
+    RETURN_IF_ERROR(editor->EditInStep(tables.in_order[next], [&](Table* table) -> absl::Status {
+      if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
+      RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
+      return TruncateTable(written, table, editor);
+    }));
   }
-  editor->result().truncated = std::move(tables);
+  editor->result().truncated = std::move(tables.in_order);
   return absl::OkStatus();
 }
 

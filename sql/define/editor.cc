@@ -1,11 +1,13 @@
 #include "sql/define/editor.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/define/errors.h"
 #include "sql/define/owners.h"
@@ -48,10 +50,20 @@ const Object* Editor::FindObject(ObjectId id) const {
   return edited != edited_.end() ? edited->second.get() : original().Find(id);
 }
 
+template <typename Key>
+std::vector<ObjectId> Editor::Candidates(const std::map<Key, std::set<ObjectId>>& index,
+                                         const Key& key) const {
+  const auto closed = index.find(key);
+  if (closed == index.end()) return {is_open_.begin(), is_open_.end()};
+  std::vector<ObjectId> ids;
+  std::ranges::set_union(is_open_, closed->second, std::back_inserter(ids));
+  return ids;
+}
+
 CatalogObject Editor::FindRelation(const std::string& schema, const std::string& name) const {
   std::vector<const Table*> candidates = {original().FindTable(schema, name),
                                           original().FindIndexOwner(schema, name)};
-  for (const auto& [id, object] : edited_) candidates.push_back(object->As<Table>());
+  for (const ObjectId id : Candidates(closed_names_, name)) candidates.push_back(Find(id));
   for (const Table* candidate : candidates) {
     const Table* const object = candidate == nullptr ? nullptr : Find(candidate->id);
     if (object == nullptr || object->schema != schema || !object->is_relation()) continue;
@@ -63,21 +75,23 @@ CatalogObject Editor::FindRelation(const std::string& schema, const std::string&
 
 template <typename T, typename Belongs>
 std::vector<const T*> Editor::WithEdits(std::vector<const T*> listed,
+                                        const std::vector<ObjectId>& candidates,
                                         const Belongs& belongs) const {
   std::erase_if(listed, [this](const T* object) {
     return edited_.contains(object->id) || removed_.contains(object->id);
   });
-  for (const auto& [id, object] : edited_) {
-    const T* const typed = object->template As<T>();
+  for (const ObjectId id : candidates) {
+    const T* const typed = edited_.at(id)->template As<T>();
     if (typed != nullptr && !removed_.contains(id) && belongs(*typed)) listed.push_back(typed);
   }
   return listed;
 }
 
 std::vector<const Table*> Editor::UsersOf(ObjectId id) const {
-  return WithEdits(
-      original().objects().Listed<Table>(ObjectSet::List::UsersOf(id)),
-      [id](const Table& table) { return std::ranges::count(table.UsedObjects(), id) > 0; });
+  return WithEdits(original().objects().Listed<Table>(ObjectSet::List::UsersOf(id)),
+                   Candidates(closed_users_, id), [id](const Table& table) {
+                     return std::ranges::count(table.UsedObjects(), id) > 0;
+                   });
 }
 
 std::vector<const Table*> Editor::UsersOfType(ObjectId id) const {
@@ -97,11 +111,28 @@ std::vector<const Table*> Editor::UsersOfType(ObjectId id) const {
 }
 
 std::vector<const Object*> Editor::ObjectsIn(const std::string& schema) const {
-  return WithEdits(original().ObjectsIn(schema),
+  std::vector<ObjectId> ids;
+  ids.reserve(edited_.size());
+  for (const auto& [id, object] : edited_) ids.push_back(id);
+  return WithEdits(original().ObjectsIn(schema), ids,
                    [&schema](const Object& object) { return object.schema == schema; });
 }
 
+std::vector<Catalog::Reference> Editor::ReferencesToRowsOf(const Table& table) const {
+  std::vector<Catalog::Reference> all;
+  for (const Table* level = &table; level != nullptr; level = original().ParentOf(*level)) {
+    const auto [known, is_new] = references_.try_emplace(level->id);
+    if (is_new) {
+      known->second = original().ReferencesTo(level->id);
+      std::erase_if(known->second, [](const auto& one) { return !one.key->parent.empty(); });
+    }
+    all.insert(all.end(), known->second.begin(), known->second.end());
+  }
+  return all;
+}
+
 std::vector<Table*> Editor::Changed() {
+  Close(0);
   std::vector<Table*> changed;
   for (const auto& [id, object] : edited_) {
     Table* const table = object->As<Table>();
@@ -122,6 +153,7 @@ CatalogChanges Editor::Changes() const {
 }
 
 Object* Editor::Add(Object head) {
+  Open(head.id);
   std::shared_ptr<Object>& added = edited_[head.id];
   added = NewObject(std::move(head));
   return added.get();
@@ -160,7 +192,32 @@ absl::StatusOr<std::string> Editor::UseTemporarySchema() {
   return scope_.temporary_schema;
 }
 
+void Editor::Open(ObjectId id) {
+  if (is_open_.insert(id).second) open_.push_back(id);
+}
+
+void Editor::Close(size_t kept) {
+  for (; open_.size() > kept; open_.pop_back()) {
+    const ObjectId id = open_.back();
+    is_open_.erase(id);
+    const Table* const table = edited_.at(id)->As<Table>();
+    if (table == nullptr) continue;
+    for (const ObjectId used : table->UsedObjects()) closed_users_[used].insert(id);
+    closed_names_[table->name].insert(id);
+    for (const Index& index : table->indexes) closed_names_[index.name].insert(id);
+  }
+}
+
+absl::Status Editor::InStep(absl::FunctionRef<absl::Status()> step) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const size_t kept = open_.size();
+  RETURN_IF_ERROR(step());
+  Close(kept);
+  return absl::OkStatus();
+}
+
 Object* Editor::EditObject(ObjectId id) {
+  Open(id);
   std::shared_ptr<Object>& copy = edited_[id];
   if (copy != nullptr) return copy.get();
   copy = CopyObject(*original().Find(id));

@@ -2,6 +2,9 @@
 //
 // It keeps a private copy of each edited object. All pointers to objects stay valid for the life of
 // the editor, but one that was obtained before Edit() still shows the old definition.
+//
+// A copy is *open* from Edit() on, and each lookup examines all open copies. A *closed* copy is
+// found through an index, so its names and references must not change before the next Edit().
 #ifndef SQL_DEFINE_EDITOR_H_
 #define SQL_DEFINE_EDITOR_H_
 
@@ -12,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/catalog/oids.h"
@@ -56,7 +60,9 @@ class Editor {
   std::vector<const Table*> UsersOfType(ObjectId id) const;
   // The relations, types and extensions of a schema.
   std::vector<const Object*> ObjectsIn(const std::string& schema) const;
-  // The relations and types that were created or edited, and not removed.
+  // Like Catalog::ReferencesToRowsOf() in original(), but it lists a table's partitions only once.
+  std::vector<Catalog::Reference> ReferencesToRowsOf(const Table& table) const;
+  // The relations and types that were created or edited, and not removed. It closes all copies.
   std::vector<Table*> Changed();
   const std::set<TableId>& removed() const { return removed_; }
   // Copies all changes so far.
@@ -79,6 +85,12 @@ class Editor {
   T* Edit(ObjectId id) {
     return EditObject(id)->As<T>();
   }
+  // Checks for an interrupt, runs `step`, and closes the copies that it has opened. Use it for each
+  // round of a loop over many tables.
+  absl::Status InStep(absl::FunctionRef<absl::Status()> step);
+  absl::Status EditInStep(TableId id, absl::FunctionRef<absl::Status(Table*)> step) {
+    return InStep([&] { return step(Edit(id)); });
+  }
   void Remove(TableId id) { removed_.insert(id); }
   // Implements OWNER TO and AUTHORIZATION for an object that the user owns or is creating.
   absl::Status SetOwner(const syntax::RoleName& role, Object* object);
@@ -95,14 +107,30 @@ class Editor {
  private:
   Object* EditObject(ObjectId id);
   RoleReference ReferenceToUser(const std::string& name) const;
-  // Updates a list from the original catalog. `belongs` selects the edited objects for it.
+  void Open(ObjectId id);
+  // Closes all copies but the first `kept` of `open_`.
+  void Close(size_t kept);
+  // Returns the open copies, and the closed ones that `index` lists under `key`.
+  template <typename Key>
+  std::vector<ObjectId> Candidates(const std::map<Key, std::set<ObjectId>>& index,
+                                   const Key& key) const;
+  // Updates a list from the original catalog. `belongs` selects among the edited `candidates`.
   template <typename T, typename Belongs>
-  std::vector<const T*> WithEdits(std::vector<const T*> listed, const Belongs& belongs) const;
+  std::vector<const T*> WithEdits(std::vector<const T*> listed,
+                                  const std::vector<ObjectId>& candidates,
+                                  const Belongs& belongs) const;
 
   const EditContext& context_;
   NameScope scope_;
   std::vector<std::shared_ptr<const Catalog>> published_;
   std::map<ObjectId, std::shared_ptr<Object>> edited_;
+  std::vector<ObjectId> open_;  // In the order in which they were opened.
+  std::set<ObjectId> is_open_;
+  // The closed copies by the objects that they use, and by their names and those of their indexes.
+  // An entry may be out of date.
+  std::map<ObjectId, std::set<ObjectId>> closed_users_;
+  std::map<std::string, std::set<ObjectId>> closed_names_;
+  mutable std::map<TableId, std::vector<Catalog::Reference>> references_;
   std::set<TableId> removed_;
   std::map<TableId, RowWork> work_;
   SchemaEdit result_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/define/acl_changes.h"
@@ -244,7 +245,10 @@ absl::Status Apply(const GrantPrivileges& written, Editor* editor) {
   ASSIGN_OR_RETURN(const std::vector<GrantTarget> targets, FindGrantTargets(*editor, written));
   Granter granter(&written, editor);
   RETURN_IF_ERROR(granter.Read());
-  for (const GrantTarget& target : targets) RETURN_IF_ERROR(granter.ChangeObject(target));
+  for (const GrantTarget& target : targets) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    RETURN_IF_ERROR(granter.ChangeObject(target));
+  }
   return absl::OkStatus();
 }
 

@@ -7,7 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -33,10 +32,8 @@ auto* PartNamed(Parts& parts, const std::string& name) {
 // Calls `inherit` for the editor's copy of each of the table's own partitions.
 absl::Status ForEachPartition(const Table& table, Editor* editor,
                               absl::FunctionRef<absl::Status(Table*)> inherit) {
-  for (const Table* partition : PartitionsOf(*editor, table)) {
-    RETURN_IF_ERROR(runtime::CheckInterrupt());
-    RETURN_IF_ERROR(inherit(editor->Edit(partition->id)));
-  }
+  for (const Table* partition : PartitionsOf(*editor, table))
+    RETURN_IF_ERROR(editor->EditInStep(partition->id, inherit));
   return absl::OkStatus();
 }
 
@@ -352,7 +349,7 @@ class TreeAlteration {
   absl::Status ApplyToAll() const {
     if (only_) return apply_(&table_);
     for (const Table* each : TreeOf(editor_, table_))
-      RETURN_IF_ERROR(apply_(editor_.Edit(each->id)));
+      RETURN_IF_ERROR(editor_.EditInStep(each->id, apply_));
     return absl::OkStatus();
   }
 

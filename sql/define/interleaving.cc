@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/partition_map.h"
 #include "sql/define/constraints.h"
@@ -77,7 +76,6 @@ absl::Status FollowPartitions(const Table& parent, Table* table, Editor* editor)
 
 // Creates the partition of `table` that is interleaved in `followed`.
 absl::StatusOr<Table*> CreateFollower(const Table& table, const Table& followed, Editor* editor) {
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
   const std::string name = NameOfFollower(*editor, table, followed);
   RETURN_IF_ERROR(CheckTypeNameFree(*editor, table.schema, name));
   ASSIGN_OR_RETURN(Table* const partition,
@@ -98,8 +96,10 @@ absl::Status FollowPartitions(const Table& parent, Table* table, Editor* editor)
   RETURN_IF_ERROR(DefinePartitionKey(PartitionKeyLike(parent, *table), table, editor));
   for (const Index& index : table->indexes)
     RETURN_IF_ERROR(CheckCoversPartitionKey(*table, index, &index == &table->primary()));
-  for (const Table* followed : PartitionsOf(*editor, parent))
-    RETURN_IF_ERROR(CreateFollower(*table, *followed, editor).status());
+  for (const Table* followed : PartitionsOf(*editor, parent)) {
+    RETURN_IF_ERROR(
+        editor->InStep([&] { return CreateFollower(*table, *followed, editor).status(); }));
+  }
   return absl::OkStatus();
 }
 

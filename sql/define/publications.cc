@@ -129,8 +129,10 @@ absl::Status ChangePublishedTable(const ChangePublication::Member& written,
                  " is already member of publication ", Quoted(publication.name));
   }
   ASSIGN_OR_RETURN(Listing listing, MakeListing(written, table, publication.id, *editor));
-  editor->Edit(table.id)->replication.listings.push_back(std::move(listing));
-  return absl::OkStatus();
+  return editor->EditInStep(table.id, [&listing](Table* listed) {
+    listed->replication.listings.push_back(std::move(listing));
+    return absl::OkStatus();
+  });
 }
 
 absl::Status ChangePublishedSchema(std::string name, ChangePublication::Kind kind,

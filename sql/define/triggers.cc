@@ -223,8 +223,11 @@ absl::Status PutTrigger(Trigger trigger, bool replace, Table* table, Editor* edi
     trigger.oid = place->oid;
     *place = std::move(trigger);
   }
+  const auto inherit = [&](Table* partition) {
+    return InheritTrigger(*table, *place, replace, partition, editor);
+  };
   for (const Table* partition : PartitionsOf(*editor, *table))
-    RETURN_IF_ERROR(InheritTrigger(*table, *place, replace, editor->Edit(partition->id), editor));
+    RETURN_IF_ERROR(editor->EditInStep(partition->id, inherit));
   return absl::OkStatus();
 }
 
