@@ -201,7 +201,11 @@ void Datum::SetElement(size_t index, Datum element) {
   if (copies() > 1) *this = Datum(Array(array()));
   auto& own = const_cast<Shared<Array>&>(*std::get<SharedPtr<Array>>(value_));
   std::vector<Datum>& elements = own.value.elements;
-  if (index == elements.size()) own.bytes += elements.emplace_back().bytes();
+  if (index >= elements.size()) {
+    own.bytes += (index + 1 - elements.size()) * sizeof(Datum);
+    elements.resize(index + 1);
+    if (!own.value.shape.empty()) own.value.shape[0].length = static_cast<int32_t>(index + 1);
+  }
   own.bytes -= elements[index].bytes();
   elements[index] = std::move(element);
   own.bytes += elements[index].bytes();

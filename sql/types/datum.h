@@ -132,8 +132,8 @@ class Datum {
   const void* shared() const;
   // The number of values that share it at present.
   size_t copies() const;
-  // Replaces or appends an element of an array without a shape. The array changes in place if no
-  // other value shares it. `index` counts from 0, and is at most the number of elements.
+  // Sets an element of an array, in place if no other value shares it. `index` counts from 0. An
+  // array with fewer than two dimensions grows up to it, and has nulls in the gap.
   void SetElement(size_t index, Datum element);
 
  private:

@@ -37,11 +37,7 @@ class ConversionBuilder {
       ASSIGN_OR_RETURN(part, Replace(part, path.subspan(1), value));
       ASSIGN_OR_RETURN(changed, resolver.AssignField(whole, field, part, -1));
     } else {
-      std::vector<BoundSubscript> subscripts;
-      for (; !path.empty() && path.front().field.empty(); path.remove_prefix(1)) {
-        const Target::Part& part = path.front();
-        subscripts.push_back({part.slice, Reference(part.lower), Reference(part.upper)});
-      }
+      const std::vector<BoundSubscript> subscripts = TakeSubscripts(&path);
       ASSIGN_OR_RETURN(ExpressionPtr part, resolver.MakeSubscripts(whole, subscripts, -1));
       ASSIGN_OR_RETURN(part, Replace(part, path, value));
       ASSIGN_OR_RETURN(changed, resolver.AssignSubscripts(whole, subscripts, part, -1));
@@ -51,7 +47,33 @@ class ConversionBuilder {
                          CastContext::kAssignment, -1);
   }
 
+  // Returns a record of the element that `path` leads into, with `value` in it, and its subscripts.
+  Built ReplaceInElement(const ExpressionPtr& array, absl::Span<const Target::Part> path,
+                         const ExpressionPtr& value) {
+    Resolver& resolver = binding_.resolver();
+    const std::vector<BoundSubscript> subscripts = TakeSubscripts(&path);
+    ASSIGN_OR_RETURN(ExpressionPtr element, resolver.MakeSubscripts(array, subscripts, -1));
+    ASSIGN_OR_RETURN(element, Replace(element, path, value));
+    std::vector<ExpressionPtr> values = {element};
+    std::vector<RecordField> fields = {{"", element->type}};
+    for (const BoundSubscript& subscript : subscripts) {
+      ASSIGN_OR_RETURN(values.emplace_back(),
+                       resolver.Cast(subscript.upper, kIntegerType, CastContext::kAssignment, -1));
+      fields.push_back({"", kIntegerType});
+    }
+    return MakeRecord(AnonymousRecordType(std::move(fields)), std::move(values));
+  }
+
  private:
+  std::vector<BoundSubscript> TakeSubscripts(absl::Span<const Target::Part>* path) const {
+    std::vector<BoundSubscript> subscripts;
+    for (; !path->empty() && path->front().field.empty(); path->remove_prefix(1)) {
+      const Target::Part& part = path->front();
+      subscripts.push_back({part.slice, Reference(part.lower), Reference(part.upper)});
+    }
+    return subscripts;
+  }
+
   Built Cast(ExpressionPtr value, const Type& to) {
     Resolver& resolver = binding_.resolver();
     const Type from = value->type;
@@ -85,6 +107,12 @@ class ConversionBuilder {
 
 }  // namespace
 
+bool IsInElement(const Target& target, const Type& type) {
+  return type.array && !IsDomain(type) && !IsVector(type) && !target.path.empty() &&
+         target.path.front().field.empty() &&
+         std::ranges::none_of(target.path, &Target::Part::slice);
+}
+
 absl::StatusOr<ExpressionPtr> MakeConversion(const Catalog& catalog, const Target& target,
                                              const std::string& name, const Type& from,
                                              const std::vector<Type>& types) {
@@ -97,9 +125,11 @@ absl::StatusOr<ExpressionPtr> MakeConversion(const Catalog& catalog, const Targe
     }
   }
   ConversionBuilder builder(catalog, &types);
-  return builder.Replace(
-      builder.Reference(target.slot), target.path,
-      from == kUnknownType ? MakeConstant(from, Datum()) : MakeColumnRef(from, 0, ""));
+  const ExpressionPtr whole = builder.Reference(target.slot);
+  const ExpressionPtr value =
+      from == kUnknownType ? MakeConstant(from, Datum()) : MakeColumnRef(from, 0, "");
+  return IsInElement(target, type) ? builder.ReplaceInElement(whole, target.path, value)
+                                   : builder.Replace(whole, target.path, value);
 }
 
 }  // namespace sql::plpgsql

@@ -12,6 +12,12 @@ namespace sql::plpgsql {
 
 inline bool IsRowType(const Type& type) { return type.id == TypeId::kRecord && !type.array; }
 
+// Whether the target is an element of an array variable of this type, or a part of such an element.
+bool IsInElement(const Target& target, const Type& type);
+
+// If IsInElement(), the result is a record of the new element and its subscripts, so that the array
+// need not be copied.
+//
 // The expression reads the assigned value as column 0, and each variable as the VariableRef of its
 // slot. `from` is the value's type, or kUnknownType for a null. `types` are those of the variables,
 // and `name` is that of the target.

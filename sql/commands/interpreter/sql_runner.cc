@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/routine.h"
 #include "sql/commands/plpgsql/conditions.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
@@ -46,16 +47,14 @@ ExpressionPtr OnlyExpressionOf(const PlannedStatement& planned) {
   return computed.size() == 1 && !HasSubquery(computed.front()) ? computed.front() : nullptr;
 }
 
-// Returns x if the assignment is `array := array || x`, or the same with array_append().
-const Expression* AppendedElementOf(const Expression& value, const Target& target) {
-  static const PlainBody kAppend = [] {
-    ParameterTypes none;
-    return Resolver(&none).BuiltIn("array_append").functions.front()->plain();
-  }();
-  const auto* const call = std::get_if<sql::Call>(&value.node);
-  if (call == nullptr || call->function->plain() != kAppend || !target.path.empty()) return nullptr;
-  const auto* const array = As<VariableRef>(call->arguments[0]);
-  return array != nullptr && array->index == target.slot ? call->arguments[1].get() : nullptr;
+// Whether a user's routine may take the place of a built-in function that appends.
+bool MayHideAppend(const PlannedStatement& plan) {
+  const auto hides = [](const Routine* routine) {
+    return routine != nullptr && std::ranges::count(kAppendingFunctions, routine->name) > 0;
+  };
+  return std::ranges::any_of(plan.called, hides, &Function::routine) ||
+         std::ranges::any_of(plan.routines,
+                             [&](ObjectId id) { return hides(plan.catalog->FindRoutine(id)); });
 }
 
 // Only a query checks the right to run an inlined routine, and loads the roles.
@@ -171,25 +170,21 @@ absl::StatusOr<bool> SqlRunner::ComputeInPlace(const Compute& compute) {
   const auto has_type = [this](Slot slot, const Type& type) {
     return variables_.type(slot) == type;
   };
+  if (compute.head) variables_.SetHead(compute, /*may_append=*/true);
   if (shortcut.catalog != variables_.catalog() ||
       !std::ranges::equal(sql.parameters, shortcut.types, has_type)) {
     RETURN_IF_ERROR(InSql(Specialize(sql), sql));
   }
+  if (compute.head && MayHideAppend(*shortcut.plan))
+    variables_.SetHead(compute, /*may_append=*/false);
   if (shortcut.expression == nullptr || shortcut.waits) return false;
-  const Slot slot = compute.target.slot;
-  const Expression* const element = AppendedElementOf(*shortcut.expression, compute.target);
-  const bool appends = element != nullptr && variables_.TakesElement(slot, element->type);
-  const Expression& computed = appends ? *element : *shortcut.expression;
+  const Expression& computed = *shortcut.expression;
   absl::StatusOr<Datum> value =
       Guarded([&] { return Evaluate(computed, variables_.evaluation()); });
   const unsigned traits = shortcut.plan->traits;
   absl::Status status = value.status();
   const bool has_value = status.ok();
-  if (has_value) {
-    status = appends ? variables_.SetElement(slot, variables_.value(slot).array().elements.size(),
-                                             *std::move(value))
-                     : variables_.Assign(compute.target, *std::move(value), computed.type);
-  }
+  if (has_value) status = variables_.AssignResult(compute, *std::move(value), computed.type);
   if (!status.ok()) {
     // PostgreSQL names the text only if it fails while it is planned, as a constant does.
     const bool is_constant = sql.parameters.empty() && (traits & (kStable | kVolatile)) == 0;
@@ -217,9 +212,10 @@ Task<absl::Status> SqlRunner::ComputeByQuery(const Compute* compute) {
                             : "query returned more than one row",
          .context = "query: " + sql.text});
   }
-  co_return variables_.Assign(compute->target,
-                              result.rows.empty() ? Datum() : std::move(result.rows[0][0]),
-                              result.columns[0].type);
+  query.parameters.clear();  // An array changes in place only if nothing shares it.
+  co_return variables_.AssignResult(*compute,
+                                    result.rows.empty() ? Datum() : std::move(result.rows[0][0]),
+                                    result.columns[0].type);
 }
 
 // --- Statements ---

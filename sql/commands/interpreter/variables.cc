@@ -1,18 +1,22 @@
 #include "sql/commands/interpreter/variables.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/conversion.h"
 #include "sql/expression/evaluator.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/resolver/subscripts.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/altered_types.h"
+#include "sql/types/array_shape.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/value_limit.h"
@@ -154,11 +158,7 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
   // The values of one `record` expression may differ in their fields.
   const bool is_row = value.kind() == Datum::Kind::kRecord;
   const Type from = is_row ? value.record().type : type;
-  if (!target.path.empty()) {
-    const std::optional<size_t> index = ElementIndexOf(target, from);
-    return index ? SetElement(slot, *index, std::move(value))
-                 : Convert(target, std::move(value), from);
-  }
+  if (!target.path.empty()) return AssignPart(target, std::move(value), from);
   if (adapts_[slot]) {
     const bool needs_row = !IsRowType(from) && !name(slot).empty();
     if (needs_row && !value.is_null()) {
@@ -176,34 +176,89 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
   return Convert(target, std::move(value), from);
 }
 
-bool Variables::TakesElement(Slot slot, const Type& type) const {
-  const Type& array = types_[slot];
-  return array.array && !IsDomain(array) && !values_[slot].is_null() &&
-         values_[slot].array().shape.empty() && NeedsNoConversion(type, ElementTypeOf(array));
-}
-
-std::optional<size_t> Variables::ElementIndexOf(const Target& target, const Type& type) const {
-  const Target::Part& part = target.path.front();
-  if (target.path.size() > 1 || part.slice || !part.upper || !TakesElement(target.slot, type) ||
-      types_[*part.upper] != kIntegerType || values_[*part.upper].is_null()) {
-    return std::nullopt;
+absl::Status Variables::AssignPart(const Target& target, Datum value, const Type& type) {
+  const Type& array = types_[target.slot];
+  if (!IsInElement(target, array)) return Convert(target, std::move(value), type);
+  const auto is_integer = [this](const Target::Part& part) {
+    return part.upper && types_[*part.upper] == kIntegerType;
+  };
+  if (!std::ranges::all_of(target.path, is_integer) ||
+      !NeedsNoConversion(type, ElementTypeOf(array))) {
+    return Convert(target, std::move(value), type, Change::kElement);
   }
-  const int64_t index = values_[*part.upper].integer() - 1;
-  if (index < 0 || index > std::ssize(values_[target.slot].array().elements)) return std::nullopt;
-  return index;
+  absl::InlinedVector<Datum, 2> subscripts;
+  for (const Target::Part& part : target.path) subscripts.push_back(values_[*part.upper]);
+  return SetElement(target.slot, subscripts, std::move(value));
 }
 
-absl::Status Variables::SetElement(Slot slot, size_t index, Datum element) {
+void Variables::SetHead(const Compute& compute, bool may_append) {
+  static const auto* const kEmpty = new Datum(Array());
+  const Type& type = types_[*compute.head] = types_[compute.target.slot];
+  const Datum& whole = values_[compute.target.slot];
+  const bool appends = may_append && type.array && !IsDomain(type) && !IsVector(type) &&
+                       !whole.is_null() && whole.array().shape.size() <= 1;
+  values_[*compute.head] = appends ? *kEmpty : whole;
+}
+
+absl::Status Variables::AssignResult(const Compute& compute, Datum value, const Type& type) {
+  const Slot slot = compute.target.slot;
+  const Datum head = compute.head ? std::exchange(values_[*compute.head], Datum()) : Datum();
+  const bool appends = head.kind() == Datum::Kind::kArray && head.array().elements.empty() &&
+                       !values_[slot].array().elements.empty() && !value.is_null();
+  if (!appends) return Assign(compute.target, std::move(value), type);
+  return NeedsNoConversion(type, types_[slot])
+             ? Append(slot, value)
+             : Convert(compute.target, std::move(value), type, Change::kTail);
+}
+
+absl::Status Variables::Store(Slot slot, Change change, Datum value) {
+  if (change == Change::kWhole) return Set(slot, std::move(value));
+  if (change == Change::kTail) return Append(slot, value);
+  const absl::Span<const Datum> fields = value.record().fields;
+  return SetElement(slot, fields.subspan(1), fields.front());
+}
+
+absl::Status Variables::SetElement(Slot slot, absl::Span<const Datum> subscripts, Datum element) {
   Datum& array = values_[slot];
-  const size_t most = array.bytes() + element.bytes();
+  const std::optional<size_t> index = IndexOfElement(array, subscripts);
+  if (!index || *index > kValueBytesMax / sizeof(Datum)) {
+    ASSIGN_OR_RETURN(Datum changed, WithElement(array, subscripts, element));
+    return Set(slot, std::move(changed));
+  }
+  const size_t gap = *index - std::min(*index, array.array().elements.size());
+  const size_t added = gap * sizeof(Datum) + element.bytes();
+  const size_t most = array.bytes() + added;
   RETURN_IF_ERROR(CheckValueBytes(most));
-  RETURN_IF_ERROR(memory_.Take(element.bytes()));
-  array.SetElement(index, std::move(element));
+  RETURN_IF_ERROR(memory_.Take(added));
+  array.SetElement(*index, std::move(element));
   memory_.Give(most - array.bytes());
   return absl::OkStatus();
 }
 
-absl::Status Variables::Convert(const Target& target, Datum value, const Type& type) {
+absl::Status Variables::Append(Slot slot, const Datum& tail) {
+  Datum& array = values_[slot];
+  const std::vector<Datum>& added = tail.array().elements;
+  if (tail.array().shape.size() > 1 ||
+      UpperBoundOf(ShapeOf(array.array()).front()) + std::ssize(added) >= INT32_MAX) {
+    ParameterTypes none;
+    ASSIGN_OR_RETURN(
+        const ExpressionPtr both,
+        Resolver(&none).MakeCall(
+            "array_cat", {MakeConstant(types_[slot], array), MakeConstant(types_[slot], tail)},
+            -1));
+    ASSIGN_OR_RETURN(Datum joined, Evaluate(*both, evaluation()));
+    return Set(slot, std::move(joined));
+  }
+  const size_t most = array.bytes() + tail.bytes();
+  RETURN_IF_ERROR(CheckValueBytes(most));
+  RETURN_IF_ERROR(memory_.Take(tail.bytes()));
+  for (const Datum& element : added) array.SetElement(array.array().elements.size(), element);
+  memory_.Give(most - array.bytes());
+  return absl::OkStatus();
+}
+
+absl::Status Variables::Convert(const Target& target, Datum value, const Type& type,
+                                Change change) {
   std::vector<Type> key = {value.is_null() ? kUnknownType : type, types_[target.slot]};
   for (const Target::Part& part : target.path) {
     if (part.lower) key.push_back(types_[*part.lower]);
@@ -218,7 +273,7 @@ absl::Status Variables::Convert(const Target& target, Datum value, const Type& t
     conversion = {catalog_, std::move(key), nullptr, std::move(expression), waits};
   }
   if (conversion.waits) {
-    unfinished_.push_back({target.slot, conversion, std::move(value)});
+    unfinished_.push_back({target.slot, change, conversion, std::move(value)});
     return absl::OkStatus();
   }
   Evaluation in = evaluation();
@@ -226,7 +281,7 @@ absl::Status Variables::Convert(const Target& target, Datum value, const Type& t
   operand_[0] = std::move(value);
   absl::StatusOr<Datum> converted = Guarded([&] { return Evaluate(*conversion.expression, in); });
   operand_[0] = Datum();
-  return converted.ok() ? Set(target.slot, *std::move(converted)) : converted.status();
+  return converted.ok() ? Store(target.slot, change, *std::move(converted)) : converted.status();
 }
 
 runtime::Task<absl::Status> Variables::FinishAssignments() {
@@ -238,7 +293,7 @@ runtime::Task<absl::Status> Variables::FinishAssignments() {
     Evaluator evaluator(*assignment.conversion.expression, in);
     if (!evaluator.Run()) co_await evaluator.Finish();
     CO_ASSIGN_OR_RETURN(Datum converted, evaluator.TakeValue());
-    CO_RETURN_IF_ERROR(Set(assignment.slot, std::move(converted)));
+    CO_RETURN_IF_ERROR(Store(assignment.slot, assignment.change, std::move(converted)));
   }
   co_return absl::OkStatus();
 }

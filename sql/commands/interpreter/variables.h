@@ -3,17 +3,20 @@
 // Assignment:  a value is converted as by an assignment cast, or else through text. A row goes into
 //              a composite type field by field. A conversion that waits, as the check of a domain
 //              may, takes effect only in FinishAssignments().
+// Arrays:      an assignment to an element, and an append, change the array in place. So a loop
+//              that fills an array does not copy it in each round.
 // Bounds:      large values count against a memory budget, like those of a query.
 #ifndef SQL_COMMANDS_INTERPRETER_VARIABLES_H_
 #define SQL_COMMANDS_INTERPRETER_VARIABLES_H_
 
+#include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "runtime/task.h"
 #include "sql/commands/plpgsql/program.h"
 #include "sql/exec/spill/memory_budget.h"
@@ -50,26 +53,35 @@ class Variables {
   // A missing value is null, and a surplus one is dropped.
   absl::Status AssignRow(const Targets& targets, Row row, const std::vector<OutputColumn>& columns);
 
-  // Whether SetElement() can give the variable an element of this type: it is an array with one
-  // dimension that starts at 1. A loop that fills such an array does not copy it in each round.
-  bool TakesElement(Slot slot, const Type& type) const;
-  // `index` counts from 0, and is at most the number of elements.
-  absl::Status SetElement(Slot slot, size_t index, Datum element);
+  // Sets Compute::head. With `may_append`, it stands for an array as an empty one.
+  void SetHead(const Compute& compute, bool may_append);
+  // Assigns or appends the value of the instruction's expression.
+  absl::Status AssignResult(const Compute& compute, Datum value, const Type& type);
 
   bool has_unfinished_assignments() const { return !unfinished_.empty(); }
   runtime::Task<absl::Status> FinishAssignments();
 
  private:
+  // What a converted value means for its variable.
+  enum class Change : uint8_t {
+    kWhole,
+    kElement,  // It is a record of an element and its subscripts (conversion.h).
+    kTail,     // It is an array to append.
+  };
   struct Unfinished {
     Slot slot;
+    Change change;
     Specialized conversion;
     Datum value;
   };
 
   absl::StatusOr<Type> Resolve(const Variable& variable) const;
-  // Returns the index for SetElement(), if that can make the assignment.
-  std::optional<size_t> ElementIndexOf(const Target& target, const Type& type) const;
-  absl::Status Convert(const Target& target, Datum value, const Type& type);
+  absl::Status AssignPart(const Target& target, Datum value, const Type& type);
+  absl::Status Convert(const Target& target, Datum value, const Type& type,
+                       Change change = Change::kWhole);
+  absl::Status Store(Slot slot, Change change, Datum value);
+  absl::Status SetElement(Slot slot, absl::Span<const Datum> subscripts, Datum element);
+  absl::Status Append(Slot slot, const Datum& tail);
 
   const Program& program_;
   Frame& frame_;

@@ -118,9 +118,13 @@ struct Declare {
   bool has_default = false;  // The next instruction assigns it.
   Datum value = {};
 };
+inline constexpr const char* kAppendingFunctions[] = {"array_append", "array_cat"};
 struct Compute {
   Sql sql;
   Target target;
+  // Set for `a := a || x` and the same with array_append() or array_cat(). The expression reads this
+  // variable in place of the first `a`. If it gets an empty array, the result is what to append.
+  std::optional<Slot> head = {};
 };
 struct Jump {
   enum class When : uint8_t { kAlways, kTrue, kNotTrue, kAssertsAreOff };

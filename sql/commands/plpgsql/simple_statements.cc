@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -53,6 +54,43 @@ Target::Part ReadSubscript(Compilation* out) {
   return part;
 }
 
+// Returns the first operand if the query is nothing but `a || x`, or a call of a function that does
+// the same for arrays.
+const syntax::Expression* AppendedTo(const syntax::Select& query) {
+  if (query.items.size() != 1 || !query.from.empty() || query.where != nullptr ||
+      query.has_group_by() || query.having != nullptr || !query.order_by.empty() ||
+      query.distinct) {
+    return nullptr;
+  }
+  const auto& node = query.items.front().expression->node;
+  if (const auto* const operation = std::get_if<syntax::Operator>(&node))
+    return operation->name == "||" ? operation->left.get() : nullptr;
+  const auto* const call = std::get_if<syntax::FunctionCall>(&node);
+  const bool appends = call != nullptr && call->name.size() == 1 && call->arguments.size() == 2 &&
+                       std::ranges::count(kAppendingFunctions, call->name.front()) > 0;
+  return appends ? call->arguments.front().get() : nullptr;
+}
+
+// Sets Compute::head if the assignment appends to its target.
+void SeparateHead(Compute* compute, Compilation* out) {
+  Sql& sql = compute->sql;
+  if (sql.parsed == nullptr || !compute->target.path.empty()) return;
+  const syntax::Expression* const first =
+      AppendedTo(std::get<syntax::Select>(sql.parsed->statement().node));
+  const auto* const name =
+      first != nullptr ? std::get_if<syntax::ColumnName>(&first->node) : nullptr;
+  if (name == nullptr || name->variable.parameter == 0 ||
+      name->variable.parts != name->name.size() ||
+      sql.parameters[static_cast<size_t>(name->variable.parameter) - 1] != compute->target.slot) {
+    return;
+  }
+  compute->head = out->AddTemporary(kUnknownType);
+  sql.parameters.push_back(*compute->head);
+  // Nothing else has seen the tree yet.
+  const_cast<syntax::ColumnName*>(name)->variable.parameter =
+      static_cast<int>(sql.parameters.size());
+}
+
 void CompileAssignment(Compilation* out) {
   TokenReader& in = out->in;
   out->place.activity = "at assignment";
@@ -64,8 +102,10 @@ void CompileAssignment(Compilation* out) {
   }
   ExpectEquals(&in);
   const Tokens value = in.TakeUntil({";"}, "expression");
-  out->Emit(Compute{out->MakeSql(Sql::Kind::kAssignment, in.TextOf(value), value, in.Since(start)),
-                    std::move(target)});
+  Compute compute{out->MakeSql(Sql::Kind::kAssignment, in.TextOf(value), value, in.Since(start)),
+                  std::move(target)};
+  SeparateHead(&compute, out);
+  out->Emit(std::move(compute));
 }
 
 void CompileExit(Compilation* out) {

@@ -1,4 +1,6 @@
 // Subscripts and slices: reading them, and assigning to them.
+#include "sql/expression/resolver/subscripts.h"
+
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -39,7 +41,9 @@ absl::Status SubscriptError(absl::string_view message) {
 
 // Reads the subscripts that start at argument `from`. A slice has two for each dimension, and takes
 // those that are left out from `shape`.
-absl::StatusOr<Box> BoxOf(Arguments arguments, size_t from, bool slice, const ArrayShape& shape) {
+template <typename Values>
+absl::StatusOr<Box> BoxOf(const Values& arguments, size_t from, bool slice,
+                          const ArrayShape& shape) {
   Box box;
   for (size_t i = from; i < arguments.size(); i += slice ? 2 : 1) {
     const Datum& last = arguments[slice ? i + 1 : i];
@@ -125,11 +129,12 @@ absl::StatusOr<Array> Covering(const Array& array, Box box) {
   return Reshaped(std::move(grown), std::move(shape));
 }
 
-absl::StatusOr<Datum> AssignInArray(const Datum& old, const Datum& value, bool slice,
-                                    Arguments arguments) {
+template <typename Values>
+absl::StatusOr<Datum> AssignToBox(const Datum& old, const Datum& value, bool slice,
+                                  const Values& arguments, size_t from) {
   const Array none;
   const Array& array = old.is_null() ? none : old.array();
-  ASSIGN_OR_RETURN(const Box box, BoxOf(arguments, 3, slice, ShapeOf(array)));
+  ASSIGN_OR_RETURN(const Box box, BoxOf(arguments, from, slice, ShapeOf(array)));
   if (slice && value.is_null()) return old;
   ASSIGN_OR_RETURN(Array changed, Covering(array, box));
   if (changed.elements.empty()) return Datum(std::move(changed));
@@ -139,6 +144,11 @@ absl::StatusOr<Datum> AssignInArray(const Datum& old, const Datum& value, bool s
   for (size_t i = 0; i < positions.size(); ++i)
     changed.elements[positions[i]] = slice ? value.array().elements[i] : value;
   return Datum(std::move(changed));
+}
+
+absl::StatusOr<Datum> AssignInArray(const Datum& old, const Datum& value, bool slice,
+                                    Arguments arguments) {
+  return AssignToBox(old, value, slice, arguments, 3);
 }
 
 // int2vector and oidvector count from 0.
@@ -218,6 +228,26 @@ absl::StatusOr<ExpressionPtr> HstoreKeyOf(Resolver* resolver, const Subscripts& 
 }
 
 }  // namespace
+
+std::optional<size_t> IndexOfElement(const Datum& array, absl::Span<const Datum> subscripts) {
+  if (array.is_null() || array.array().elements.empty()) return std::nullopt;
+  const ArrayShape& shape = array.array().shape;
+  if (subscripts.size() != std::max<size_t>(shape.size(), 1)) return std::nullopt;
+  int64_t index = 0;
+  for (size_t i = 0; i < subscripts.size(); ++i) {
+    if (subscripts[i].is_null() || subscripts[i].integer() >= INT32_MAX) return std::nullopt;
+    const ArrayDimension dimension = shape.empty() ? ArrayDimension() : shape[i];
+    const int64_t offset = subscripts[i].integer() - dimension.lower;
+    if (offset < 0 || (shape.size() > 1 && offset >= dimension.length)) return std::nullopt;
+    index = index * dimension.length + offset;
+  }
+  return index;
+}
+
+absl::StatusOr<Datum> WithElement(const Datum& array, absl::Span<const Datum> subscripts,
+                                  const Datum& value) {
+  return AssignToBox(array, value, /*slice=*/false, subscripts, 0);
+}
 
 absl::StatusOr<ExpressionPtr> Resolver::MakeSubscripts(ExpressionPtr container,
                                                        Subscripts subscripts, int position) {
