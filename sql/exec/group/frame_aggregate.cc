@@ -30,12 +30,13 @@ FrameAggregate::FrameAggregate(const WindowCallPlan* call, const RowStore* rows,
     : call_(*call),
       context_(*context),
       rows_(rows),
+      transition_(TransitionForWindow(*call->function)),
       accumulator_(call->function->accumulate()),
       memory_(context) {
   using Shape = syntax::WindowFrame;
   const bool excludes = call->frame.exclusion != Shape::Exclusion::kNone;
   const bool loses_rows = excludes || call->frame.start != Shape::Bound::kUnbounded;
-  if (!loses_rows || accumulator_->saved_values() == 0) return;
+  if (!loses_rows || waits() || accumulator_->saved_values() == 0) return;
   while (queues_.size() < (excludes ? frame_.size() : 1))
     queues_.emplace_back(rows, context->memory);
 }
@@ -59,8 +60,32 @@ absl::Status FrameAggregate::Add(RowStore::Reader* rows, size_t position,
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   ASSIGN_OR_RETURN(const Row* const row, rows->Get(position));
   if (!row->back().boolean()) return absl::OkStatus();
+  return accumulator->Add(ArgumentsIn(*row));
+}
+
+absl::Span<const Datum> FrameAggregate::ArgumentsIn(const Row& row) const {
   const size_t count = call_.arguments.size();
-  return accumulator->Add(absl::MakeConstSpan(*row).subspan(row->size() - 1 - count, count));
+  return absl::MakeConstSpan(row).subspan(row.size() - 1 - count, count);
+}
+
+runtime::Task<absl::StatusOr<Datum>> FrameAggregate::AwaitValueAt(const WindowPlace* at) {
+  if (added_ == at->frame) co_return state_->value();
+  const FrameRows missing = MissingRows(at->frame);
+  for (const RowRange& range : missing) {
+    for (size_t position = range.begin; position < range.end; ++position) {
+      CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+      CO_ASSIGN_OR_RETURN(const Row* const stored, rows_.Get(position));
+      if (!stored->back().boolean()) continue;
+      const Row* const row = state_->Take(ArgumentsIn(*stored));
+      if (row == nullptr) continue;
+      Evaluator next(*transition_->next, On(&context_, row));
+      if (!next.Run()) co_await next.Finish();
+      CO_ASSIGN_OR_RETURN(Datum value, next.TakeValue());
+      CO_RETURN_IF_ERROR(HoldMemory(value.bytes()));
+      state_->Set(std::move(value));
+    }
+  }
+  co_return state_->value();
 }
 
 absl::StatusOr<Datum> FrameAggregate::ValueAt(const WindowPlace& at) {
@@ -94,21 +119,30 @@ absl::StatusOr<bool> FrameAggregate::SumsAreExact(RowRange rows) {
   return total < std::ldexp(unit, digits) && total <= std::numeric_limits<float>::max();
 }
 
-absl::StatusOr<Datum> FrameAggregate::Accumulated(const FrameRows& frame) {
+FrameRows FrameAggregate::MissingRows(const FrameRows& frame) {
   const bool grows = added_ && call_.frame.exclusion == syntax::WindowFrame::Exclusion::kNone &&
                      (*added_)[0].begin == frame[0].begin;
   FrameRows missing = frame;
   if (grows) {
     missing[0].begin = (*added_)[0].end;
+  } else if (waits()) {
+    state_.emplace(transition_);
   } else {
     accumulator_ = call_.function->accumulate();
   }
   added_ = frame;
-  for (const RowRange& range : missing) {
+  return missing;
+}
+
+absl::Status FrameAggregate::HoldMemory(size_t bytes) {
+  return bytes > memory_.held() ? memory_.Take(bytes - memory_.held()) : absl::OkStatus();
+}
+
+absl::StatusOr<Datum> FrameAggregate::Accumulated(const FrameRows& frame) {
+  for (const RowRange& range : MissingRows(frame)) {
     for (size_t position = range.begin; position < range.end; ++position) {
       RETURN_IF_ERROR(Add(&rows_, position, accumulator_.get()));
-      const size_t bytes = accumulator_->bytes();
-      if (bytes > memory_.held()) RETURN_IF_ERROR(memory_.Take(bytes - memory_.held()));
+      RETURN_IF_ERROR(HoldMemory(accumulator_->bytes()));
     }
   }
   return accumulator_->Finish();

@@ -17,11 +17,14 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/expression/function.h"
 #include "sql/expression/window_place.h"
+#include "sql/plan/bind/routine_aggregate.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -35,6 +38,9 @@ class FrameAggregate {
   absl::Status AddArguments(Row* row) const;
   // Call it for each row, in order.
   absl::StatusOr<Datum> ValueAt(const WindowPlace& at);
+  // Whether it runs a user's transition function that may wait. Then use AwaitValueAt() instead.
+  bool waits() const { return transition_ != nullptr; }
+  runtime::Task<absl::StatusOr<Datum>> AwaitValueAt(const WindowPlace* at);
 
  private:
   // The aggregate of a range whose ends move forward.
@@ -49,6 +55,10 @@ class FrameAggregate {
     std::unique_ptr<Accumulator> back;  // Has the rows from `middle` to `end`.
   };
 
+  absl::Span<const Datum> ArgumentsIn(const Row& row) const;
+  // Returns the rows of `frame` that the state lacks. It may start with a new state.
+  FrameRows MissingRows(const FrameRows& frame);
+  absl::Status HoldMemory(size_t bytes);
   absl::Status Add(RowStore::Reader* rows, size_t position, Accumulator* accumulator) const;
   // Whether no sum of the floats in these rows is rounded, in any order.
   absl::StatusOr<bool> SumsAreExact(RowRange rows);
@@ -59,8 +69,10 @@ class FrameAggregate {
   const WindowCallPlan& call_;
   const ExecutionContext& context_;
   RowStore::Reader rows_;
-  std::unique_ptr<Accumulator> accumulator_;
-  std::optional<FrameRows> added_;  // The rows that `accumulator_` has.
+  const Transition* const transition_;
+  std::unique_ptr<Accumulator> accumulator_;  // Null if there is a `transition_`.
+  std::optional<TransitionState> state_;      // Takes its place then.
+  std::optional<FrameRows> added_;            // The rows that either of them has.
   MemoryHold memory_;
   std::deque<Queue> queues_;  // One for each part of the frame, unless nothing can be merged.
   bool merges_ = false;       // Whether the current partition uses `queues_`.

@@ -1,6 +1,7 @@
 // Window functions, such as row_number() OVER (PARTITION BY ... ORDER BY ...).
 //
 // The rows are sorted once per call, and the last call's window determines the output order.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "sql/exec/group/frame_aggregate.h"
 #include "sql/exec/group/frame_finder.h"
 #include "sql/exec/row_order.h"
+#include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
@@ -73,9 +75,11 @@ class WindowCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (input_ != nullptr) CO_RETURN_IF_ERROR(co_await ReadAll());
+    if (aggregate_ && aggregate_->waits()) co_return co_await AwaitBatch();
     co_return Guarded(
         [&] { return CollectBatch(rows_.size() - at_.row, [&] { return NextRow(); }); });
   }
+  void Expect(size_t rows) override { expected_ = std::clamp<size_t>(rows, 1, kBatchRows); }
 
  private:
   Task<absl::Status> ReadAll() {
@@ -102,17 +106,38 @@ class WindowCursor final : public Cursor {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<Row> NextRow() {
+  absl::StatusOr<Row> Arrive() {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     ASSIGN_OR_RETURN(const Row* const stored, at_.At(at_.row));
     Row row = *stored;
     RETURN_IF_ERROR(finder_.Arrive(row));
-    ASSIGN_OR_RETURN(Datum value, aggregate_ ? aggregate_->ValueAt(at_)
-                                             : std::get<WindowBody>(call_.function->body)(at_));
+    return row;
+  }
+
+  Row Leave(Row row, Datum value) {
     ++at_.row;
     row.resize(width_);
     row.push_back(std::move(value));
     return row;
+  }
+
+  absl::StatusOr<Row> NextRow() {
+    ASSIGN_OR_RETURN(Row row, Arrive());
+    ASSIGN_OR_RETURN(Datum value, aggregate_ ? aggregate_->ValueAt(at_)
+                                             : std::get<WindowBody>(call_.function->body)(at_));
+    return Leave(std::move(row), std::move(value));
+  }
+
+  // The transition function may be slow or have effects, so it runs only for the expected rows.
+  Task<absl::StatusOr<Batch>> AwaitBatch() {
+    Batch batch;
+    const size_t end = std::min(rows_.size(), at_.row + std::exchange(expected_, kBatchRows));
+    for (BatchMeter meter; at_.row < end && !meter.IsFull(batch);) {
+      CO_ASSIGN_OR_RETURN(Row row, Guarded([&] { return Arrive(); }));
+      CO_ASSIGN_OR_RETURN(Datum value, co_await aggregate_->AwaitValueAt(&at_));
+      batch.push_back(Leave(std::move(row), std::move(value)));
+    }
+    co_return batch;
   }
 
   const WindowCallPlan& call_;
@@ -125,6 +150,7 @@ class WindowCursor final : public Cursor {
   StoredPlace at_;
   FrameFinder finder_;
   std::optional<FrameAggregate> aggregate_;
+  size_t expected_ = kBatchRows;
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "sql/plan/bind/routine_binder.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {
@@ -19,7 +20,19 @@ namespace {
 // The record that the executor gets for a user's aggregate. The plan owns it.
 struct AccumulatingFunction final : Function {
   Transition transition;
+  bool for_window = false;
 };
+
+// Whether the transition is `array_append(state, argument)`.
+bool IsAppend(const Transition& transition) {
+  const Call* const call = As<Call>(transition.next);
+  const auto is_column = [call](size_t slot) {
+    const auto* const column = As<ColumnRef>(call->arguments[slot]);
+    return column != nullptr && column->slot == slot;
+  };
+  return call != nullptr && call->function->routine == nullptr &&
+         call->function->name == "array_append" && is_column(0) && is_column(1);
+}
 
 class TransitionAccumulator final : public Accumulator {
  public:
@@ -28,6 +41,12 @@ class TransitionAccumulator final : public Accumulator {
         state_(&transition_) {}
 
   absl::Status Add(absl::Span<const Datum> arguments) override {
+    if (Datum& list = state_.value(); appends_ && !list.is_null() && list.array().shape.empty()) {
+      // The function would copy the array for each row.
+      RETURN_IF_ERROR(CheckValueBytes(list.bytes() + arguments[0].bytes()));
+      list.SetElement(list.array().elements.size(), arguments[0]);
+      return absl::OkStatus();
+    }
     const Row* const row = state_.Take(arguments);
     if (row == nullptr) return absl::OkStatus();
     ASSIGN_OR_RETURN(Datum next, Evaluate(*transition_.next, {.row = row}));
@@ -39,6 +58,7 @@ class TransitionAccumulator final : public Accumulator {
 
  private:
   const Transition& transition_;
+  const bool appends_ = IsAppend(transition_);
   TransitionState state_;
 };
 
@@ -68,19 +88,27 @@ std::unique_ptr<Accumulator> StartAccumulating(const Function& self) {
   return std::make_unique<T>(self);
 }
 
+// The body of an aggregate whose transition the window runs. Only its address is used.
+std::unique_ptr<Accumulator> LeaveToWindow(const Function& /*self*/) { return nullptr; }
+
 // Equal calls get the same record, so the binder can tell that they are equal.
 absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* binding,
-                                                                   const Function& aggregate) {
+                                                                   const Function& aggregate,
+                                                                   bool for_window) {
   for (const std::shared_ptr<const Function>& known : binding->own_functions()) {
-    if (known->routine == aggregate.routine && known->arguments == aggregate.arguments)
-      return static_cast<const AccumulatingFunction*>(known.get());
+    if (known->routine != aggregate.routine || known->arguments != aggregate.arguments) continue;
+    const auto* const function = static_cast<const AccumulatingFunction*>(known.get());
+    if (function->for_window == for_window) return function;
   }
-  auto function = std::make_shared<AccumulatingFunction>(AccumulatingFunction{aggregate, {}});
+  auto function =
+      std::make_shared<AccumulatingFunction>(AccumulatingFunction{aggregate, {}, for_window});
   ASSIGN_OR_RETURN(function->transition, BindTransition(binding, aggregate));
   const Expression& next = *function->transition.next;
-  const bool collects = Waits(next) || VolatilityOf(next) != Volatility::kImmutable;
+  const bool needs_session = Waits(next) || VolatilityOf(next) != Volatility::kImmutable;
+  const bool collects = needs_session && !for_window;
   function->body =
       collects ? &StartAccumulating<ArgumentCollector> : &StartAccumulating<TransitionAccumulator>;
+  if (needs_session && for_window) function->body = &LeaveToWindow;
   function->result = collects ? Type{TypeId::kRecord, /*array=*/true} : next.type;
   function->traits = kCollects;
   function->since = runtime::Level::k2;
@@ -88,13 +116,14 @@ absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* bind
   return function.get();
 }
 
-absl::StatusOr<BoundAggregate> BindRoutineAggregate(Binding* binding, const Call& call) {
+absl::StatusOr<BoundAggregate> BindRoutineAggregate(Binding* binding, const Call& call,
+                                                    bool for_window) {
   const Function& aggregate = *call.function;
   RETURN_IF_ERROR(Rights(binding->catalog()).Require(*aggregate.routine, privilege::kExecute));
   binding->access().for_one_user |= binding->catalog().enforces_rights();
   binding->inlined_routines().insert(aggregate.routine->id);
   ASSIGN_OR_RETURN(const AccumulatingFunction* const function,
-                   AccumulatingFunctionOf(binding, aggregate));
+                   AccumulatingFunctionOf(binding, aggregate, for_window));
   BoundAggregate bound{{function, call.arguments, function->result}};
   const Type& state = function->transition.next->type;
   bound.finish = MakeColumnRef(function->result, 0, aggregate.name);
@@ -143,7 +172,7 @@ absl::StatusOr<BoundAggregate> BindAggregateCall(Binding* binding, const syntax:
     if (match) {
       ASSIGN_OR_RETURN(const ExpressionPtr call,
                        CallOfRoutine(binding, *match, std::move(arguments), position));
-      return BindRoutineAggregate(binding, *As<Call>(call));
+      return BindRoutineAggregate(binding, *As<Call>(call), node.over != nullptr);
     }
   }
   if (!node.argument_names.empty())
@@ -196,6 +225,11 @@ absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggr
     ASSIGN_OR_RETURN(transition.initial, FromText(state, *definition.initial_state, {}));
   }
   return transition;
+}
+
+const Transition* TransitionForWindow(const Function& aggregate) {
+  if (std::get<AggregateBody>(aggregate.body) != &LeaveToWindow) return nullptr;
+  return &static_cast<const AccumulatingFunction&>(aggregate).transition;
 }
 
 const Row* TransitionState::Take(absl::Span<const Datum> arguments) {

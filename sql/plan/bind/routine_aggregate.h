@@ -2,7 +2,8 @@
 //
 // An accumulator cannot wait, and sees no session. So it runs the transition function only if that
 // is immutable, and built in or inlined. Otherwise it collects the arguments of all rows, and a
-// call that waits folds them afterwards. In both cases the final function follows as an expression.
+// call that waits folds them afterwards. A window needs no accumulator for that: it runs such a
+// function itself. In all cases the final function follows as an expression.
 #ifndef SQL_PLAN_BIND_ROUTINE_AGGREGATE_H_
 #define SQL_PLAN_BIND_ROUTINE_AGGREGATE_H_
 
@@ -42,6 +43,10 @@ struct Transition {
 // `aggregate` is the record of a user's aggregate (sql/expression/routine_function.h).
 absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggregate);
 
+// Returns the transition that a window must run for this aggregate, or null if it has to use an
+// accumulator.
+const Transition* TransitionForWindow(const Function& aggregate);
+
 // The state of a user's aggregate over one group.
 class TransitionState {
  public:
@@ -54,6 +59,7 @@ class TransitionState {
   const Row* Take(absl::Span<const Datum> arguments);
   void Set(Datum state) { row_ = {std::move(state)}; }
   const Datum& value() const { return row_[0]; }
+  Datum& value() { return row_[0]; }
 
  private:
   const bool strict_;
