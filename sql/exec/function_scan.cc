@@ -4,6 +4,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
@@ -77,6 +78,7 @@ class SystemViewCursor final : public Cursor {
     if (!begun_) {
       const ViewRequest request = Request();
       CO_ASSIGN_OR_RETURN(rows_, co_await context_.session->ReadView(&request));
+      context_.kept->view_rows() += rows_.size();
       for (Row& row : rows_) {
         Row wanted;
         wanted.reserve(plan_.columns.size());

@@ -77,7 +77,13 @@ class HashedScanCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (scan_ == nullptr && !candidates_.ok()) CO_RETURN_IF_ERROR(co_await Begin());
-    if (scan_ != nullptr) co_return co_await scan_->Next();
+    if (scan_ != nullptr) {
+      const size_t view_rows = context_.kept->view_rows();
+      absl::StatusOr<Batch> batch = co_await scan_->Next();
+      if (plan_.hashed->lookup != nullptr)
+        rows_.CountViewRows(context_.kept->view_rows() - view_rows);
+      co_return batch;
+    }
     Batch batch;
     const uint64_t rows_max = std::min<uint64_t>(left_, std::exchange(expected_, kBatchRows));
     for (BatchMeter meter;
@@ -149,13 +155,21 @@ Task<absl::Status> MaterializedQuery::RunToEnd() {
   co_return absl::OkStatus();
 }
 
+bool HashedRows::IsDue() const {
+  constexpr size_t kViewRowsMax = 4000;
+  return runs_ >= plan_.after_runs || view_rows_ >= kViewRowsMax;
+}
+
 Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
   if (context->rehearsal != nullptr) {
     // The real run is about to load the table, so it will not read what a single scan would.
-    if (!loaded_ && runs_ >= plan_.after_runs) co_return Rehearsal::Stop();
+    if (!loaded_ && IsDue()) co_return Rehearsal::Stop();
     co_return loaded_;
   }
-  if (runs_++ != plan_.after_runs) co_return loaded_;
+  const bool loads = !tried_ && IsDue();
+  ++runs_;
+  if (!loads) co_return loaded_;
+  tried_ = true;
   const absl::Status status = co_await Load(context);
   loaded_ = status.ok();
   if (loaded_) co_return true;

@@ -51,6 +51,8 @@ class HashedRows {
   // Counts a run of the scan, and returns whether this table can answer it. A rehearsal does not
   // count.
   runtime::Task<absl::StatusOr<bool>> BeginRun(ExecutionContext* context);
+  // Counts the rows of a system view that a single run has built.
+  void CountViewRows(size_t rows) { view_rows_ += rows; }
   // The positions of the rows that may match the current outer row, in the order of the plan.
   struct Bucket {
     size_t begin = 0;
@@ -61,6 +63,8 @@ class HashedRows {
   absl::StatusOr<const Row*> At(size_t position) { return reader_.Get(position); }
 
  private:
+  // Whether the single runs have done so much work that the table is cheaper.
+  bool IsDue() const;
   runtime::Task<absl::Status> Load(ExecutionContext* context);
   // Returns nullopt if a value is null.
   absl::StatusOr<std::optional<size_t>> HashOf(const std::vector<ExpressionPtr>& values,
@@ -68,6 +72,8 @@ class HashedRows {
 
   const HashedScan& plan_;
   size_t runs_ = 0;
+  size_t view_rows_ = 0;
+  bool tried_ = false;
   bool loaded_ = false;
   RowStore rows_;
   RowStore::Reader reader_{&rows_};
@@ -84,6 +90,9 @@ class KeptRows {
   HashedRows& Of(const HashedScan& plan, ExecutionContext* context) {
     return scans_.try_emplace(plan.number, &plan, context).first->second;
   }
+
+  // The rows that the statement's scans of system views have built, before any filter.
+  size_t& view_rows() { return view_rows_; }
 
   // A run of a WithPlan owns the runs of its queries, and lends them before each read of its input.
   uint64_t BeginWith() { return ++with_runs_; }
@@ -119,6 +128,7 @@ class KeptRows {
   std::map<size_t, MaterializedQuery> queries_;
   std::map<size_t, Result> results_;
   std::map<size_t, Lent> lent_;
+  size_t view_rows_ = 0;
   uint64_t with_runs_ = 0;
   uint64_t oldest_read_ = UINT64_MAX;
 };

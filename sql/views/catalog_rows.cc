@@ -8,6 +8,22 @@
 #include "sql/views/view_rows.h"
 
 namespace sql {
+namespace {
+
+// An OID must be unique only within pg_attrdef. A column has one in its table's block, if its id
+// fits. Other defaults are numbered outside all blocks, by their table's rank and their own
+// `number` in it. Those OIDs are valid within one version of the catalog.
+uint32_t OidOfDefault(const Catalog& catalog, const Table& table, const Column& column,
+                      uint32_t number) {
+  if (column.id.value() < kOidsPerObject) return OidOfArrayType(table) + column.id.value();
+  constexpr size_t kColumnsMax = 1600;
+  const size_t rank =
+      catalog.objects().CountBefore(ObjectSet::List::TablesOf(table.database), table.id);
+  const auto serial = static_cast<uint32_t>(kFirstTableId + rank * kColumnsMax + number);
+  return serial / kTableIdsEnd * kIdsPerPart + serial % kTableIdsEnd;
+}
+
+}  // namespace
 
 void ForEachDatabase(const SessionFacts& session,
                      const std::function<void(const Object&, const std::string& name)>& visit) {
@@ -41,13 +57,13 @@ void ForEachIndex(const ViewRows& rows,
   }
 }
 
-void ForEachDefault(const SessionFacts& session, const ViewRows& rows, bool numbered,
+void ForEachDefault(const SessionFacts& session, const ViewRows& rows,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit) {
-  uint32_t oid = kFirstTableId;
-  for (const Table* const table :
-       numbered ? session.catalog().database_objects() : rows.ListedObjects()) {
+  for (const Table* const table : rows.ListedObjects()) {
+    uint32_t number = 0;
     for (const Column& column : table->columns) {
-      if (table->is_relation() && ShowsDefault(column)) visit(*table, column, oid++);
+      if (table->is_relation() && ShowsDefault(column))
+        visit(*table, column, OidOfDefault(session.catalog(), *table, column, number++));
     }
   }
 }

@@ -50,9 +50,8 @@ void ForEachTable(const ViewRows& rows, const std::function<void(const Table&)>&
 void ForEachIndex(const ViewRows& rows,
                   const std::function<void(const Table&, const Index&)>& visit);
 
-// Visits the rows of pg_attrdef. Their OIDs are valid within one version of the catalog, and only
-// if they are `numbered`, which visits all of them.
-void ForEachDefault(const SessionFacts& session, const ViewRows& rows, bool numbered,
+// Visits the rows of pg_attrdef.
+void ForEachDefault(const SessionFacts& session, const ViewRows& rows,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit);
 
 // A constraint of a table or a domain.

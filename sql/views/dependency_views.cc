@@ -229,14 +229,13 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);
   ForEachIndex(*rows, std::bind_front(&DependencyRows::AddIndex, &dependencies));
-  ForEachDefault(session, *rows, /*numbered=*/true,
-                 [&](const Table& table, const Column& column, uint32_t oid) {
-                   const ObjectAddress self{ObjectClass::kDefault, oid};
-                   dependencies.Add(self, AddressOf(table.id, column.id),
-                                    column.generated() ? kInternal : kAutomatic);
-                   dependencies.AddUses(
-                       self, table, column.generated() ? column.generation : column.default_value);
-                 });
+  ForEachDefault(session, *rows, [&](const Table& table, const Column& column, uint32_t oid) {
+    const ObjectAddress self{ObjectClass::kDefault, oid};
+    dependencies.Add(self, AddressOf(table.id, column.id),
+                     column.generated() ? kInternal : kAutomatic);
+    dependencies.AddUses(self, table,
+                         column.generated() ? column.generation : column.default_value);
+  });
 }
 
 void FillViewTableUsage(const SessionFacts& session, ViewRows* rows) {

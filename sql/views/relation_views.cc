@@ -200,13 +200,12 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillDefaults(const SessionFacts& session, ViewRows* rows) {
-  ForEachDefault(session, *rows, rows->Wants("oid"),
-                 [&](const Table& table, const Column& column, uint32_t oid) {
-                   rows->Add({{"oid", Number(oid)},
-                              {"adrelid", Number(OidOf(table))},
-                              {"adnum", Number(NumberOf(column))},
-                              {"adbin", Text(ShownDefault(DisplayFor(session), table, column))}});
-                 });
+  ForEachDefault(session, *rows, [&](const Table& table, const Column& column, uint32_t oid) {
+    rows->Add({{"oid", Number(oid)},
+               {"adrelid", Number(OidOf(table))},
+               {"adnum", Number(NumberOf(column))},
+               {"adbin", Text(ShownDefault(DisplayFor(session), table, column))}});
+  });
 }
 
 void FillIndex(const SessionFacts& session, ViewRows* rows) {
