@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/index_rows.h"
@@ -252,6 +253,7 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
         if (!ledger_.empty()) storage::AppendBytes(key, &listed);
         entries->push_back({.stored = {std::move(key), ""}});
       }
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
       continue;
     }
     Entry& entry = entries->emplace_back(Entry{.stored = codec.Encode(*row)});

@@ -100,6 +100,7 @@ absl::StatusOr<double> SimilarityBy(Measure measure, const std::string& a, const
     return similarity;
   }
   const std::vector<uint32_t> first = TrigramSetOf(a), second = TrigramSetOf(b);
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   std::vector<uint32_t> common;
   std::ranges::set_intersection(first, second, std::back_inserter(common));
   return Overlap{first.size(), second.size(), common.size()}.similarity();
@@ -137,6 +138,7 @@ constexpr IndexSupport kSimilarSupport = {
 absl::StatusOr<Array> ShowTrigrams(const std::string& text) {
   RETURN_IF_ERROR(CheckValueBytes(8 * text.size()));
   std::vector<uint32_t> codes = TrigramSetOf(text);
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   // PostgreSQL on x86 compares signed bytes.
   std::ranges::sort(codes, {}, [](uint32_t code) { return code ^ 0x808080; });
   Array shown;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "sql/expression/terms/distinct_list.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/terms/value_terms.h"
 #include "sql/rows/key_datum.h"
@@ -42,21 +43,22 @@ class TermList {
  public:
   explicit TermList(size_t column) : root_(TermHash().With(static_cast<char>(column))) {}
 
-  Terms Take() { return std::move(terms_); }
+  Terms Take() { return terms_.Take(); }
 
-  void AddEmptyArray() { terms_.push_back(root_.With('e').bytes()); }
+  void AddEmptyArray() { terms_.Add(root_.With('e').bytes()); }
   void AddElements(const Type& type, const Array& array) {
     const Type element_type = ElementTypeOf(type);
     for (const Datum& element : array.elements) {
+      if (terms_.interrupted()) return;
       if (!element.is_null()) AddValue(root_, element_type, element);
     }
   }
 
-  void AddKey(absl::string_view key) { terms_.push_back(root_.With('k', key).bytes()); }
+  void AddKey(absl::string_view key) { terms_.Add(root_.With('k', key).bytes()); }
   // For the operator ?, a top-level string and the strings of a top-level array are keys too.
   void AddKeysOf(Jsonb document) {
     if (document.kind() == JsonKind::kString) AddKey(document.text());
-    for (size_t i = 0; i < document.size(); ++i) {
+    for (size_t i = 0; i < document.size() && !terms_.interrupted(); ++i) {
       if (document.is_object()) {
         AddKey(document.key(i));
       } else if (document.value(i).kind() == JsonKind::kString) {
@@ -69,7 +71,7 @@ class TermList {
  private:
   void AddScalars(TermHash path, Jsonb part) {
     if (part.is_scalar()) AddValue(path, kJsonbType, Datum(std::string(part.bytes())));
-    for (size_t i = 0; i < part.size(); ++i) {
+    for (size_t i = 0; i < part.size() && !terms_.interrupted(); ++i) {
       AddScalars(part.is_object() ? path.With('p', part.key(i)) : path, part.value(i));
     }
   }
@@ -77,11 +79,11 @@ class TermList {
   void AddValue(TermHash path, const Type& type, const Datum& value) {
     storage::KeyBuilder encoded;
     AppendToKey(type, {}, value, &encoded);
-    terms_.push_back(path.With('v', encoded.key()).bytes());
+    terms_.Add(path.With('v', encoded.key()).bytes());
   }
 
   const TermHash root_;
-  Terms terms_;
+  DistinctList<std::string> terms_;
 };
 
 template <auto kCombine, bool kOrEmpty = false>

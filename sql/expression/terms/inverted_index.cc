@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/check.h"
+#include "sql/expression/terms/distinct_list.h"
 #include "sql/expression/terms/value_terms.h"
 
 namespace sql {
@@ -44,18 +45,16 @@ InvertedCodec InvertedIndex::codec() const {
 
 std::vector<storage::Key> InvertedIndex::KeysOf(const Row& row, absl::string_view row_key) const {
   const InvertedCodec entries = codec();
-  std::vector<storage::Key> keys;
+  DistinctList<storage::Key> keys;
   for (size_t i = 0; i < kinds_.size(); ++i) {
     const Datum& value = row[index_.columns[i].column];
     for (const TermSource& source : kTermSources) {
       if (value.is_null() || !Has(i, source.kind)) continue;
       for (const std::string& term : source.terms_of(i, TypeOf(i), value))
-        keys.push_back(entries.PrefixOf(i, term).append(row_key.data(), row_key.size()));
+        keys.Add(entries.PrefixOf(i, term).append(row_key.data(), row_key.size()));
     }
   }
-  std::ranges::sort(keys);
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  return keys;
+  return keys.Take();
 }
 
 }  // namespace sql

@@ -23,6 +23,7 @@ class InvertedIndex {
   InvertedCodec codec() const;
 
   // Returns the sorted, distinct keys of the entries for `row`, which is stored at `row_key`.
+  // It stops early at an interrupt, so the caller checks for one (runtime/interrupt.h).
   std::vector<storage::Key> KeysOf(const Row& row, absl::string_view row_key) const;
 
  private:

@@ -4,8 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/patterns/regex_pattern.h"
+#include "sql/expression/terms/distinct_list.h"
 #include "sql/expression/terms/value_terms.h"
 #include "sql/types/search/tsquery.h"
 
@@ -30,9 +32,11 @@ class TrigramCollector {
       trigrams_.push_back({CodeOfTrigram(first_, second_, character), second_ == ' '});
     first_ = std::exchange(second_, character);
   }
-  void AddText(absl::string_view text) {
-    for (; !text.empty(); text.remove_prefix(std::min(text.size(), CharacterBytes(text[0])))) {
-      Add(FirstCharacter(text));
+  // Moves at most `count` characters from the start of `text`.
+  void AddText(absl::string_view* text, size_t count) {
+    for (; !text->empty() && count > 0; --count) {
+      Add(FirstCharacter(*text));
+      text->remove_prefix(std::min(text->size(), CharacterBytes(text->front())));
     }
   }
   // Adds a place that is not inside a word.
@@ -44,7 +48,7 @@ class TrigramCollector {
   // Adds unknown text.
   void AddGap() { first_ = second_ = kUnknown; }
 
-  std::vector<Trigram> Take() { return std::move(trigrams_); }
+  std::vector<Trigram> Take() { return std::exchange(trigrams_, {}); }
 
  private:
   static constexpr char32_t kUnknown = 0;
@@ -54,14 +58,14 @@ class TrigramCollector {
   std::vector<Trigram> trigrams_;
 };
 
+std::string TermOfCode(uint32_t code) {
+  return {static_cast<char>(code >> 16), static_cast<char>(code >> 8), static_cast<char>(code)};
+}
+
 Terms TermsOfCodes(const std::vector<Trigram>& trigrams) {
-  Terms terms;
-  terms.reserve(trigrams.size());
-  for (const Trigram& trigram : trigrams) {
-    terms.push_back({static_cast<char>(trigram.code >> 16), static_cast<char>(trigram.code >> 8),
-                     static_cast<char>(trigram.code)});
-  }
-  return terms;
+  DistinctList<std::string> terms;
+  for (const Trigram& trigram : trigrams) terms.Add(TermOfCode(trigram.code));
+  return terms.Take();
 }
 
 absl::StatusOr<TermQuery> QueryEqualText(const TermRequest& request) {
@@ -154,25 +158,34 @@ const IndexSupport kTextsEqualSupport{kTrigramTerms, QueryEqualText, QueryEqualT
 std::vector<Trigram> TrigramsOf(absl::string_view text) {
   TrigramCollector collector;
   collector.AddBoundary();
-  collector.AddText(text);
+  collector.AddText(&text, text.size());
   collector.AddBoundary();
   return collector.Take();
 }
 
 std::vector<uint32_t> TrigramSetOf(absl::string_view text) {
-  std::vector<uint32_t> codes;
-  for (const Trigram& trigram : TrigramsOf(text)) codes.push_back(trigram.code);
-  std::ranges::sort(codes);
-  codes.erase(std::unique(codes.begin(), codes.end()), codes.end());
-  return codes;
+  constexpr size_t kCharactersAtOnce = 4096;
+  DistinctList<uint32_t> codes;
+  TrigramCollector collector;
+  collector.AddBoundary();
+  for (bool first = true; !text.empty() && (first || !runtime::Interrupted()); first = false) {
+    collector.AddText(&text, kCharactersAtOnce);
+    if (text.empty()) collector.AddBoundary();
+    for (const Trigram& trigram : collector.Take()) codes.Add(trigram.code);
+  }
+  return codes.Take();
 }
 
 Terms TermsOfTrigrams(size_t, const Type&, const Datum& value) {
-  return TermsOfCodes(TrigramsOf(value.text()));
+  const std::vector<uint32_t> codes = TrigramSetOf(value.text());
+  Terms terms(codes.size());
+  std::ranges::transform(codes, terms.begin(), TermOfCode);
+  return terms;
 }
 
 TermQuery QuerySimilar(const TermRequest& request, double threshold) {
-  TermQuery query{.parts = request.Each(TermsOfCodes(TrigramsOf(request.value.text())))};
+  TermQuery query{.parts =
+                      request.Each(TermsOfTrigrams(request.column, request.type, request.value))};
   // Similarities are of the type real, and must round here as they do there.
   const auto all = static_cast<float>(query.parts.size());
   while (query.needed < query.parts.size() && static_cast<float>(query.needed) / all < threshold)

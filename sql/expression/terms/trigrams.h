@@ -20,7 +20,7 @@ struct Trigram {
 
 // Lists the trigrams in the order of the text.
 std::vector<Trigram> TrigramsOf(absl::string_view text);
-// Returns their sorted, distinct codes.
+// Returns their sorted, distinct codes. It stops early at an interrupt (runtime/interrupt.h).
 std::vector<uint32_t> TrigramSetOf(absl::string_view text);
 
 // Finds the texts that have at least the share `threshold` of the trigrams of `request.value`.

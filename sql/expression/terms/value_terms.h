@@ -1,5 +1,6 @@
 // The terms of a value that is not null, for each TermKind. `column` is a position in the index.
 // Each file that defines some of these also has the IndexSupport of the operators that need them.
+// They may stop early at an interrupt (runtime/interrupt.h).
 #ifndef SQL_EXPRESSION_TERMS_VALUE_TERMS_H_
 #define SQL_EXPRESSION_TERMS_VALUE_TERMS_H_
 
