@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -18,6 +19,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/rows/column_coding.h"
 #include "sql/types/enum_value.h"
+#include "sql/types/nested_bytes.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
@@ -73,6 +75,19 @@ absl::Status RedefineColumn(const Type& type, Column* column) {
   return absl::OkStatus();
 }
 
+// An object that is beyond the limit already may change, as long as it does not grow.
+absl::Status CheckSizeOfRowType(const Editor& editor, const Table& object) {
+  const auto bytes_of = [](const Table& table) {
+    size_t bytes = 0;
+    for (const Column& column : table.columns)
+      bytes = std::min(bytes + NestedBytesOf(column.type), SIZE_MAX / 4);
+    return bytes;
+  };
+  const Table* const old = editor.original().FindTable(object.id);
+  const size_t bytes = bytes_of(object);
+  return old != nullptr && bytes <= bytes_of(*old) ? absl::OkStatus() : CheckNestedBytes(bytes);
+}
+
 // Returns whether any column changed.
 absl::StatusOr<bool> RedefineColumns(const Type& type, Editor* editor) {
   bool changed = false;
@@ -83,6 +98,8 @@ absl::StatusOr<bool> RedefineColumns(const Type& type, Editor* editor) {
       RETURN_IF_ERROR(RedefineColumn(Redefined(old, type), &editor->Edit(user->id)->columns[i]));
       changed = true;
     }
+    RETURN_IF_ERROR(CheckSizeOfRowType(*editor, *editor->Find(user->id)));
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
   }
   return changed;
 }
@@ -167,6 +184,8 @@ absl::Status PropagateTypes(Editor* editor) {
   for (bool again = true; again;) {
     again = false;
     for (Table* object : editor->Changed()) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      RETURN_IF_ERROR(CheckSizeOfRowType(*editor, *object));
       if (!DefinesType(*object)) continue;
       const Type type = DeriveType(*object, LabelsOf(object->type));
       if (object->is_type()) object->type = type;

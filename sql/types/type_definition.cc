@@ -1,16 +1,32 @@
 #include "sql/types/type_definition.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "sql/types/error.h"
+#include "sql/types/nested_bytes.h"
 
 namespace sql {
 namespace {
 
+// It saturates, because a type can double with each level.
+size_t AddNestedBytes(size_t a, size_t b) { return std::min(a + b, SIZE_MAX / 4); }
+
+size_t NestedBytesOfDefinition(const TypeDefinition& definition) {
+  size_t bytes = AddNestedBytes(sizeof(definition) + definition.labels.size() * sizeof(EnumLabel),
+                                NestedBytesOf(definition.base));
+  for (const RecordField& field : definition.fields)
+    bytes = AddNestedBytes(bytes, sizeof(field) + NestedBytesOf(field.type));
+  return bytes;
+}
+
 struct CountedDefinition : TypeDefinition {
+  const size_t nested_bytes = NestedBytesOfDefinition(*this);
   mutable std::atomic<size_t> references = 1;
 };
 
@@ -53,6 +69,19 @@ void DefinitionPtr::Release() const {
 
 bool DefinitionPtr::HasSameContents(const DefinitionPtr& other) const {
   return *this && other && *definition_ == *other;
+}
+
+size_t NestedBytesOf(const Type& type) {
+  return type.definition ? Counted(&*type.definition)->nested_bytes : 0;
+}
+
+absl::Status CheckNestedBytes(size_t bytes) {
+  constexpr size_t kNestedBytesMax = 32 << 20;
+  if (bytes <= kNestedBytesMax) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kLimitExceeded,
+                   .message = "row type is too large",
+                   .detail = absl::StrCat("With each nested type written out, it may take at most ",
+                                          kNestedBytesMax, " bytes.")});
 }
 
 uint32_t IdentityOf(const Type& type) { return Innermost(type).oid; }

@@ -17,7 +17,9 @@
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/nested_bytes.h"
 #include "sql/types/stack_depth.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -44,6 +46,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& e
   RETURN_IF_ERROR(CheckStackDepth());
   Bound bound = std::visit([&](const auto& node) { return BindNode(node, expression.position); },
                            expression.node);
+  // A named type was checked when it was defined.
+  if (bound.ok() && *bound != nullptr && (*bound)->type.definition &&
+      IdentityOf((*bound)->type) == 0) {
+    RETURN_IF_ERROR(CheckNestedBytes(NestedBytesOf((*bound)->type)));
+  }
   if (expression.serial != 0 && bound.ok() && binding_.resolution() != nullptr)
     bound = binding_.resolution()->NoteValue(expression, scope_, *bound);
   return bound;
