@@ -1,5 +1,6 @@
 #include "runtime/cancel_scope.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/check.h"
@@ -38,6 +39,11 @@ CancelScope::CancelScope(CancelScope* parent) {
   if (parent->self_contained()) ReturnToLoop();
   reason_ = parent->reason_;
   parent->children_.push_back(*this);
+}
+
+bool CancelScope::Contains(const CancelScope* scope) const {
+  const auto contains = [scope](const CancelScope& child) { return child.Contains(scope); };
+  return scope == this || std::any_of(children_.begin(), children_.end(), contains);
 }
 
 void CancelScope::Cancel(absl::Status reason) {

@@ -90,6 +90,8 @@ class CancelScope : public boost::intrusive::list_base_hook<AutoUnlink> {
   bool cancelled() const { return !reason_.ok(); }
   // Returns OK until the scope is cancelled.
   const absl::Status& reason() const { return reason_; }
+  // Whether `scope` is this one or a descendant. It searches the whole subtree.
+  bool Contains(const CancelScope* scope) const;
 
   // Declares that the tasks directly under this scope share no state with other tasks, so they may
   // compute beside the loop (interrupt.h). Child scopes do not inherit this.

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
+#include "runtime/heap_limit.h"
 #include "runtime/interrupt.h"
 #include "runtime/network.h"
 #include "runtime/pacer.h"
@@ -184,6 +185,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
 absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   RETURN_IF_ERROR(CheckDatabaseExists(frame_));
   const BoundStatement* const query = frame_.statement_;
+  const int64_t heap_before = runtime::ThreadHeapBytes();
   if (options.planner) {
     ASSIGN_OR_RETURN(PlannedStatement plan, options.planner(frame_));
     RETURN_IF_ERROR(CheckParameterCount(query, plan.parameters.size()));
@@ -194,6 +196,9 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
                      query->Plan(frame_.visible_catalog(), &frame_.session().database.sizes(),
                                  transaction_.isolation(), &frame_));
   }
+  // A new plan counts against the memory limit until the query ends.
+  if (const int64_t bytes = runtime::ThreadHeapBytes() - heap_before; bytes > 0)
+    RETURN_IF_ERROR(memory_.Take(static_cast<size_t>(bytes)));
   frame_.set_plan(plan_.get());
   StatementTally& tally = frame_.session().tally;
   if (query != nullptr && tally.running != nullptr && query->parsed.get() == tally.running)

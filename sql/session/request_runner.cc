@@ -7,6 +7,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
+#include "sql/exec/spill/statement_heap.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
@@ -217,6 +218,7 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
                      {.after = effects.statement_timeout,
                       .sqlstate = sqlstate::kQueryCancelled,
                       .message = "canceling statement due to statement timeout"});
+  StatementHeap heap(&scope, session_.database.options().workspace);
   session_.request.lock_waited = {};
   const std::shared_ptr<const Catalog>& catalog = base_.stored_catalog();
   const FailingSession failing{&session_.database, &base_, &session_.record, &catalog};

@@ -74,5 +74,45 @@ class HardStatements(unittest.TestCase):
             self.assertLess(self.peak_megabytes() - before, 100)
 
 
+class LittleMemory(unittest.TestCase):
+    peak_megabytes = HardStatements.peak_megabytes
+
+    def setUp(self):
+        self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(self.node.end)
+        self.node.start("--sql-memory", "16")
+        until("the node answers", self.node.answers)
+
+    def test_all_memory_of_a_statement_counts(self):
+        keys = ", ".join(f"k + {i}" for i in range(12))
+        sums = ", ".join(f"sum(k * {i})" for i in range(300))
+        self.node.sql("CREATE TABLE t (k int, a int[]); CREATE INDEX ON t USING gin (a)")
+        self.node.sql("CREATE VIEW v0 AS SELECT k FROM t WHERE k IN ("
+                      + ", ".join(f"k * {i}" for i in range(100)) + ")")
+        for level in range(5):
+            self.node.sql(f"CREATE VIEW v{level + 1} AS TABLE v{level} UNION ALL TABLE v{level}")
+        before = self.peak_megabytes()
+        for statement in (
+            f"SELECT {sums} FROM t GROUP BY CUBE ({keys})",
+            " UNION ALL ".join(["TABLE v5"] * 200),
+            "INSERT INTO t SELECT 1, array_agg(g) FROM generate_series(1, 200000) g",
+        ):
+            with self.assertRaisesRegex(RuntimeError, "--sql-memory"):
+                self.node.sql(statement)
+        self.assertLess(self.peak_megabytes() - before, 150)
+        # The memory is free again.
+        self.assertEqual(["100000"], self.node.sql(
+            "SELECT cardinality(array_agg(g)) FROM generate_series(1, 100000) g"))
+        self.assertEqual(["0"], self.node.sql("SELECT count(*) FROM t"))
+
+    def test_only_distinct_trigrams_take_memory(self):
+        self.node.sql("CREATE EXTENSION pg_trgm; CREATE TABLE t (s text)")
+        self.node.sql("CREATE INDEX ON t USING gin (s gin_trgm_ops)")
+        before = self.peak_megabytes()
+        self.node.sql("INSERT INTO t VALUES (repeat('some words ', 200000) || 'needle')")
+        self.assertLess(self.peak_megabytes() - before, 100)
+        self.assertEqual(["1"], self.node.sql("SELECT count(*) FROM t WHERE s LIKE '%needle%'"))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -33,6 +33,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/executor.h"
+#include "runtime/heap_limit.h"
 #include "runtime/random.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/threads/mutex.h"
@@ -163,6 +164,7 @@ class Loop final : public runtime::Executor {
   size_t next_ = 0;
   ReadyQueue gathering_;  // Work deferred by ReadyLast(). Empty while a running loop has no owner.
   runtime::Random random_;
+  runtime::HeapLimits heap_limits_;
   uint64_t watches_made_ = 0;
   absl::flat_hash_map<uint64_t, SocketWatch*> watches_;
 

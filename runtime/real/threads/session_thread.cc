@@ -3,7 +3,13 @@
 #include <time.h>
 
 #include <coroutine>
+#include <cstddef>
+#include <cstdint>
 #include <utility>
+
+// This is null in a program without jemalloc, such as one with a sanitizer.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* value, size_t* size, void* new_value,
+                                     size_t new_size);
 
 namespace real {
 namespace {
@@ -26,6 +32,15 @@ MonotonicTime CoarseNow() {
   return MonotonicTime(now.tv_sec * 1'000'000'000 + now.tv_nsec);
 }
 
+// Returns one of jemalloc's counters for this thread, or else one that never changes.
+const uint64_t* HeapCounter(const char* name) {
+  static constexpr uint64_t kNone = 0;
+  const uint64_t* counter = &kNone;
+  size_t size = sizeof(counter);
+  if (&mallctl != nullptr) mallctl(name, static_cast<void*>(&counter), &size, nullptr, 0);
+  return counter;
+}
+
 // Hides the session thread from checks in the work of a visited loop.
 class VisitorPacer final : private runtime::Pacer {};
 
@@ -36,7 +51,11 @@ SessionThread::Absence::Absence(Cores* cores) : core(cores), slice_end(CoarseNow
   if (!Suspend(std::noop_coroutine(), runtime::internal::running_scope)) core.Cancel();
 }
 
-SessionThread::SessionThread(Loop* loop, Cores* cores) : loop_(*loop), cores_(*cores) {
+SessionThread::SessionThread(Loop* loop, Cores* cores)
+    : loop_(*loop),
+      cores_(*cores),
+      heap_({HeapCounter("thread.allocatedp"), HeapCounter("thread.deallocatedp")}, loop,
+            &loop->heap_limits_) {
   this_session_thread = this;
 }
 
@@ -50,6 +69,7 @@ SessionThread* SessionThread::Running() {
 bool SessionThread::EndItem() {
   ReturnToLoop();
   item_began_.reset();
+  heap_.Restart();
   return !turn_over_;
 }
 
@@ -59,6 +79,7 @@ void SessionThread::EndTurn() {
   if (visit_ == nullptr) return;
   const VisitorPacer visitor;
   std::exchange(visit_, nullptr)->Visit();
+  heap_.Restart();
 }
 
 bool SessionThread::PlanVisit(Loop* other) {
@@ -68,6 +89,7 @@ bool SessionThread::PlanVisit(Loop* other) {
 }
 
 bool SessionThread::Interrupted() {
+  heap_.Check();
   if (!absence_) ShareLoop();
   if (!absence_) return Pacer::Interrupted();
   if (CoarseNow() >= absence_->slice_end) {

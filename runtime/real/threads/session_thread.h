@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "runtime/cancel_scope.h"
+#include "runtime/heap_limit.h"
 #include "runtime/pacer.h"
 #include "runtime/real/threads/cores.h"
 #include "runtime/real/threads/loop.h"
@@ -73,6 +74,7 @@ class SessionThread final : private runtime::Pacer {
   std::optional<runtime::MonotonicTime> turn_began_;
   bool turn_over_ = false;
   std::optional<Absence> absence_;
+  runtime::HeapWatch heap_;
 };
 
 }  // namespace real

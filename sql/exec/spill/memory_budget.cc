@@ -4,7 +4,10 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/heap_limit.h"
+#include "runtime/status_macros.h"
 #include "sql/exec/spill/block_file.h"
+#include "sql/exec/spill/statement_heap.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/types/error.h"
 
@@ -37,12 +40,28 @@ absl::Status NoMemoryLeft(absl::string_view user, size_t limit) {
                    .detail = absl::StrCat(user, " may keep at most ", limit, " bytes in memory.")});
 }
 
+absl::Status ReserveIn(Workspace* workspace, size_t bytes) {
+  if (workspace->Reserve(bytes)) return absl::OkStatus();
+  return NoMemoryLeft("The statements of this node (--sql-memory)", workspace->bytes_max());
+}
+
+void ReleaseBudgeted(Workspace* workspace, size_t bytes) {
+  workspace->Release(bytes);
+  runtime::NoteReservedHeap(-static_cast<int64_t>(bytes));
+}
+
 }  // namespace
+
+absl::StatusOr<StatementHeap::Share> StatementHeap::Reserve(size_t bytes) {
+  if (workspace_ == nullptr) return Share();
+  RETURN_IF_ERROR(ReserveIn(workspace_, bytes));
+  return Share(workspace_, [bytes](Workspace* workspace) { workspace->Release(bytes); });
+}
 
 MemoryBudget::MemoryBudget(const MemoryLimits& limits) : limits_(limits) {}
 
 MemoryBudget::~MemoryBudget() {
-  if (reserved_ > 0) limits_.workspace->Release(reserved_);
+  if (reserved_ > 0) ReleaseBudgeted(limits_.workspace, reserved_);
 }
 
 absl::Status MemoryBudget::Take(size_t bytes) {
@@ -50,10 +69,8 @@ absl::Status MemoryBudget::Take(size_t bytes) {
   if (limits_.workspace == nullptr) {
     if (total > limits_.bytes_max) return NoMemoryLeft("The statement", limits_.bytes_max);
   } else if (total > reserved_ + kReservationBytes) {
-    if (!limits_.workspace->Reserve(total - reserved_)) {
-      return NoMemoryLeft("The statements of this node (--sql-memory)",
-                          limits_.workspace->bytes_max());
-    }
+    RETURN_IF_ERROR(ReserveIn(limits_.workspace, total - reserved_));
+    runtime::NoteReservedHeap(static_cast<int64_t>(total - reserved_));
     reserved_ = total;
   }
   taken_ = total;
@@ -63,7 +80,7 @@ absl::Status MemoryBudget::Take(size_t bytes) {
 void MemoryBudget::Give(size_t bytes) {
   taken_ -= bytes;
   if (reserved_ <= taken_ + kReservationBytes) return;
-  limits_.workspace->Release(reserved_ - taken_);
+  ReleaseBudgeted(limits_.workspace, reserved_ - taken_);
   reserved_ = taken_;
 }
 

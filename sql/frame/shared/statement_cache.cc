@@ -1,9 +1,11 @@
 #include "sql/frame/shared/statement_cache.h"
 
 #include <algorithm>
+#include <atomic>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "runtime/heap_limit.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/rewrites.h"
@@ -49,6 +51,21 @@ class RecordingSizes final : public TableSizes {
 bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
   return a.scope().database == b.scope().database && a.scope().date_order == b.scope().date_order &&
          a.lookup_path() == b.lookup_path() && a.scope().transition == b.scope().transition;
+}
+
+// Prepares a plan for the cache. Returns null, and leaves it alone, if it is large and the large
+// plans of this process have taken their share of the memory.
+PlannedPtr SharedIfRoom(PlannedStatement* plan, int64_t bytes) {
+  constexpr int64_t kLargePlanBytes = 1 << 20;
+  constexpr int64_t kLargePlansBytesMax = 128 << 20;
+  static constinit std::atomic<int64_t> large_plans_bytes = 0;
+  if (bytes < kLargePlanBytes) return std::make_shared<const PlannedStatement>(std::move(*plan));
+  if (large_plans_bytes + bytes > kLargePlansBytesMax) return nullptr;
+  large_plans_bytes += bytes;
+  return {new PlannedStatement(std::move(*plan)), [bytes](const PlannedStatement* unused) {
+            large_plans_bytes -= bytes;
+            delete unused;
+          }};
 }
 
 bool MayNameMonitoringView(const std::string& text) {
@@ -108,16 +125,18 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   for (PlannedPtr& plan : ValidPlans(*catalog, parameters, isolation)) {
     if (std::ranges::all_of(plan->assumptions, holds)) return std::move(plan);
   }
+  const int64_t heap_before = runtime::ThreadHeapBytes();
   RecordingSizes recording(sizes);
   auto uses = std::make_shared<CatalogUses>();
   ASSIGN_OR_RETURN(PlannedStatement planned,
                    PlanStatement(statement_, Catalog::Recording(catalog, uses), parameters,
                                  &recording, isolation, run));
   uses->Close();
+  PlannedPtr plan = SharedIfRoom(&planned, runtime::ThreadHeapBytes() - heap_before);
+  if (plan == nullptr) return std::make_shared<const PlannedStatement>(std::move(planned));
   if (plans_.size() >= kPlansMax) plans_.erase(plans_.begin());
-  plans_.push_back({parameters, std::make_shared<const PlannedStatement>(std::move(planned)),
-                    std::move(uses), catalog->version(), recording.Take()});
-  return plans_.back().plan;
+  plans_.push_back({parameters, plan, std::move(uses), catalog->version(), recording.Take()});
+  return plan;
 }
 
 std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements) {

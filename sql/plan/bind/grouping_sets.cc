@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/estimates.h"
 #include "sql/types/error.h"
@@ -112,8 +113,11 @@ logical::RelationPtr AggregateSeveralSets(Binding* binding, const GroupingSets& 
     query.rows.values.push_back(binding->Ref(attribute));
   });
   for (const GroupingSets::Mask& mask : sets.masks) all.columns.push_back(mask.result);
-  for (const AttributeSet& omitted : sets.omitted)
+  for (const AttributeSet& omitted : sets.omitted) {
     all.inputs.push_back(AggregateOneSet(*binding, sets, omitted, kept));
+    // The planner then reports the interrupt. A union needs two inputs.
+    if (all.inputs.size() > 1 && runtime::Interrupted()) break;
+  }
   return logical::Make(
       logical::With{.input = logical::Make(std::move(all)), .queries = {std::move(query)}});
 }
