@@ -35,6 +35,7 @@ add_isochron_test(
     schema_race_test.cc
     partitions_test.cc
     table_lock_test.cc
+    linear_work_test.cc
     lock_waits_test.cc
     internal_error_test.cc
     coordination_test.cc
