@@ -104,7 +104,9 @@ void AddUnchanged(const Catalog& catalog, const std::set<TableId>& ids, CatalogC
 
 Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* statement,
                                                    EditContext context) {
-  // An edit cannot wait for an id, so it is repeated with one more until it has enough.
+  // An edit cannot wait for an id, so it is repeated with more until it has enough. Only one of the
+  // first few can be for a table with its own shards. After those, their number doubles.
+  constexpr size_t kSingleIds = 8;
   std::vector<TableId> ids;
   size_t used = 0;
   std::optional<bool> wants_own_shards;
@@ -124,13 +126,16 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
   const auto run = [&] { return EditSchema(*statement, context); };
   absl::StatusOr<SchemaEdit> edit = Guarded(run);
   while (wants_own_shards.has_value()) {
-    CO_ASSIGN_OR_RETURN(const TableId id,
-                        co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
-    ids.push_back(id);
+    for (size_t more = ids.size() < kSingleIds ? 1 : ids.size(); more > 0; --more) {
+      CO_ASSIGN_OR_RETURN(const TableId id,
+                          co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
+      ids.push_back(id);
+    }
     used = 0;
     wants_own_shards.reset();
     edit = Guarded(run);
   }
+  for (; ids.size() > used; ids.pop_back()) service_.table_ids().GiveBack(ids.back());
   while (*role_oids.rbegin() < wanted_role_oid) {
     CO_ASSIGN_OR_RETURN(const uint32_t oid,
                         co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
