@@ -58,6 +58,20 @@ Task<absl::StatusOr<Timestamp>> Gateway::NewestNearby(std::vector<KeyRange> rang
   return FindNewestNearby(core_.get(), std::move(ranges), staleness, std::move(neighbours));
 }
 
+Task<absl::StatusOr<ScanPage>> Gateway::ScanReplica(NodeId node, storage::GroupId group,
+                                                    Timestamp at, ScanQuery query) {
+  const Duration wait_max = options().attempt_max;
+  ReplicaRead read{.group = group, .timestamp = at, .wait_max = wait_max};
+  read.wanted.scan = std::move(query);
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows,
+                      co_await core_->replicas().Ask(node, std::move(read), 2 * wait_max));
+  ScanPage page{.rows = {}, .rest = std::move(rows.found.scanned.rest)};
+  page.rows.reserve(rows.found.scanned.rows.size());
+  for (storage::Row& row : rows.found.scanned.rows)
+    page.rows.push_back({std::move(row.key), std::move(row.value)});
+  co_return page;
+}
+
 Task<absl::StatusOr<Timestamp>> Gateway::Run(Body body, std::optional<Age>* age) {
   Duration backoff = options().backoff_min;
   std::optional<Age> own_age;

@@ -116,6 +116,10 @@ class Gateway {
   runtime::Task<absl::StatusOr<runtime::Timestamp>> NewestNearby(std::vector<KeyRange> ranges,
                                                                  runtime::Duration staleness,
                                                                  std::vector<NodeId> neighbours);
+  // Asks one replica once for a page of its rows at `at`. The range lies within its shard. If the
+  // node has answered, an error is a refusal (txn/shard/refusal.h).
+  runtime::Task<absl::StatusOr<ScanPage>> ScanReplica(NodeId node, storage::GroupId group,
+                                                      runtime::Timestamp at, ScanQuery query);
 
   // Run() executes `body`, commits, and returns the commit timestamp. It retries on ABORTED. Any
   // other error from the body rolls the transaction back and is returned. The optional `age` passes

@@ -52,6 +52,9 @@ class ReplicaCaller {
                                                               storage::GroupId group,
                                                               KeyRange range,
                                                               runtime::Timestamp at);
+  // Asks one replica once.
+  runtime::Task<absl::StatusOr<ReplicaRows>> Ask(runtime::NodeId node, ReplicaRead read,
+                                                 runtime::Duration timeout);
   void SetDistant(std::set<runtime::NodeId> nodes) { nearest_.SetDistant(std::move(nodes)); }
 
  private:
@@ -71,8 +74,6 @@ class ReplicaCaller {
                                                     MonotonicTime deadline,
                                                     runtime::Duration attempt_max);
   runtime::Task<void> Run(Race* race, Nearest::Candidate candidate, MonotonicTime deadline);
-  runtime::Task<absl::StatusOr<ReplicaRows>> Ask(runtime::NodeId node, ReplicaRead read,
-                                                 runtime::Duration timeout);
   void Learn(const ReplicaRead& read, runtime::NodeId node, MonotonicTime asked,
              const absl::StatusOr<ReplicaRows>& rows);
 
