@@ -8,7 +8,7 @@
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
     sql/catalog sql/history sql/jobs
-    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
+    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
     sql/system sql/session sql/wire
     sql/backup sql/flashback

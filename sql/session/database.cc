@@ -15,6 +15,7 @@
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/session/check_job.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_jobs.h"
 #include "sql/system/session_builtins.h"
@@ -52,7 +53,10 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
           std::bind_front(&DropTemporarySchema, this))),
       slot_keeper_(options.primary == nullptr ? std::make_unique<changes::SlotKeeper>(core_.get())
                                               : nullptr) {
-  if (JobRunner* const runner = core_->job_runner()) RegisterStatementJobs(this, runner);
+  if (JobRunner* const runner = core_->job_runner()) {
+    RegisterStatementJobs(this, runner);
+    RegisterCheckJob(this, runner);
+  }
 }
 
 Database::~Database() = default;

@@ -23,9 +23,6 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-// Opens a session in the database and with the settings of `job`.
 Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, JobId id,
                                                               std::string user, SchemaJob job) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
@@ -44,6 +41,8 @@ Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, J
   CO_RETURN_IF_ERROR(session->opened());
   co_return session;
 }
+
+namespace {
 
 // A run that is stopped rolls back, so the next one begins anew.
 Task<absl::StatusOr<std::string>> RunSchemaJob(Database* owner, JobRun* run) {

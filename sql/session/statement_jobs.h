@@ -2,10 +2,22 @@
 #ifndef SQL_SESSION_STATEMENT_JOBS_H_
 #define SQL_SESSION_STATEMENT_JOBS_H_
 
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/jobs/job_runner.h"
 #include "sql/session/database.h"
+#include "sql/session/session.h"
+#include "sql/system/schema_job.h"
 
 namespace sql {
+
+// Opens a session in the database and with the settings of `job`.
+runtime::Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, JobId id,
+                                                                       std::string user,
+                                                                       SchemaJob job);
 
 // `database` must live until the runner is closed.
 void RegisterStatementJobs(Database* database, JobRunner* runner);

@@ -17,6 +17,7 @@ const Builtins& SessionBuiltins() {
        {"History and jobs", HoldFunctions(), "isochron", {}, 0, runtime::Level::k2},
        {"History and jobs", JobFunctions(), "isochron", {}, 0, runtime::Level::k2},
        {"History and jobs", BulkFunctions(), "isochron", {}, 0, runtime::Level::k2},
+       {"History and jobs", CheckFunctions(), "isochron", {}, 0, runtime::Level::k3},
        {"History and jobs", CommitTimestampFunctions(), "isochron", {}, 0, runtime::Level::k2},
        {"Text search", SearchFunctions()},
        {.subject = "Change streams",

@@ -15,6 +15,7 @@ FunctionEntries ReplicationFunctions();
 FunctionEntries HoldFunctions();
 FunctionEntries JobFunctions();
 FunctionEntries BulkFunctions();
+FunctionEntries CheckFunctions();
 FunctionEntries SearchFunctions();
 FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();

@@ -37,6 +37,7 @@ add_isochron_test(
     table_lock_test.cc
     linear_work_test.cc
     lock_waits_test.cc
+    check_job_test.cc
     internal_error_test.cc
     coordination_test.cc
     rewrites_test.cc
