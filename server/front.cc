@@ -53,7 +53,7 @@ Front::Front(FrontBase base, FrontOptions options)
               .services = &services_,
               .primary = &database_,
               .gateway = base_.gateway->options()}),
-      backups_(&database_.core(), base_.directory->cluster(),
+      backups_(&database_, base_.directory->cluster(),
                std::bind_front(SurveyForBackups, base_.master), options_.backup),
       clients_(base_.world, &database_, options_.clients),
       http_(options_.http) {

@@ -2,9 +2,10 @@ add_floor(
   sql/backup
   SOURCES archive.cc backup_job.cc backup_service.cc catalog_history.cc chain.cc
           dispatcher.cc file_format.cc new_ids.cc pieces.cc renumbering.cc restore_job.cc
-          restore_plan.cc row_translator.cc selection.cc system_rows.cc worker.cc
+          restore_plan.cc row_translator.cc selection.cc system_rows.cc worker.cc rebuild.cc
+          stale_tables.cc
   PROTOS backup.proto
   FLOORS runtime truetime storage paxos txn sql/types sql/syntax sql/catalog sql/history sql/jobs
-         sql/rows sql/expression sql/plan sql/define sql/migration sql/frame
+         sql/rows sql/expression sql/plan sql/define sql/migration sql/check sql/frame sql/session
   PACKAGES absl::btree absl::status absl::statusor absl::strings absl::time OpenSSL::Crypto xxhash
            zstd)

@@ -19,16 +19,17 @@ namespace sql::backup {
 
 using runtime::Task;
 
-BackupService::BackupService(LoopShared* primary, std::string cluster, Surveyor survey,
+BackupService::BackupService(Database* primary, std::string cluster, Surveyor survey,
                              BackupOptions options)
-    : primary_(*primary),
+    : primary_(primary->core()),
       options_(std::move(options)),
-      base_(new JobBase{.world = &primary->world(),
-                        .schema = &primary->schema(),
-                        .builtins = &primary->cluster()->builtins(),
+      base_(new JobBase{.world = &primary_.world(),
+                        .database = primary,
+                        .schema = &primary_.schema(),
+                        .builtins = &primary_.cluster()->builtins(),
                         .options = &options_,
                         .worker = nullptr,
-                        .last_backup = &primary->world().metrics().GetGauge(
+                        .last_backup = &primary_.world().metrics().GetGauge(
                             "isochron_last_backup_timestamp_seconds",
                             "The Unix time that the newest backup restores, or 0", {}),
                         .survey = std::move(survey),

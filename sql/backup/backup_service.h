@@ -16,6 +16,7 @@
 
 namespace sql {
 class Catalog;
+class Database;
 class LoopShared;
 }  // namespace sql
 
@@ -27,7 +28,7 @@ class Worker;
 class BackupService {
  public:
   // `primary` outlives this object.
-  BackupService(LoopShared* primary, std::string cluster, Surveyor survey, BackupOptions options);
+  BackupService(Database* primary, std::string cluster, Surveyor survey, BackupOptions options);
   ~BackupService();
 
   // Starts the worker on `loop`. `shared` belongs to that loop, and stays open until Close().

@@ -19,12 +19,14 @@
 #include "runtime/task.h"
 #include "sql/backup/worker.h"
 #include "sql/migration/schema_service.h"
+#include "sql/session/database.h"
 
 namespace sql::backup {
 
 // The parts of a node that jobs use. They outlive the jobs.
 struct JobBase {
   runtime::World* world;
+  Database* database;
   SchemaService* schema;  // With the gateway and the catalogs of the jobs' loop.
   const Builtins* builtins;
   const BackupOptions* options;

@@ -6,6 +6,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -17,6 +19,7 @@
 #include "sql/backup/chain.h"
 #include "sql/backup/new_ids.h"
 #include "sql/backup/pieces.h"
+#include "sql/backup/rebuild.h"
 #include "sql/backup/restore_plan.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/system_rows.h"
@@ -77,6 +80,10 @@ class RestoreJob {
   absl::Status Compare(const pb::Load& piece, const pb::StepResult& result,
                        pb::Checksum* read) const;
   Task<absl::Status> ReadBack();
+  // `created` has the new ids, and `restored` is the cluster's catalog with them.
+  StaleTables FindStale(const Catalog& restored, const CatalogChanges& created) const;
+  Task<absl::Status> Rebuild();
+  Task<absl::Status> BeginRebuild(txn::Transaction* transaction);
   Task<absl::Status> Publish(TransactionCatalog* catalog, txn::Transaction* transaction);
   Task<absl::Status> LoadLargeObjects(const Object* database, txn::Transaction* transaction);
   Timestamp at() const { return Timestamp(state_.as_of()); }
@@ -91,6 +98,8 @@ class RestoreJob {
   pb::Manifest chain_;
   std::shared_ptr<const Catalog> backup_;
   Renumbering ids_;
+  bool resumes_rebuild_ = false;
+  StaleTables rebuilt_;
   std::string result_;
 };
 
@@ -150,7 +159,9 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
     for (pb::Load& piece : more) pieces.push_back(std::move(piece));
   }
   CO_RETURN_IF_ERROR(co_await Load(std::move(pieces)));
-  CO_RETURN_IF_ERROR(co_await ReadBack());
+  resumes_rebuild_ = state_.rebuilds();
+  if (!resumes_rebuild_) CO_RETURN_IF_ERROR(co_await ReadBack());
+  CO_RETURN_IF_ERROR(co_await Rebuild());
   base_.world->experiments().Probe("backup.wait.publish");
   CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&gateway_, &base_.schema->catalogs(),
                                                    std::bind_front(&RestoreJob::Publish, this)));
@@ -282,6 +293,37 @@ Task<absl::Status> RestoreJob::ReadBack() {
                                   state_.written().rows(), " rows in the backup"));
 }
 
+StaleTables RestoreJob::FindStale(const Catalog& restored, const CatalogChanges& created) const {
+  // The cause of an earlier run's work may be gone, so a later run trusts nothing.
+  const bool compares = chain_.cluster() == base_.cluster && !resumes_rebuild_;
+  return FindStaleTables(
+      {&restored, &created, compares ? backup_.get() : nullptr, !resumes_rebuild_});
+}
+
+Task<absl::Status> RestoreJob::Rebuild() {
+  TransactionCatalog catalog(&base_.schema->catalogs());
+  CO_RETURN_IF_ERROR(co_await catalog.Refresh());
+  CO_RETURN_IF_ERROR(co_await catalog.LoadLegacyRows());
+  const std::shared_ptr<const Catalog> cluster = catalog.current();
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
+                      RestorePlan::Make(backup_.get(), cluster.get(), request_));
+  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_));
+  const std::shared_ptr<const Catalog> restored =
+      cluster->With(base_.schema->catalogs().NewDraftVersion(), changes);
+  rebuilt_ = FindStale(*restored, changes);
+  if (rebuilt_.tables.empty()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(
+      (co_await gateway_.Run(std::bind_front(&RestoreJob::BeginRebuild, this))).status());
+  co_return co_await RebuildTables(base_.database, &run_, restored, &rebuilt_);
+}
+
+// A late step of the load would write the backup's entries again.
+Task<absl::Status> RestoreJob::BeginRebuild(txn::Transaction* transaction) {
+  state_.set_rebuilds(true);
+  CO_RETURN_IF_ERROR(co_await run_.PutCheckpoint(state_.SerializeAsString(), transaction));
+  co_return EndLoading(transaction, run_.id());
+}
+
 Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transaction* transaction) {
   CO_RETURN_IF_ERROR(co_await catalog->Refresh());
   CO_RETURN_IF_ERROR(co_await catalog->LoadLegacyRows());
@@ -289,6 +331,17 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
   CO_ASSIGN_OR_RETURN(const RestorePlan plan,
                       RestorePlan::Make(backup_.get(), cluster.get(), request_));
   CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_));
+  const std::set<uint64_t> loaded(state_.loaded().begin(), state_.loaded().end());
+  for (const auto& [id, object] : plan.created()) {
+    if (object->kind != Object::Kind::kStored || loaded.contains(id.value())) continue;
+    co_return SqlError(sqlstate::kObjectInUse,
+                       absl::StrCat("\"", object->name, "\" was dropped during the restore"));
+  }
+  if (FindStale(*cluster->With(Catalog::kFirstDraft, changes), changes).revisions !=
+      rebuilt_.revisions) {
+    // The job's next run rebuilds with the new definition.
+    co_return absl::UnavailableError("a function or a type has changed during the restore");
+  }
   for (const Object* database : backup_->databases()) {
     if (!plan.reused().Has(database->id) || !request_.scope().tables().empty()) continue;
     CO_RETURN_IF_ERROR(co_await LoadLargeObjects(database, transaction));
@@ -298,6 +351,13 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
   if (!plan.dropped_keys().empty())
     absl::StrAppend(&result_, "; left out the foreign keys to other tables: ",
                     absl::StrJoin(plan.dropped_keys(), ", "));
+  if (!rebuilt_.tables.empty()) {
+    const auto name = [&changes](std::string* text, const auto& table) {
+      text->append(changes.at(table.first)->name);
+    };
+    absl::StrAppend(&result_, "; rebuilt or validated with the present functions and types: ",
+                    absl::StrJoin(rebuilt_.tables, ", ", name));
+  }
   CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
   CO_RETURN_IF_ERROR(co_await run_.Succeed(result_, transaction));
   catalog->Change(changes);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -11,6 +12,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
+#include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -31,6 +33,40 @@ bool CanStandFor(const Object& existing, const Object& object, const Renumbering
   return !object.is_type() || ReadsAlike(object.As<Table>()->type, existing.As<Table>()->type);
 }
 
+// Whether `existing` has all that `user` needs of `relation`. Definitions name columns by id.
+bool Serves(const Table& existing, const Table& relation, const Object& user) {
+  const auto is_kept = [&](ColumnId id) {
+    const std::optional<size_t> before = relation.FindColumn(id);
+    const std::optional<size_t> now = existing.FindColumn(id);
+    if (!before || !now) return false;
+    const Column& old = relation.columns[*before];
+    const Column& column = existing.columns[*now];
+    return old.name == column.name && ReadsAlike(old.type, column.type);
+  };
+  bool serves = true;
+  const auto test = [&](const Definition& definition) {
+    const Dependency* const use = definition.UseOf(relation.id);
+    serves &= use == nullptr || std::ranges::all_of(use->columns, is_kept);
+  };
+  if (const auto* const routine = user.As<Routine>()) ForEachDefinitionOfRoutine(*routine, test);
+  const Table* const table = user.As<Table>();
+  if (table == nullptr) return serves;
+  ForEachDefinition(
+      *table, [&test](DefinitionKind, const std::string&, const Definition& one) { test(one); });
+  const auto stores_its_rows = [&relation](const Column& column) {
+    return UsesType(column.type, OidOf(relation));
+  };
+  return serves && (std::ranges::none_of(table->columns, stores_its_rows) ||
+                    ReadsAlike(TypeDefinedBy(relation), TypeDefinedBy(existing)));
+}
+
+absl::Status OtherDefinition(const Object& object) {
+  return SqlError(
+      sqlstate::kDuplicateObject,
+      absl::StrCat("\"", object.schema, ".", object.name,
+                   "\" has another definition than in the backup: restore into another database"));
+}
+
 bool RestrictsAccess(const Object& object) {
   const Table* const table = object.As<Table>();
   return !object.acls.empty() || (table != nullptr && table->row_security.enabled);
@@ -39,10 +75,13 @@ bool RestrictsAccess(const Object& object) {
 }  // namespace
 
 RestorePlan::RestorePlan(const Catalog* backup, const Catalog* cluster, pb::RestoreRequest request)
-    : backup_(backup),
-      cluster_(cluster),
-      request_(std::move(request)),
-      selected_(SelectObjects(*backup, request_.scope())) {}
+    : backup_(backup), cluster_(cluster), request_(std::move(request)) {
+  selected_ = SelectObjects(*backup, request_.scope(), [this](const Table& relation) {
+    if (FindRelation(relation) != nullptr) read_.insert(relation.id);
+    return read_.contains(relation.id);
+  });
+  std::erase_if(read_, [this](ObjectId id) { return selected_.contains(id); });
+}
 
 absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catalog* cluster,
                                               pb::RestoreRequest request) {
@@ -55,7 +94,8 @@ absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catal
       objects.push_back(backup->Find(id));
     }
   }
-  // Types come before routines, whose names include them.
+  // Types come before routines, whose names include them. A relation has a type too.
+  for (const ObjectId id : plan.read_) RETURN_IF_ERROR(plan.ShareRelation(*backup->FindTable(id)));
   std::ranges::sort(objects, {},
                     [](const Object* each) { return std::pair(each->kind, each->id); });
   for (const Object* object : objects) RETURN_IF_ERROR(plan.AddObject(*object));
@@ -154,14 +194,31 @@ absl::Status RestorePlan::AddObject(const Object& original) {
                                "\": restore into another database or schema"));
 }
 
-absl::Status RestorePlan::Reuse(const Object& object, const Object& existing) {
-  if (!CanStandFor(existing, object, reused_)) {
-    return SqlError(
-        sqlstate::kDuplicateObject,
-        absl::StrCat(
-            "\"", object.schema, ".", object.name,
-            "\" has another definition than in the backup: restore into another database"));
+const Object* RestorePlan::FindRelation(const Table& relation) const {
+  const std::string& into = request_.into_database();
+  const Object* const database =
+      cluster_->FindDatabase(into.empty() ? request_.scope().database() : into);
+  if (database == nullptr) return nullptr;
+  const std::string& schema =
+      request_.into_schema().empty() ? relation.schema : request_.into_schema();
+  return cluster_->objects().Find({NameSpace::kRelation, database->id, schema, relation.name});
+}
+
+absl::Status RestorePlan::ShareRelation(const Table& relation) {
+  const Table& existing = *FindRelation(relation)->As<Table>();
+  if (existing.kind != relation.kind) return OtherDefinition(relation);
+  for (const Object* user : backup_->objects().Listed(ObjectSet::List::UsersOf(relation.id))) {
+    if (selected_.contains(user->id) && !Serves(existing, relation, *user))
+      return OtherDefinition(relation);
   }
+  reused_.Add(relation.id, existing.id);
+  reused_.Add(ObjectId(OidOfArrayType(relation)), ObjectId(OidOfArrayType(existing)));
+  reused_types_.push_back(TypeDefinedBy(existing));
+  return absl::OkStatus();
+}
+
+absl::Status RestorePlan::Reuse(const Object& object, const Object& existing) {
+  if (!CanStandFor(existing, object, reused_)) return OtherDefinition(object);
   reused_.Add(object.id, existing.id);
   if (!object.is_type()) return absl::OkStatus();
   reused_.Add(ObjectId(OidOfArrayType(*object.As<Table>())),

@@ -1,7 +1,8 @@
 // RestorePlan: what a restore adds to the catalog. It never changes an existing table or role.
 //
 // A database, schema, extension or role whose name is taken stands for the existing one. When
-// tables are restored, so does any other thing that they only use. Other taken names are errors.
+// tables are restored, so does any other thing that they only use, also a table that a policy
+// reads. Other taken names are errors.
 //
 // Nothing here waits. The two catalogs outlive the plan.
 #ifndef SQL_BACKUP_RESTORE_PLAN_H_
@@ -40,6 +41,9 @@ class RestorePlan {
   absl::Status AddDatabase(const DatabaseDefinition& database);
   absl::Status AddObject(const Object& original);
   absl::Status AddRoles();
+  // Returns the existing object that has the name under which the relation would be restored.
+  const Object* FindRelation(const Table& relation) const;
+  absl::Status ShareRelation(const Table& relation);
   // Returns the existing object that has one of the names of `object`, and that name.
   std::pair<const Object*, std::string> FindNamesake(const Object& object) const;
   absl::Status Reuse(const Object& object, const Object& existing);
@@ -49,6 +53,7 @@ class RestorePlan {
   const Catalog* cluster_;
   pb::RestoreRequest request_;
   std::set<ObjectId> selected_;
+  std::set<ObjectId> read_;  // The tables and views that are only read, and that exist.
   CatalogChanges created_;
   CatalogChanges adopted_;  // Empty databases, which take the backup's settings and privileges.
   Renumbering reused_;

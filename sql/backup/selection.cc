@@ -35,6 +35,14 @@ std::vector<ObjectId> BroughtBy(const Catalog& catalog, const Object& object) {
   return ids;
 }
 
+// Whether `brought` is a table or a view that does not store a part of `user`.
+bool IsOnlyRead(const Object* brought, const Object& user) {
+  const Table* const table = ObjectAs<Table>(brought);
+  if (table == nullptr || table->is_type() || table->sequence) return false;
+  if (table->partition && table->partition->parent == user.id) return false;
+  return user.As<Table>() == nullptr || user.As<Table>()->interleave_in != table->id;
+}
+
 }  // namespace
 
 std::string DescribeScope(const pb::Scope& scope) {
@@ -69,7 +77,8 @@ absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope) {
   return absl::OkStatus();
 }
 
-std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope) {
+std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope,
+                                 const std::function<bool(const Table&)>& is_shared) {
   const bool all = scope.database().empty();
   const Object* const database =
       all ? catalog.Find(kInitialDatabase) : catalog.FindDatabase(scope.database());
@@ -92,8 +101,11 @@ std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope)
     const Object* const object = pending.back();
     pending.pop_back();
     if (!add(object)) continue;
-    for (const ObjectId id : BroughtBy(catalog, *object))
-      pending.push_back(catalog.Share(id).get());
+    for (const ObjectId id : BroughtBy(catalog, *object)) {
+      const Object* const brought = catalog.Share(id).get();
+      if (!is_shared || !IsOnlyRead(brought, *object) || !is_shared(*brought->As<Table>()))
+        pending.push_back(brought);
+    }
   }
   return selected;
 }

@@ -2,6 +2,7 @@
 #ifndef SQL_BACKUP_SELECTION_H_
 #define SQL_BACKUP_SELECTION_H_
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,7 +26,11 @@ absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope);
 // Returns the objects of the scope, with their databases but without roles. Tables bring their
 // partitions, their sequences and all that their definitions use. They do not bring the tables
 // that their foreign keys reference, nor does a partition bring its parent.
-std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope);
+//
+// `is_shared` is asked about each table or view that a definition only reads. If it says yes, that
+// relation is left out, and brings nothing.
+std::set<ObjectId> SelectObjects(const Catalog& catalog, const pb::Scope& scope,
+                                 const std::function<bool(const Table&)>& is_shared = nullptr);
 
 // Removes a table's ties to the objects that SelectObjects() has left out. Returns the names of the
 // foreign keys that this drops.

@@ -108,6 +108,10 @@ Task<absl::Status> PassFence(txn::Transaction* transaction, uint64_t job) {
   co_return SqlError(sqlstate::kNotInPrerequisiteState, "the restore has ended");
 }
 
+absl::Status EndLoading(txn::Transaction* transaction, uint64_t job) {
+  return transaction->Delete(FenceKey(job));
+}
+
 Task<absl::Status> CloseFence(txn::Transaction* transaction, uint64_t job, bool discard) {
   for (std::optional rest = storage::PrefixRange(FenceKey(job)); rest;) {
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page,

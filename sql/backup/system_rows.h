@@ -36,6 +36,8 @@ runtime::Task<absl::Status> ForgetSummaries(txn::Gateway* gateway, std::string p
 absl::Status OpenFence(txn::Transaction* transaction, uint64_t job,
                        const std::vector<const Object*>& loading);
 runtime::Task<absl::Status> PassFence(txn::Transaction* transaction, uint64_t job);
+// No step passes the fence any more, but the objects still count as loading.
+absl::Status EndLoading(txn::Transaction* transaction, uint64_t job);
 // With `discard`, the loaded rows are then deleted like those of dropped tables. It does nothing if
 // the fence is closed already.
 runtime::Task<absl::Status> CloseFence(txn::Transaction* transaction, uint64_t job, bool discard);

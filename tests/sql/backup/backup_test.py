@@ -126,6 +126,7 @@ class Objects(Case):
             "SET ROLE ada; SELECT name, length(lo_get(4711)) FROM orders": "B|5",
         }
         self.assertEqual(list(answers.values()), self.sql(*answers, on=database).splitlines())
+        self.assertEqual("", self.sql("SELECT * FROM isochron.check(cluster => true)"))
 
     def test_every_kind_of_object_gets_new_ids(self):
         self.new_cluster()
@@ -153,6 +154,116 @@ class Objects(Case):
         self.assertIn("MANIFEST\" belongs to another cluster", self.backup(status=1))
         self.restore()
         self.check("isochron", dump)
+
+
+class Shared(Case):
+    """Restores tables beside objects that they use, and that have changed since the backup."""
+
+    def setUp(self):
+        super().setUp()
+        self.new_cluster()
+
+    def define(self, body):
+        self.sql(f"CREATE OR REPLACE FUNCTION f(n int) RETURNS int IMMUTABLE RETURN {body}")
+
+    def restore_tables(self, *names, status=0):
+        return self.restore(*(f"--table={name}" for name in names), status=status)
+
+    def test_indexes_and_generated_columns_are_rebuilt(self):
+        self.define("2 * n")
+        self.sql("""
+            CREATE FUNCTION via(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+              AS 'BEGIN RETURN (SELECT f(n)); END';
+            CREATE TEXT SEARCH CONFIGURATION words (COPY = english);
+            CREATE TABLE t (n int PRIMARY KEY); CREATE UNIQUE INDEX ON t (f(n));
+            CREATE TABLE child (n int PRIMARY KEY) WITH (interleave_in = 't');
+            CREATE INDEX ON child (n) WITH (interleave_in = 't') WHERE via(n) > 4;
+            CREATE TABLE g (n int, m int GENERATED ALWAYS AS (via(n)) STORED UNIQUE);
+            CREATE TABLE s (body text); CREATE INDEX ON s USING gin (to_tsvector('words', body));
+            CREATE TABLE c (config regconfig DEFAULT 'words', body text);
+            CREATE INDEX ON c USING gin (to_tsvector(config, body));
+            INSERT INTO t SELECT generate_series(1, 1200); INSERT INTO child VALUES (2), (3);
+            INSERT INTO g VALUES (2), (3); INSERT INTO s VALUES ('cats');
+            INSERT INTO c (body) VALUES ('cats')""")
+        tables = ["t", "child", "g", "s", "c"]
+        self.backup()
+        self.sql("DROP TABLE " + ", ".join(tables))
+        self.assertNotIn("rebuilt", self.restore_tables(*tables))
+        self.sql("DROP TABLE " + ", ".join(tables),
+                 "ALTER TEXT SEARCH CONFIGURATION words ALTER MAPPING FOR asciiword WITH simple")
+        self.define("3 * n")
+        self.assertCountEqual(tables, self.restore_tables(*tables).split(": ")[-1].split(", "))
+        self.assertEqual(["2|6", "2|6", "cats"], self.sql(
+            "SELECT n, f(n) FROM t WHERE f(n) = 6", "SELECT n, m FROM g WHERE m = 6",
+            "SELECT body FROM s WHERE to_tsvector('words', body) @@ 'cats'").splitlines())
+        self.assertEqual("", self.sql("SELECT * FROM isochron.check()"))
+
+    def test_a_change_during_the_rebuild_starts_it_again(self):
+        self.define("n")
+        self.sql("CREATE TABLE t AS SELECT 2 AS n", "CREATE UNIQUE INDEX ON t (f(n))")
+        self.backup()
+        self.sql("DROP TABLE t", "CREATE SEQUENCE gate", """
+            CREATE OR REPLACE FUNCTION f(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN
+              WHILE NOT (SELECT is_called FROM gate) LOOP PERFORM pg_sleep(0.05); END LOOP;
+              RETURN 2 * n; END'""")
+        job = self.restore("--table", "t", "--detached")
+        state = f"SELECT phase, runs FROM isochron.jobs WHERE id = {job}"
+        until("the rebuild", lambda: self.sql(state) == "rebuilding|1")
+        self.define("3 * n")
+        self.sql("SELECT setval('gate', 1)", f"SELECT isochron.await_job({job})")
+        self.assertEqual("rebuilding|2", self.sql(state))
+        self.assertEqual("2", self.sql("SELECT n FROM t WHERE f(n) = 6", "SELECT isochron.check()"))
+
+    def test_rows_that_no_longer_fit_are_refused(self):
+        self.define("n")
+        generated = "n int, m int GENERATED ALWAYS AS (f(n)) STORED"
+        cases = {
+            "checked": ("(n int CHECK (f(n) < 5))", "violates the check constraint"),
+            "twice": ("(n int); CREATE UNIQUE INDEX ON twice (f(n))", "could not create unique"),
+            "excluded": ("(n int, EXCLUDE (f(n) WITH =))", "could not create exclusion"),
+            "keyed": (f"({generated} PRIMARY KEY)", "primary key of a row would change"),
+            "linked": (f"({generated} REFERENCES linked (n), UNIQUE (n))", "references a row"),
+            "parts": ("(n int) PARTITION BY LIST (f(n)); "
+                      "CREATE TABLE part PARTITION OF parts FOR VALUES IN (1, 2)", "outside"),
+            "typed": ("(n small)", "constraint of its domain"),
+            "nested": ("(n int, ns small[] DEFAULT '{2}')", "constraint of its domain"),
+        }
+        self.sql("CREATE DOMAIN small AS int", *(
+            f"CREATE TABLE {name} {columns}; INSERT INTO {name} VALUES (1), (2)"
+            for name, (columns, _) in cases.items()))
+        # A constraint that depends on no changed object is not tested again.
+        self.sql("CREATE TABLE fits (n small CHECK (f(n) > 0), at timestamptz CHECK (at >= now()))",
+                 "INSERT INTO fits VALUES (1, now())")
+        self.backup()
+        self.sql(f"DROP TABLE fits, {', '.join(cases)}", "ALTER DOMAIN small ADD CHECK (VALUE < 2)")
+        self.define("7")
+        for name, (_, reason) in cases.items():
+            self.assertRegex(self.restore_tables(name, status=1),
+                             f'present definition of "(f|small)": .*{reason}')
+        self.assertEqual("", self.sql("SELECT relname FROM pg_class WHERE oid >= 16384"))
+        self.assertIn("validated", self.restore_tables("fits"))
+        self.restore("--table", "checked", "--into-database", "old")
+        self.assertEqual("1\n2", self.sql("SELECT f(n) FROM checked ORDER BY 1", on="old"))
+
+    def test_a_policy_reads_the_existing_table(self):
+        self.sql("""
+            CREATE ROLE ada; CREATE TABLE members (id serial, org int PRIMARY KEY);
+            CREATE TABLE docs (org int REFERENCES members);
+            INSERT INTO members (org) VALUES (1), (2); INSERT INTO docs VALUES (1), (2);
+            GRANT SELECT ON docs, members TO ada; ALTER TABLE docs ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY p ON docs USING (org IN (SELECT org FROM members))""")
+        self.backup()
+        self.sql("DROP TABLE docs", "DELETE FROM members WHERE org = 1")
+        self.assertIn("docs_org_fkey", self.restore_tables("docs"))
+        self.assertEqual("2", self.sql("SET ROLE ada", "TABLE docs"))
+        self.assertIn("depend", self.sql("DROP TABLE members", status=1))
+        self.restore("--table", "docs", "--into-schema", "old")
+        self.assertEqual("2", self.sql("SELECT count(*) FROM old.members"))
+        self.sql("DROP TABLE docs, members", "CREATE TABLE members (org int, id int)")
+        self.assertIn("another definition", self.restore_tables("docs", status=1))
+        self.sql("DROP TABLE members")
+        self.restore_tables("docs")
+        self.assertEqual("1\n2", self.sql("SET ROLE ada", "TABLE docs ORDER BY 1"))
 
 
 class Places(Case):

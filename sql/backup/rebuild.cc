@@ -1,0 +1,191 @@
+#include "sql/backup/rebuild.h"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/check/constraint_check.h"
+#include "sql/session/owner_session.h"
+#include "sql/types/error.h"
+
+namespace sql::backup {
+
+using runtime::Task;
+
+namespace {
+
+// Does the work on one table. Nobody else writes it, so it reads snapshots.
+class TableRebuild {
+ public:
+  TableRebuild(txn::Gateway* gateway, JobRun* run, const Table* table, const StaleTable* stale)
+      : gateway_(*gateway), run_(*run), table_(*table), stale_(*stale) {}
+
+  Task<absl::Status> Rebuild(OwnerSession* session);
+  Task<absl::Status> Validate(OwnerSession* session);
+
+ private:
+  using Page = std::vector<txn::ScannedRow>;
+
+  Task<absl::StatusOr<Page>> ReadPage(const IndexCodec* codec, std::optional<txn::KeyRange>* rest);
+  Task<absl::Status> Regenerate(OwnerSession* session);
+  Task<absl::Status> Clear(const IndexCodec* index);
+  Task<absl::Status> Fill(OwnerSession* session);
+  // These three are the bodies of transactions.
+  Task<absl::Status> Put(const std::vector<StoredRow>* rows, txn::Transaction* transaction);
+  Task<absl::Status> Delete(const Page* entries, txn::Transaction* transaction);
+  Task<absl::Status> Store(const RowJob* job, const RowJob::Entries* entries,
+                           txn::Transaction* transaction);
+
+  txn::Gateway& gateway_;
+  JobRun& run_;
+  const Table& table_;
+  const StaleTable& stale_;
+};
+
+Task<absl::Status> TableRebuild::Rebuild(OwnerSession* session) {
+  if (stale_.rows) CO_RETURN_IF_ERROR(co_await Regenerate(session));
+  for (const IndexId index : stale_.indexes) {
+    const IndexCodec codec(*session->context().after, table_, *table_.FindIndex(index));
+    CO_RETURN_IF_ERROR(co_await Clear(&codec));
+  }
+  if (!stale_.indexes.empty()) CO_RETURN_IF_ERROR(co_await Fill(session));
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<TableRebuild::Page>> TableRebuild::ReadPage(
+    const IndexCodec* codec, std::optional<txn::KeyRange>* rest) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway_.BeginReadOnly({});
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan({.range = **rest}));
+  *rest = std::move(page.rest);
+  std::erase_if(page.rows, [codec](const txn::ScannedRow& row) { return !codec->Has(row.key); });
+  co_return std::move(page.rows);
+}
+
+Task<absl::Status> TableRebuild::Regenerate(OwnerSession* session) {
+  const RowJobContext context = session->context();
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job,
+                      MakeTableJob({.table = table_.id, .rewrite = true}, context));
+  const IndexCodec codec(*context.after, table_, table_.primary());
+  for (std::optional rest = codec.All(); rest;) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&codec, &rest));
+    std::vector<StoredRow> changed;
+    for (const txn::ScannedRow& old : page) {
+      CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await job->Add(nullptr, {old}));
+      StoredRow& row = entries.front().stored;  // The primary index comes first.
+      if (row.key != old.key)
+        co_return absl::FailedPreconditionError("the primary key of a row would change");
+      if (row.value != old.value) changed.push_back(std::move(row));
+    }
+    session->DropNotices();
+    if (changed.empty()) continue;
+    CO_RETURN_IF_ERROR(
+        (co_await gateway_.Run(std::bind_front(&TableRebuild::Put, this, &changed))).status());
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableRebuild::Clear(const IndexCodec* index) {
+  for (std::optional rest = index->All(); rest;) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(index, &rest));
+    CO_RETURN_IF_ERROR(
+        (co_await gateway_.Run(std::bind_front(&TableRebuild::Delete, this, &page))).status());
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableRebuild::Fill(OwnerSession* session) {
+  const RowJobContext context = session->context();
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job,
+                      MakeTableJob({.table = table_.id, .fill = stale_.indexes}, context));
+  const IndexCodec codec(*context.after, table_, table_.primary());
+  for (std::optional rest = codec.All(); rest;) {
+    CO_ASSIGN_OR_RETURN(Page page, co_await ReadPage(&codec, &rest));
+    CO_ASSIGN_OR_RETURN(const RowJob::Entries entries, co_await job->Add(nullptr, std::move(page)));
+    session->DropNotices();
+    const txn::Gateway::Body store =
+        std::bind_front(&TableRebuild::Store, this, job.get(), &entries);
+    CO_RETURN_IF_ERROR((co_await gateway_.Run(store)).status());
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableRebuild::Put(const std::vector<StoredRow>* rows,
+                                     txn::Transaction* transaction) {
+  for (const StoredRow& row : *rows) CO_RETURN_IF_ERROR(transaction->Put(row.key, row.value));
+  co_return co_await run_.Fence(transaction);
+}
+
+Task<absl::Status> TableRebuild::Delete(const Page* entries, txn::Transaction* transaction) {
+  for (const txn::ScannedRow& entry : *entries) CO_RETURN_IF_ERROR(transaction->Delete(entry.key));
+  co_return co_await run_.Fence(transaction);
+}
+
+Task<absl::Status> TableRebuild::Store(const RowJob* job, const RowJob::Entries* entries,
+                                       txn::Transaction* transaction) {
+  TransactionRows rows(transaction);
+  const absl::Status stored = co_await job->Store(&rows, entries);
+  // An outdated run may have met the entries of a later one.
+  CO_RETURN_IF_ERROR(co_await run_.Fence(transaction));
+  co_return stored;
+}
+
+Task<absl::Status> TableRebuild::Validate(OwnerSession* session) {
+  const RowJobContext context = session->context();
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway_.BeginReadOnly({});
+  SnapshotRows parents(snapshot.get());
+  check::pb::Report report;
+  check::Problems problems(context.after.get(), &report);
+  const check::Subject subject{&table_, context, &parents, &problems};
+  check::ConstraintCheck constraints(&subject);
+  std::vector<check::Problem> unchecked;
+  CO_RETURN_IF_ERROR(constraints.Bind(stale_.sound_constraints, &unchecked));
+  for (const check::Problem& problem : unchecked) problems.Add(&table_, problem);
+  const IndexCodec codec(*context.after, table_, table_.primary());
+  for (std::optional rest = codec.All(); rest && problems.count() == 0;) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&codec, &rest));
+    CO_ASSIGN_OR_RETURN(const std::vector<Row> rows,
+                        TableRows(*context.after, table_).DecodeAll(page));
+    CO_RETURN_IF_ERROR(co_await constraints.Test(&rows));
+    session->DropNotices();
+  }
+  if (problems.count() == 0) co_return absl::OkStatus();
+  const check::pb::Problem& first = report.problems(0);
+  co_return absl::FailedPreconditionError(absl::StrCat(first.problem(), " (", first.object(), ")"));
+}
+
+absl::Status RefuseStaleTable(const Table& table, const StaleTable& stale,
+                              const absl::Status& error) {
+  if (!check::IsCausedByData(error)) return error;
+  return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                   .message = absl::StrCat("cannot restore table \"", table.name,
+                                           "\" with the present definition of \"", stale.cause,
+                                           "\": ", ReportOf(error).message),
+                   .hint = "Restore into another database, which gets the backup's definition."});
+}
+
+}  // namespace
+
+Task<absl::Status> RebuildTables(Database* database, JobRun* run,
+                                 std::shared_ptr<const Catalog> catalog, const StaleTables* stale) {
+  LoopShared& node = database->core();
+  run->progress() = {"rebuilding", 0, 2 * std::ssize(stale->tables)};
+  // A foreign key is tested against the new index of its parent.
+  for (const auto pass : {&TableRebuild::Rebuild, &TableRebuild::Validate}) {
+    for (const auto& [id, work] : stale->tables) {
+      const Table* const table = catalog->FindTable(id);
+      TableRebuild rebuild(&node.gateway(), run, table, &work);
+      const runtime::Timestamp now = node.catalogs().truetime().Now().latest;
+      const absl::Status done = co_await OwnerSession::Run({database, run->id(), catalog, now},
+                                                           table, std::bind_front(pass, &rebuild));
+      if (!done.ok()) co_return RefuseStaleTable(*table, work, done);
+      ++run->progress().done;
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace sql::backup

@@ -1,0 +1,46 @@
+// Finds the restored tables whose stored values may be wrong, because they were computed with a
+// function, a type or a search configuration that the restore shares and that has changed since.
+//
+// It may name a table too many, and never one too few. A shared object counts as changed unless the
+// backup is of this cluster and has the object's present revision. A body that is a string counts
+// as using every object whose name it contains, and with EXECUTE as using all.
+//
+// Nothing here waits.
+#ifndef SQL_BACKUP_STALE_TABLES_H_
+#define SQL_BACKUP_STALE_TABLES_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sql/catalog/catalog.h"
+
+namespace sql::backup {
+
+struct StaleTable {
+  std::string cause = {};                        // The name of a changed object.
+  bool rows = false;                             // Its generated columns must be computed again.
+  std::vector<IndexId> indexes = {};             // They must be built again.
+  std::set<std::string> sound_constraints = {};  // The CHECKs and foreign keys that need no test.
+};
+
+struct StaleTables {
+  std::map<TableId, StaleTable> tables = {};
+  // The shared objects on which this result depends.
+  std::map<ObjectId, uint64_t> revisions = {};
+};
+
+struct RestoredCatalog {
+  const Catalog* catalog;         // The cluster's, with the restored objects.
+  const CatalogChanges* created;  // Those objects.
+  const Catalog* backup;          // Null if it is of another cluster.
+  bool trusts_created = true;     // Otherwise those count as changed too.
+};
+
+StaleTables FindStaleTables(const RestoredCatalog& restored);
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_STALE_TABLES_H_
