@@ -1,4 +1,4 @@
-// The list of all zones in the tz database, for pg_timezone_names.
+// The list of all zones in the tz database, and their offsets over time.
 #ifndef SQL_TYPES_ZONE_LIST_H_
 #define SQL_TYPES_ZONE_LIST_H_
 
@@ -18,6 +18,11 @@ struct ListedZone {
 // Returns the zones as they are at one moment, sorted by name. The names come from the database's
 // file tzdata.zi, which the first call reads. Without that file, only UTC is listed.
 std::vector<ListedZone> ListZonesAt(int64_t timestamptz);
+
+// These list each change of the offset until the year 2100, to compare two tz databases. `name` is
+// that of a zone or an abbreviation. The text is empty if the database does not define it.
+std::string OffsetsOfZone(const std::string& name);
+std::string OffsetsOfAllZones();
 
 }  // namespace sql
 
