@@ -39,6 +39,7 @@ add_floor(
     text_search.cc
     search_records.cc
     record_level.cc
+    index_records.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

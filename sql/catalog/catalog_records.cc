@@ -10,6 +10,7 @@
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
 #include "sql/catalog/expiry_records.h"
+#include "sql/catalog/index_records.h"
 #include "sql/catalog/partition_records.h"
 #include "sql/catalog/placement_records.h"
 #include "sql/catalog/publication_records.h"
@@ -136,15 +137,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
     out_column->set_place(static_cast<uint32_t>(column.place));
   }
   for (const size_t column : index.include) out->add_include(table.columns[column].id.value());
-  for (const RepeatedColumn& again : index.repeated) {
-    proto::RepeatedColumn* const out_column = out->add_repetitions();
-    out_column->set_source(static_cast<uint32_t>(again.source));
-    out_column->set_included(again.included);
-    out_column->set_place(static_cast<uint32_t>(again.place));
-    out_column->set_descending(again.order.descending);
-    out_column->set_nulls_first(again.order.nulls_first);
-    out_column->set_operator_class(again.operator_class);
-  }
+  EncodeIndexLists(index, out);
   out->set_constraint(index.constraint);
   out->set_inverted(index.inverted);
   out->set_method(static_cast<uint32_t>(index.method));
@@ -394,15 +387,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column));
     index.include.push_back(position);
   }
-  for (const proto::RepeatedColumn& again : in.repetitions()) {
-    if (again.source() >= index.columns.size() + (again.included() ? index.include.size() : 0))
-      return absl::DataLossError("an index repeats a column that it lacks");
-    index.repeated.push_back({again.source(),
-                              again.included(),
-                              again.place(),
-                              {again.descending(), again.nulls_first()},
-                              again.operator_class()});
-  }
+  RETURN_IF_ERROR(DecodeIndexLists(in, &index));
   return index;
 }
 

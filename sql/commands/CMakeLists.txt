@@ -40,5 +40,6 @@ add_floor(
     set_constraints.cc
     set_show.cc
     transaction_control.cc
+    schema/reindex.cc
   FLOORS sql/frame
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

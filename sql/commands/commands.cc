@@ -15,6 +15,7 @@
 #include "sql/commands/routines/sql_routine.h"
 #include "sql/commands/schema/maintenance.h"
 #include "sql/commands/schema/on_commit.h"
+#include "sql/commands/schema/reindex.h"
 #include "sql/commands/schema/schema_change.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/commands/set_constraints.h"
@@ -86,7 +87,8 @@ class CommandTable {
             .refused_in_block = change.refused_in_block ? change.tag : absl::string_view()};
   }
   Command operator()(const syntax::Maintenance& command) const {
-    return {.run = &RunMaintenance, .refused_in_block = command.refused_in_block};
+    return {.run = command.reindex ? &RunReindex : &RunMaintenance,
+            .refused_in_block = command.refused_in_block};
   }
   Command operator()(const syntax::LockTable&) const {
     return {.run = &RunLockTable, .needs_block = "LOCK TABLE"};

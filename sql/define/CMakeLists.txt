@@ -48,5 +48,6 @@ add_floor(
     user_types.cc
     views.cc
     search_objects.cc
+    rebuilds.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

@@ -8,10 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/rights.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
-#include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/collations.h"
@@ -94,17 +92,6 @@ absl::StatusOr<CollationSpec> SpecOf(const Editor& editor, const syntax::CreateC
   return spec;
 }
 
-CollationPtr Refreshed(CollationPtr collation) {
-  CollationSpec spec = collation->spec();
-  spec.version.clear();
-  return Collation::Of(spec);
-}
-
-bool IsOutdatedCopy(const Type& type, CollationPtr current) {
-  return type.collation && type.collation->outdated() &&
-         type.collation->IsNamedLike(*current.get());
-}
-
 }  // namespace
 
 absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const syntax::Name& name,
@@ -179,38 +166,6 @@ absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
   collation->icu = spec.icu;
   collation->deterministic = spec.deterministic;
   if (written.from.empty()) collation->version = spec.version;
-  return absl::OkStatus();
-}
-
-// Unlike PostgreSQL's, it also builds the indexes again.
-absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor) {
-  ASSIGN_OR_RETURN(const CollationPtr named, RequireCollation(written.name, editor->catalog()));
-  const CollationPtr current = Refreshed(named);
-  bool changed = named->outdated() && named->spec().oid != 0;
-  if (changed) {
-    auto* const object = editor->Edit<CollationDefinition>(ObjectId(named->spec().oid));
-    RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*object));
-    object->version.clear();
-  }
-  const auto is_outdated = [current](const Column& column) {
-    return IsOutdatedCopy(column.type, current);
-  };
-  for (const Table* user : editor->catalog().database_objects()) {
-    if (std::ranges::none_of(user->columns, is_outdated)) continue;
-    RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*user));
-    Table* const table = editor->Edit(user->id);
-    const bool has_keys = std::ranges::any_of(table->indexes, [table](const Index& index) {
-      return OutdatedKeyColumn(*table, index) != nullptr;
-    });
-    // All keys are made anew, so those of the table's other collations become current too.
-    for (Column& column : table->columns) {
-      if (column.type.collation) column.type.collation = Refreshed(column.type.collation);
-    }
-    if (has_keys) RewriteRows(table, editor);
-    changed = true;
-  }
-  editor->Notice(changed ? "changing version to " + current->spec().version
-                         : "version has not changed");
   return absl::OkStatus();
 }
 

@@ -19,6 +19,7 @@
 #include "sql/define/grants.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/partitions.h"
+#include "sql/define/rebuilds.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -143,6 +144,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::UpdateBounds(&editor));
   RETURN_IF_ERROR(define::CheckDependentDefinitions(&editor));
   RETURN_IF_ERROR(define::RecordDefinitions(&editor));
+  define::RecordLibraries(&editor);
   ASSIGN_OR_RETURN(editor.result().row_work, define::DeriveRowWork(&editor));
   for (Table* table : editor.Changed()) {
     RETURN_IF_ERROR(define::CheckExpiry(*table));

@@ -395,17 +395,10 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   return PassOnIndex(table->indexes.back().name, written.only, table, editor);
 }
 
-absl::Status Apply(const syntax::Reindex& written, Editor* editor) {
-  Table* const table = editor->Edit(TableId(written.table));
-  for (size_t i = 1; i < table->indexes.size(); ++i) {
-    Index& index = table->indexes[i];
-    if (written.index.empty() || index.name == written.index) index.id = TakeIndexId(table);
-  }
-  return absl::OkStatus();
-}
+void RenewIndex(Table* table, Index* index) { index->id = TakeIndexId(table); }
 
 void RenewIndexes(Table* table) {
-  for (Index& index : table->indexes) index.id = TakeIndexId(table);
+  for (Index& index : table->indexes) RenewIndex(table, &index);
 }
 
 RowWork& RewriteRows(Table* table, Editor* editor) {

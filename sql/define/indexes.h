@@ -33,6 +33,8 @@ absl::Status UseRowIds(Table* table, Editor* editor);
 absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, Table* table,
                                       Editor* editor);
 
+// Gives a secondary index a new id, so that it is filled again.
+void RenewIndex(Table* table, Index* index);
 // Gives all indexes new ids, which leaves them empty.
 void RenewIndexes(Table* table);
 // Has all rows copied to new indexes. The tables that are interleaved in this one move with it.

@@ -31,7 +31,7 @@ bool WasValid(const ForeignKey& key, const Table& old) {
 
 void DeriveTableWork(const Table& old, const Table& table, RowWork* work) {
   const bool emptied = !work->rewrite && table.primary().id != old.primary().id;
-  if (emptied) return;
+  if (emptied || work->keeps_values) return;
   std::erase_if(work->new_values,
                 [&table](const auto& entry) { return !table.FindColumn(entry.first); });
   for (const Index& index : table.indexes) {

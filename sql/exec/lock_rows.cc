@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/partition_rows.h"
 #include "sql/exec/step.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
 
@@ -30,6 +31,8 @@ class LockedRowCodec {
   }
 
   absl::StatusOr<StoredRow> Encode(const Row& row) {
+    const Table& table = partitions_ ? *tree_->leaves()[tree_->SourceOf(row)].table : table_;
+    RETURN_IF_ERROR(CheckKeysAreCurrent(table, table.primary()));
     if (!partitions_) return codec_.Encode(row);
     ASSIGN_OR_RETURN(const Row stored, partitions_->AsStored(row));
     return partitions_->CodecOf(tree_->SourceOf(row)).Encode(stored);

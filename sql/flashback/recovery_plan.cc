@@ -8,6 +8,7 @@
 #include "sql/backup/selection.h"
 #include "sql/catalog/oids.h"
 #include "sql/define/dependencies.h"
+#include "sql/expression/library_versions.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -83,6 +84,11 @@ absl::Status RecoveryPlan::Create(const Object& old) {
   for (auto& [part, acl] : object->acls) std::erase_if(acl, names_dropped_role);
   if (Table* const table = object->As<Table>()) {
     CutTies(table);
+    // This node makes all its entries anew.
+    for (Index& index : table->indexes) {
+      for (KeyLibrary& library : index.libraries)
+        library.fingerprint = CurrentFingerprint(library.kind, library.part);
+    }
     if (table->sequence) sequences_.insert(old.id);
   }
   const Object* const schema = then_.FindSchema(old.schema);

@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/write/foreign_key_check.h"
 #include "sql/migration/row_job.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -37,6 +38,7 @@ class ForeignKeyJob final : public RowJob {
 
   Task<absl::StatusOr<Entries>> Add(RowAccess* source, std::vector<txn::ScannedRow> rows) override {
     CO_ASSIGN_OR_RETURN(const std::vector<Row> added, rows_.DecodeAll(rows));
+    if (!added.empty()) CO_RETURN_IF_ERROR(CheckParentKeys());
     const absl::Status valid =
         co_await ValidateReferences(ContextOn(source), &table_, &key_, &added);
     if (valid.ok()) co_return Entries();
@@ -65,6 +67,10 @@ class ForeignKeyJob final : public RowJob {
   }
 
  private:
+  absl::Status CheckParentKeys() const {
+    ASSIGN_OR_RETURN(const BoundReference reference, BindReference(*context_.after, table_, key_));
+    return CheckParentKeysAreCurrent(reference);
+  }
   CheckContext ContextOn(RowAccess* source) const {
     return {.rows = source, .catalog = context_.after.get(), .format = &context_.session->format()};
   }

@@ -226,11 +226,13 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
     if (table == nullptr || step->before->FindTable(work.table) == nullptr) continue;
     // A table that this transaction has created is empty until the transaction writes it.
     if (!catalog_.Use(work.table).revision && !HasWritten(*table)) continue;
-    CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job, MakeTableJob(work, *context));
+    RowJobContext own = *context;
+    own.session = context->session_for(*table);
+    CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job, MakeTableJob(work, own));
     if (job != nullptr) CO_RETURN_IF_ERROR(co_await RunJob(std::move(job), context, online_rows));
     for (const ForeignKey& key : table->foreign_keys) {
       if (std::ranges::count(work.foreign_keys, key.name) == 0) continue;
-      references.push_back(MakeForeignKeyJob(table, &key, work.detached, *context));
+      references.push_back(MakeForeignKeyJob(table, &key, work.detached, own));
     }
   }
   // Foreign keys come last, because their validation reads the indexes of both tables.
@@ -251,7 +253,8 @@ Task<absl::Status> Migration::RunJob(std::unique_ptr<RowJob> job, const RowJobCo
   CO_ASSIGN_OR_RETURN(const bool online, co_await SuitsOnlineBuild(job.get(), online_rows));
   if (!online) co_return co_await RunInTransaction(job.get());
   const bool rewrites = Rewrites(*job);
-  CO_RETURN_IF_ERROR(co_await builds_.Start(std::move(job), &context->session->random()));
+  runtime::Random* const random = &job->context().session->random();
+  CO_RETURN_IF_ERROR(co_await builds_.Start(std::move(job), random));
   state_.builds = builds_.started();
   // The values of a rewrite can depend on this statement's settings, and later jobs read them.
   if (rewrites) co_return co_await builds_.Finish();

@@ -9,6 +9,7 @@
 #include "runtime/world.h"
 #include "sql/migration/claims.h"
 #include "sql/migration/commits.h"
+#include "sql/migration/library_watch.h"
 #include "sql/migration/transaction_catalog.h"
 
 namespace sql {
@@ -89,14 +90,14 @@ Task<void> SchemaService::RunSupervision(uint64_t claim) {
 void SchemaService::StartSweeping() { scope_.Spawn(SweepForever()); }
 
 Task<void> SchemaService::SweepForever() {
-  for (;;) {
+  for (LibraryWatch libraries(this);;) {
     // The first sweeps fail if the initial shards do not exist yet.
-    const bool swept = (co_await Sweep()).ok();
+    const bool swept = (co_await Sweep(&libraries)).ok();
     if (!(co_await runtime::SleepFor(swept ? kServiceSweepInterval : kServicePause)).ok()) break;
   }
 }
 
-Task<absl::Status> SchemaService::Sweep() {
+Task<absl::Status> SchemaService::Sweep(LibraryWatch* libraries) {
   CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs_.Newest());
   for (const auto* table : lease.catalog->tables()) {
     if (table->build_claim != 0) Supervise(table->build_claim);
@@ -106,6 +107,7 @@ Task<absl::Status> SchemaService::Sweep() {
       catalogs_.world().level().Allows(runtime::feature::kRolesInRecords)) {
     (co_await RunChangeExactlyOnce(&gateway_, &catalogs_, TakeOverLegacyRows)).IgnoreError();
   }
+  (co_await libraries->Inspect(lease.catalog)).IgnoreError();
   CO_RETURN_IF_ERROR(co_await removals_.TakeOver());
   co_return co_await DeleteExpiredClaims(&gateway_, &catalogs_.truetime());
 }

@@ -23,6 +23,7 @@
 
 namespace sql {
 
+class LibraryWatch;
 class TableShards;
 
 class SchemaService {
@@ -42,7 +43,8 @@ class SchemaService {
   std::shared_ptr<AttachedJob> Attach(JobSpec spec);
   // Watches another transaction's claim, and revokes it if it expires.
   void Supervise(uint64_t claim);
-  // Looks for abandoned builds and removals periodically. One service per node is enough.
+  // Looks for abandoned builds, removals and outdated indexes, now and periodically. One service
+  // per node is enough.
   void StartSweeping();
 
   runtime::Task<void> Close();
@@ -51,7 +53,7 @@ class SchemaService {
   runtime::Task<void> RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released);
   runtime::Task<void> RunSupervision(uint64_t claim);
   runtime::Task<void> SweepForever();
-  runtime::Task<absl::Status> Sweep();
+  runtime::Task<absl::Status> Sweep(LibraryWatch* libraries);
   // Retries until it succeeds or the service closes.
   runtime::Task<void> Revoke(uint64_t claim);
   runtime::Task<absl::Status> ClearFromTables(uint64_t claim);

@@ -17,6 +17,7 @@
 #include "sql/migration/row_job.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/types/internal_error.h"
 #include "storage/coding.h"
@@ -112,7 +113,7 @@ absl::Status TableJob::BindRewrite(const RowWork& work) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
                        BindTableExpression(catalog, given->second, &source_, column.type));
       new_values_.push_back({i, std::move(value)});
-    } else if (column.generated() && !column.is_index_expression()) {
+    } else if (column.generated() && !column.is_index_expression() && !work.keeps_values) {
       ASSIGN_OR_RETURN(ExpressionPtr value,
                        BindTableExpression(catalog, column.generation, &table_, column.type));
       generated_.push_back({i, std::move(value)});

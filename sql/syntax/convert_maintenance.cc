@@ -22,7 +22,10 @@ absl::StatusOr<bool> IsEnabled(const PgQuery__DefElem& option, Conversion* conve
   const absl::string_view name = option.defname;
   const int position = conversion->At(option.location);
   ASSIGN_OR_RETURN(const std::string value, OptionValue(option, conversion));
-  if (name == "tablespace") return NotSupported("TABLESPACE", position);
+  if (name == "tablespace") {
+    if (value == "pg_default") return true;
+    return NotSupported("TABLESPACE", position);
+  }
   if (name == "index_cleanup" && absl::EqualsIgnoreCase(value, "auto")) return true;
   if (name != "parallel") return BooleanOption(option, conversion);
   int workers = 0;
@@ -91,7 +94,7 @@ absl::StatusOr<Maintenance> ToReindex(const PgQuery__ReindexStmt& written, Conve
   ASSIGN_OR_RETURN(const EnabledOptions on,
                    ReadEnabled("REINDEX", List(written.n_params, written.params),
                                {"verbose", "concurrently", "tablespace"}, conversion));
-  Maintenance command{.tag = "REINDEX"};
+  Maintenance command{.tag = "REINDEX", .reindex = true, .verbose = on.contains("verbose")};
   if (written.relation != nullptr) {
     const bool index = written.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
     command.targets.push_back({.kind = index ? TargetKind::kIndex : TargetKind::kTable,
@@ -103,6 +106,7 @@ absl::StatusOr<Maintenance> ToReindex(const PgQuery__ReindexStmt& written, Conve
     const bool system = written.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_SYSTEM;
     command.targets.push_back({.kind = TargetKind::kDatabase, .name = {written.name}});
     command.refused_in_block = system ? "REINDEX SYSTEM" : "REINDEX DATABASE";
+    command.reindex = !system;
   }
   if (on.contains("concurrently")) command.refused_in_block = "REINDEX CONCURRENTLY";
   return command;

@@ -263,6 +263,10 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
     return Tagged("CREATE PUBLICATION", ToChangePublication(node, conversion));
   if (node.node_case == PG_QUERY__NODE__NODE_ALTER_PUBLICATION_STMT)
     return Tagged("ALTER PUBLICATION", ToChangePublication(node, conversion));
+  if (node.node_case == PG_QUERY__NODE__NODE_ALTER_DATABASE_REFRESH_COLL_STMT) {
+    const Name database = {node.alter_database_refresh_coll_stmt->dbname};
+    return MakeSchemaChange("ALTER DATABASE", {RefreshCollation{database, /*of_database=*/true}});
+  }
   if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   return ToChangeByKind(node, text, conversion);
 }

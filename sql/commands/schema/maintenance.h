@@ -1,5 +1,5 @@
-// VACUUM, ANALYZE, REINDEX, CLUSTER and CHECKPOINT. The store compacts itself, so only ANALYZE has
-// work to do after the names are checked.
+// VACUUM, ANALYZE, CLUSTER, CHECKPOINT and REINDEX SYSTEM. The store compacts itself and the
+// catalog has no stored indexes, so only ANALYZE has work to do after the names are checked.
 #ifndef SQL_COMMANDS_SCHEMA_MAINTENANCE_H_
 #define SQL_COMMANDS_SCHEMA_MAINTENANCE_H_
 

@@ -61,13 +61,15 @@ absl::Status CheckNotInUse(const SchemaStep& step, const Frame& frame, const Por
   const std::string& tag = frame.node<syntax::SchemaChange>().tag;
   const std::string command = step.edit.truncated.empty() ? tag : "TRUNCATE";
   const bool drops = tag.starts_with("DROP");
+  // The old entries stay for cursors until the commit, and deferred checks find the new ones.
+  const bool reindexes = tag == "REINDEX";
   for (const auto& [id, object] : step.changes) {
     const Table* const table = step.before->FindTable(id);
     if (table == nullptr) continue;
-    const bool is_read = portals.IsReading(frame, id) || frame.IsUsedByCaller(id);
+    const bool is_read = (!reindexes && portals.IsReading(frame, id)) || frame.IsUsedByCaller(id);
     // The pending work of a dropped constraint or trigger goes with it.
     const bool is_pending =
-        drops ? object == nullptr && pending.HasEventsOf(id) : pending.Concerns(id);
+        drops ? object == nullptr && pending.HasEventsOf(id) : !reindexes && pending.Concerns(id);
     if (!is_read && !is_pending) continue;
     return SqlError(sqlstate::kObjectInUse,
                     absl::StrCat("cannot ", command, " \"", table->name, "\" because it ",
@@ -215,25 +217,27 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   }
 }
 
+// The job outlives the statement's frame, so it gets one that depends only on the transaction.
+std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const Table& table) {
+  auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
+  job_frame->UseCatalog(frame->stored_catalog());
+  // The table's owner has chosen the functions that its rows are given to.
+  if (frame->catalog().enforces_rights()) job_frame->ActAsOwnerOf(table);
+  return job_frame;
+}
+
 // Makes the step a part of the transaction's catalog, and checks or converts the rows.
 Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   SessionState& session = frame->session();
   Migration& migration = frame->transaction()->migration();
-  // The job outlives this statement's frame, so it gets one that depends only on the transaction.
-  const auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   RowJobContext context{.before = frame->visible_catalog(),
                         .after = nullptr,
-                        .session = job_frame,
                         .memory = frame->memory_limits(),
                         .progress = &session.record.index,
-                        .lock_tables = std::bind_front(LockTablesForBuild, frame, step)};
+                        .lock_tables = std::bind_front(LockTablesForBuild, frame, step),
+                        .session_for = std::bind_front(FrameForRowWork, frame)};
   migration.Apply(*step);
   frame->UseCatalog(migration.catalog().current());
-  job_frame->UseCatalog(frame->stored_catalog());
-  // The table's owner has chosen the functions that its rows are given to.
-  if (frame->catalog().enforces_rights() && !step->edit.row_work.empty()) {
-    job_frame->ActAsOwnerOf(*frame->catalog().Find(step->edit.row_work.front().table));
-  }
   context.after = frame->visible_catalog();
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);

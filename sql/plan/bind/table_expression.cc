@@ -12,8 +12,8 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/plan/partition_tree.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
@@ -116,8 +116,7 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
   for (const ForeignKey& key : table.foreign_keys) {
     if (!key.referencing_side_enabled) continue;
     ASSIGN_OR_RETURN(rules.parents.emplace_back(), BindReference(catalog, table, key));
-    rules.writable.Update(
-        CheckKeysAreCurrent(*rules.parents.back().parent, *rules.parents.back().parent_index));
+    rules.writable.Update(CheckParentKeysAreCurrent(rules.parents.back()));
   }
   for (const Catalog::Reference& from : catalog.ReferencesToRowsOf(table)) {
     if (!from.key->referenced_side_enabled) continue;
@@ -193,20 +192,15 @@ absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, con
   return kept.get();
 }
 
-absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
-  const Column* const column = OutdatedKeyColumn(table, index);
-  if (column == nullptr) return absl::OkStatus();
-  const CollationSpec& spec = column->type.collation->spec();
-  return SqlError(
-      {.sqlstate = sqlstate::kNotInPrerequisiteState,
-       .message =
-           absl::StrCat("index \"", index.name, "\" was built with another version of collation \"",
-                        spec.name, "\""),
-       .detail =
-           absl::StrCat("Its version is ", spec.version, ", but the ICU library of this node has ",
-                        VersionOfLocale(spec.locale).value_or("none"), "."),
-       .hint =
-           "Give all nodes the same ICU library, and run ALTER COLLATION ... REFRESH VERSION."});
+absl::Status CheckParentKeysAreCurrent(const BoundReference& reference) {
+  const Index& index = *reference.parent_index;
+  if (!HasLibraryKeys(*reference.parent, index)) return absl::OkStatus();
+  const PartitionTree* const tree = reference.parent_partitions;
+  for (size_t leaf = 0; tree != nullptr && leaf < tree->leaves().size(); ++leaf) {
+    if (const Index* const attached = tree->IndexOf(index, leaf))
+      RETURN_IF_ERROR(CheckKeysAreCurrent(*tree->leaves()[leaf].table, *attached));
+  }
+  return CheckKeysAreCurrent(*reference.parent, index);
 }
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,

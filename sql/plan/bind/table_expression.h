@@ -22,8 +22,8 @@ class PartitionTree;  // Defined in partition_tree.h.
 // Returns the column's DEFAULT expression, or a NULL constant if it has none.
 absl::StatusOr<ExpressionPtr> DefaultOf(const Catalog& catalog, const Table& table, size_t column);
 absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& table);
-// Fails if this node's ICU would make keys that do not fit the collations of the index.
-absl::Status CheckKeysAreCurrent(const Table& table, const Index& index);
+// Fails with 55000 if this node cannot look up the referenced keys (key_libraries.h).
+absl::Status CheckParentKeysAreCurrent(const BoundReference& reference);
 absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, const Table& table);
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,

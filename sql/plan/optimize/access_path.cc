@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/join_keys.h"
@@ -170,7 +171,7 @@ class PathChooser {
     std::optional<AccessPath> best;
     for (const Index& index : indexes) {
       if (request_.table.by_primary_key && best) break;
-      if (OutdatedKeyColumn(*request_.table.table, index) != nullptr) {
+      if (IsOutdated(*request_.table.table, index)) {
         if (!best) best = PathOfAllRows(index);
         continue;
       }

@@ -10,4 +10,5 @@ add_isochron_test(
     schema_lease_test.cc
     temporary_schemas_test.cc
     interrupted_changes_test.cc
+    key_libraries_test.cc
   LINK sql_session runtime_simulated)

@@ -154,6 +154,24 @@ TEST_F(InterleavedBuildTest, RemovesOnlyItsOwnEntries) {
   Check();
 }
 
+// The primary key has a collation, so its rebuild moves the rows.
+class ReindexUnderWritesTest : public OnlineBuildsTest {
+ protected:
+  ReindexUnderWritesTest()
+      : OnlineBuildsTest(
+            "create table t (id int unique, a int, b int, k text collate \"de-x-icu\" default 'x',"
+            "primary key (k, id)); create index i on t (b) where a > 0;"
+            "create index on t using gin ((array[b]));") {}
+};
+
+TEST_F(ReindexUnderWritesTest, MissesNoConcurrentWrite) {
+  EXPECT_EQ(Migrate("reindex index i; savepoint s; reindex index t_id_key; rollback to s"),
+            "COMMIT");
+  EXPECT_EQ(Migrate("reindex index i; reindex table t"), "COMMIT");
+  EXPECT_GT(writes_, 3);
+  Check();
+}
+
 class ChangeDuringBuildTest : public OnlineBuildsTest {};
 
 // The second change starts ever later, until the build has ended before it.

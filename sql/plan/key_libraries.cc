@@ -1,0 +1,100 @@
+#include "sql/plan/key_libraries.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/library_uses.h"
+#include "sql/expression/library_versions.h"
+#include "sql/plan/bind/table_expression.h"
+#include "sql/rows/index_classes.h"
+#include "sql/types/collation.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+// Returns null if this node has all recorded libraries of the index.
+const KeyLibrary* OutdatedLibraryOf(const Index& index) {
+  const auto found = std::ranges::find_if(index.libraries, [](const KeyLibrary& library) {
+    return library.fingerprint != CurrentFingerprint(library.kind, library.part);
+  });
+  return found == index.libraries.end() ? nullptr : &*found;
+}
+
+bool HasOwnOutdatedKeys(const Table& table, const Index& index) {
+  return OutdatedKeyColumn(table, index) != nullptr || OutdatedLibraryOf(index) != nullptr;
+}
+
+absl::Status OutdatedKeysError(const Table& table, const Index& index) {
+  std::string what;
+  std::string detail;
+  if (const Column* const column = OutdatedKeyColumn(table, index)) {
+    const CollationSpec& spec = column->type.collation->spec();
+    what = absl::StrCat("collation \"", spec.name, "\"");
+    detail =
+        absl::StrCat("Its version is ", spec.version, ", but the ICU library of this node has ",
+                     VersionOfLocale(spec.locale).value_or("none"), ".");
+  } else {
+    const KeyLibrary& library = *OutdatedLibraryOf(index);
+    what = DescribeLibrary(library);
+    detail = library.fingerprint == 0
+                 ? "That version was not recorded, but a node has made other keys from its values."
+                 : absl::StrCat("Its fingerprint is ", absl::Hex(library.fingerprint),
+                                ", but this node has ",
+                                absl::Hex(CurrentFingerprint(library.kind, library.part)), ".");
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message =
+           absl::StrCat("index \"", index.name, "\" was built with another version of ", what),
+       .detail = std::move(detail),
+       .hint = absl::StrCat("Give all nodes the same libraries, and run REINDEX INDEX ",
+                            QuoteIdentifier(table.schema), ".", QuoteIdentifier(index.name), ".")});
+}
+
+}  // namespace
+
+bool HasLibraryKeys(const Table& table, const Index& index) {
+  return std::ranges::any_of(index.columns, [&table](const IndexColumn& key) {
+    const Type& type = table.columns[key.column].type;
+    return !type.collation.compares_bytes() || type.id == TypeId::kCitext;
+  });
+}
+
+std::vector<KeyLibrary> CurrentLibrariesOf(const Catalog& catalog, const Table& table,
+                                           const Index& index) {
+  if (table.partitioning) return {};  // Only its partitions have entries.
+  LibraryUses uses(&catalog);
+  bool computed = index.partial();
+  for (const IndexColumn& key : index.columns) {
+    const Column& column = table.columns[key.column];
+    computed |= column.is_index_expression();
+    uses.AddType(column.type);
+    const IndexClass* const used =
+        index.inverted ? FindIndexClass(index.method, key.operator_class, BaseTypeOf(column.type))
+                       : nullptr;
+    if (used != nullptr && (used->terms & kTrigramTerms) != 0) uses.AddLetters();
+  }
+  if (computed) {
+    const IndexRules rules = BindIndexRules(catalog, table, index).value_or(IndexRules());
+    if (rules.predicate != nullptr) uses.AddExpression(*rules.predicate);
+    for (const ComputedColumn& each : rules.expressions) uses.AddExpression(*each.value);
+  }
+  return uses.Current();
+}
+
+bool IsOutdated(const Table& table, const Index& index) {
+  return HasOwnOutdatedKeys(table, table.primary()) || HasOwnOutdatedKeys(table, index);
+}
+
+absl::Status CheckKeysAreCurrent(const Table& table, const Index& index) {
+  for (const Index* const each : {&table.primary(), &index}) {
+    if (HasOwnOutdatedKeys(table, *each)) return OutdatedKeysError(table, *each);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql
