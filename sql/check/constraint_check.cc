@@ -56,7 +56,7 @@ absl::Status ConstraintCheck::Bind(const std::set<std::string>& skipped,
   for (const ForeignKey& key : table_.foreign_keys) {
     if (!key.validated || skipped.contains(key.name)) continue;
     ASSIGN_OR_RETURN(BoundReference reference, BindReference(catalog, table_, key));
-    const absl::Status searchable = CheckKeysAreCurrent(*reference.parent, *reference.parent_index);
+    const absl::Status searchable = CheckParentKeysAreCurrent(reference);
     if (searchable.ok()) {
       references_.push_back(std::move(reference));
     } else {

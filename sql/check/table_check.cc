@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/plan/bind/table_expression.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
