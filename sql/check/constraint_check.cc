@@ -10,6 +10,7 @@
 #include "sql/expression/evaluator.h"
 #include "sql/expression/function.h"
 #include "sql/plan/bind/table_expression.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/print/names.h"
 #include "sql/types/error.h"
