@@ -77,10 +77,17 @@ bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode
   // The keys before the first segment have no locks.
   const auto at = FirstOf(segments_, range);
   if (at == segments_.end() || at->first > range.start) return false;
-  return !AnyOf(range, [&](const Segment& segment) {
-    const std::optional<LockMode> held = segment.ModeOf(*owner);
-    return !held || *held < mode;
-  });
+  // The owner's later locks may have cut a range into many segments. So each step also looks at one
+  // of its locks, and the search ends at one that covers the whole range.
+  auto lock = owner->held.begin();
+  for (auto segment = at; IsIn(segments_, segment, range); ++segment) {
+    const std::optional<LockMode> held = segment->second.ModeOf(*owner);
+    if (!held || *held < mode) return false;
+    if (segment == at || lock == owner->held.end()) continue;
+    if (lock->lock.mode >= mode && lock->lock.range.Contains(range)) return true;
+    ++lock;
+  }
+  return true;
 }
 
 LockSegments::Map::iterator LockSegments::CutAt(Map::iterator next, const Key& key) {
