@@ -58,7 +58,13 @@ absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("type ", TypeName(type), " is not composite"), item.position);
   }
-  for (size_t i = 0; i < FieldsOf(type).size(); ++i)
+  // Each field repeats the expression, so nested expansions multiply.
+  constexpr size_t kExpandedPartsMax = 2'000'000;
+  const size_t fields = FieldsOf(type).size();
+  size_t parts = 0;
+  if (AnyPart(*record, [&](const Expression&) { return (parts += fields) > kExpandedPartsMax; }))
+    return SqlError(sqlstate::kStatementTooComplex, "statement too complex", item.position);
+  for (size_t i = 0; i < fields; ++i)
     values->push_back({binding_.Keep(FieldsOf(type)[i].name), MakeFieldAt(record, i)});
   return absl::OkStatus();
 }

@@ -116,6 +116,14 @@ TEST_F(LinearWork, DefaultsOfManyTables) {
   EXPECT_LT(Run(query, 40).allocated_bytes, 4 * small);
 }
 
+TEST_F(LinearWork, NestedStarsEndAtALimit) {
+  std::string row = "g";
+  for (int i = 0; i < 40; ++i) row = absl::StrCat("(ROW(", row, ", 1)).*");
+  EXPECT_TRUE(
+      HasState(cluster_.Run("a", "SELECT " + row + " FROM generate_series(1, 2) g").status(),
+               sqlstate::kStatementTooComplex));
+}
+
 TEST_F(LinearWork, TypesThatDoubleEndAtALimit) {
   std::string query = "WITH r0 AS (SELECT NULL::int x)";
   for (int i = 0; i < 40; ++i)
