@@ -185,6 +185,20 @@ class Levels(unittest.TestCase):
             "SELECT count(*) FROM pg_logical_slot_get_changes('slot', NULL, NULL) "
             "WHERE data::json->>'action' = 'insert'"))
 
+    def test_a_lone_node_of_level_2_keeps_the_way_back_until_the_finalize(self):
+        [node] = self.old_nodes(1, "0.2.0")
+        before = identity(node)
+        write_levels(node, 2, NEWEST)
+        node.start()
+        until("the promise is withdrawn", lambda: identity(node) == before)
+        node.sql("CREATE TABLE t (word text COLLATE \"de-x-icu\" PRIMARY KEY, terms tsvector);"
+                 "CREATE INDEX ON t USING gin (terms); INSERT INTO t VALUES ('a', 'b');"
+                 "CREATE VIEW v AS SELECT level FROM isochron.cluster_level")
+        self.check_level(node, 2)
+        self.assertEqual(before, identity(node))
+        self.assertEqual((0, f"the cluster is now {AT_NEWEST}\n"), finalize(node))
+        self.assertIn(f"\nlevel: {NEWEST}\n", identity(node))
+
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)

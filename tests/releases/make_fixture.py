@@ -3,9 +3,11 @@
 Usage: PYTHONPATH=tests/cluster make_fixture.py ISOCHRON NAME
 
 ISOCHRON is the released executable and NAME its number. Writes NAME.tar.xz beside this script: a
-lone node and a cluster of three, each stopped in order and killed, and that release's answers.
+lone node and a cluster of three, each stopped in order and killed, with their backups and that
+release's answers.
 """
 
+import contextlib
 import json
 import signal
 import sys
@@ -13,9 +15,10 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+import features
+from features import HERE, PASSPHRASE, PLACES, RegionalNode, connect
 from node_process import ARCHIVE_PORTS, Node, free_port, start_cluster, until
 
-HERE = Path(__file__).parent
 TABLES = "every_type keyless parent child spread altered counted Mixed".split()
 QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT id, v FROM spread WHERE k = 3 ORDER BY 1",
@@ -37,10 +40,72 @@ QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
 ]
 
 
+def record_placements(node: Node, size: int) -> None:
+    """In a cluster, one table gets a witness and another a read-only replica."""
+    witness, second = ("'region3'", "'region1, region2'") if size > 1 else ("NULL", "'region1'")
+    node.sql(f"""
+        SELECT isochron.create_placement('near', regions => {second}, survive => 'nothing');
+        SELECT isochron.create_placement('safe', regions => {second}, witnesses => {witness},
+                                         survive => {"'region'" if size > 1 else "'nothing'"});
+        CREATE TABLE near (id int PRIMARY KEY) WITH (placement = 'near');
+        CREATE TABLE safe (id int PRIMARY KEY) WITH (placement = 'safe');
+        CREATE TABLE everywhere (id int PRIMARY KEY) WITH (local_reads = on);
+        INSERT INTO near VALUES (1); INSERT INTO safe VALUES (1); INSERT INTO everywhere VALUES (1)
+        """)
+    until("the placements are met",
+          lambda: node.sql("SELECT bool_and(met) FROM isochron.named_placements") == ["t"])
+
+
+def record_history(node: Node) -> dict[str, str]:
+    """Leaves a slot with unread changes, and backups. Returns some timestamps by name."""
+    node.sql("ALTER DATABASE isochron SET isochron.history_hold_limit = '20d'")
+    with connect(node) as app:
+        def write(text: str) -> str:
+            app.ask(text)
+            return app.ask("SHOW isochron.commit_timestamp")[0]
+
+        app.ask("SELECT pg_create_logical_replication_slot('unread', 'test_decoding')")
+        write("INSERT INTO fed VALUES (1, 'read')")
+        app.ask("SELECT pg_logical_slot_get_changes('unread', NULL, NULL)")
+        moments = {"held": write("INSERT INTO fed VALUES (2, 'full'), (100, 'filtered')")}
+        app.ask(f"SELECT isochron.backup('{PLACES}/chain', incremental => true)")
+        write("UPDATE fed SET v = 'between' WHERE id = 2")
+        moments["last"] = write("ALTER TABLE fed RENAME hidden TO h; DELETE FROM fed WHERE id = 1")
+        app.ask(f"SELECT isochron.backup('{PLACES}/chain', incremental => true)")
+        app.ask(PASSPHRASE)
+        app.ask(f"SELECT isochron.backup('{PLACES}/sealed', database => 'app')")
+        app.ask(f"SELECT isochron.schedule_backup('{PLACES}/scheduled', '1 minute', "
+                "tables => '{words}')")
+        scheduled = "SELECT as_of FROM isochron.backups WHERE place LIKE '%scheduled'"
+        until("the schedule's first backup", lambda: app.ask(scheduled))
+        moments["scheduled"] = app.ask(scheduled)[0]
+    return moments
+
+
+def record_jobs(node: Node) -> None:
+    """Leaves a paused job of each kind that outlives its node. The bulk DML is half done."""
+    node.sql("CREATE SCHEMA rescued; CREATE SCHEMA jobs; CREATE TABLE jobs.unbuilt (n int);"
+             "CREATE TABLE jobs.work (id int PRIMARY KEY, n int);"
+             "INSERT INTO jobs.work SELECT generate_series(1, 100), 0")
+    with connect(node, "isochron") as holder, connect(node, "isochron") as session:
+        holder.ask("BEGIN; UPDATE jobs.work SET n = 0 WHERE id = 55; LOCK jobs.unbuilt")
+        [job] = session.ask("SELECT isochron.start_bulk_dml('UPDATE jobs.work SET n = n + 1', 10)")
+        until("half of the work", lambda: session.ask(
+            f"SELECT 1 FROM isochron.jobs WHERE id = {job} AND done >= 40"))
+        for start in (job, "isochron.start_job('CREATE UNIQUE INDEX ON jobs.unbuilt (n)')",
+                      f"isochron.backup('{PLACES}/paused', detached => true)",
+                      f"isochron.restore('{PLACES}/chain', database => 'isochron', "
+                      "tables => '{spread}', into_schema => 'rescued', detached => true)"):
+            session.ask(f"SELECT isochron.pause_job(({start})::bigint)")
+        until("four jobs are paused", lambda: session.ask(
+            "SELECT count(*) FROM isochron.jobs WHERE state = 'paused'") == ["4"])
+        holder.ask("ROLLBACK")
+
+
 def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
-    folder.mkdir()
-    nodes = [
-        Node(isochron, str(folder), number, ports=[free_port(ARCHIVE_PORTS) for _ in range(3)])
+    nodes: list[Node] = [
+        RegionalNode(isochron, str(folder), number,
+                     ports=[free_port(ARCHIVE_PORTS) for _ in range(3)])
         for number in range(1, size + 1)
     ]
     try:
@@ -52,11 +117,18 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         for script in ("contents.sql", "objects.sql"):
             for statement in (HERE / script).read_text().split(";\n"):
                 nodes[0].sql(statement)
+        features.create(nodes[0])
+        nodes[0].sql("ALTER ROLE r_login SUPERUSER")  # Rights are enforced from here on.
+        nodes[0].sql("CREATE DATABASE swedish LOCALE_PROVIDER icu ICU_LOCALE 'sv' "
+                     "TEMPLATE template0")
+        record_placements(nodes[0], size)
         # A restart moves the rows into LevelDB's tables. Later writes are only in the logs.
         nodes[0].stop()
         nodes[0].start()
         until("the node answers", nodes[0].answers)
         nodes[0].sql("UPDATE spread SET v = v || ' again' WHERE id % 7 = 0")
+        (folder / "moments.json").write_text(json.dumps(record_history(nodes[0]), indent=1))
+        record_jobs(nodes[0])
         answers = {query: nodes[0].sql(query) for query in QUERIES}
         (folder / "answers.json").write_text(json.dumps(answers, indent=1))
         for node in nodes:
@@ -73,11 +145,13 @@ def main(isochron: str, name: str) -> None:
         for size in (1, 3):
             for ending, how in (("stopped", signal.SIGTERM), ("killed", signal.SIGKILL)):
                 folder = Path(scratch, f"{size}-{ending}")
-                record(isochron, folder, size, how)
+                folder.mkdir()
+                with contextlib.chdir(folder):
+                    record(isochron, folder, size, how)
                 archive.add(folder, folder.name)
 
 
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
-    main(sys.argv[1], sys.argv[2])
+    main(str(Path(sys.argv[1]).resolve()), sys.argv[2])

@@ -3,6 +3,7 @@
 Usage: releases_test.py ISOCHRON [TEST...]
 """
 
+import contextlib
 import json
 import os
 import sys
@@ -12,11 +13,25 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import features
+from features import PASSPHRASE, PLACES, RegionalNode, connect
 from node_process import Node, until
 
-ISOCHRON = sys.argv.pop(1)
-ARCHIVES = sorted(Path(__file__).parent.glob("*.tar.xz"))
+ISOCHRON = str(Path(sys.argv.pop(1)).resolve())
+ARCHIVES = sorted(Path(__file__).resolve().parent.glob("*.tar.xz"))
 BEFORE_OBJECTS = ("0e8add7.tar.xz", "83c5f3a.tar.xz")  # These releases cannot run objects.sql.
+BEFORE_FEATURES = (*BEFORE_OBJECTS, "84835c8.tar.xz", "0.1.0.tar.xz")  # Nor these features.sql.
+
+
+def moment(name):
+    return json.loads(Path("moments.json").read_text())[name]
+
+
+def finalizes(node):
+    try:
+        return node.sql("SELECT isochron.finalize()")
+    except RuntimeError:
+        return False  # A node is still starting.
 
 
 class Releases(unittest.TestCase):
@@ -27,6 +42,24 @@ class Releases(unittest.TestCase):
             node.launch("--join", nodes[0].address, *flags)
         for node in nodes:
             until("the node answers", node.answers)
+
+    def unpack(self, path, size, ending):
+        """Returns the archive's nodes, and makes their folder the working directory."""
+        scratch = self.enterContext(tempfile.TemporaryDirectory())
+        name = f"{size}-{ending}"
+        with tarfile.open(path) as archive:
+            archive.extractall(scratch, [one for one in archive if one.name.startswith(name)])
+        self.enterContext(contextlib.chdir(Path(scratch, name)))
+        kind = Node if path.name in BEFORE_FEATURES else RegionalNode
+        nodes = [kind(ISOCHRON, f"{scratch}/{name}", n) for n in range(1, size + 1)]
+        for node in nodes:
+            self.addCleanup(node.end)
+        return nodes
+
+    def check_answers(self, node, path, applies=lambda query: True):
+        for query, rows in json.loads(Path("answers.json").read_text()).items():
+            if applies(query):
+                self.assertEqual(rows, node.sql(query), f"{path.name}: {query}")
 
     def check_writes(self, node):
         for statement, error in (("INSERT INTO parent VALUES (99, 'name 7')", "duplicate key"),
@@ -73,19 +106,83 @@ class Releases(unittest.TestCase):
             with self.assertRaisesRegex(RuntimeError, error):
                 node.sql(statement)
 
+    def check_slot(self, app):
+        """The slot sends the changes that were unread, and then the new one."""
+        self.assertEqual(["table public.fed: INSERT: id[integer]:2 v[text]:'full'",
+                          "table public.fed: UPDATE: old-key: id[integer]:2 v[text]:'full' "
+                          "new-tuple: id[integer]:2 v[text]:'between'",
+                          "table public.fed: DELETE: id[integer]:1 v[text]:'read'",
+                          "table public.fed: INSERT: id[integer]:3 v[text]:'new'"], app.ask("""
+            SELECT data FROM pg_logical_slot_get_changes('unread', NULL, NULL,
+              'publication_names', 'some_rows') WHERE data LIKE 'table%'"""))
+
+    def check_holds(self, app):
+        self.assertEqual([f"{PLACES}/chain", f"{PLACES}/scheduled", "slot unread"], app.ask(
+            "SELECT name FROM isochron.history_holds "
+            "WHERE name ~ '^(/|slot)' AND state = 'holding' ORDER BY 1"))
+        app.ask(f"SET isochron.read_timestamp = '{moment('held')}'")
+        self.assertEqual(["1|read|NULL", "2|full|NULL"], app.ask(
+            "SELECT id, v, hidden FROM fed WHERE id < 100 ORDER BY id"))
+        app.ask("RESET isochron.read_timestamp")
+
+    def check_jobs(self, node):
+        """The paused jobs go on, and the bulk DML changes no row twice."""
+        jobs = node.sql("SELECT id FROM isochron.jobs WHERE state = 'paused'")
+        self.assertEqual(4, len(jobs))
+        self.assertEqual(["0|1"], node.sql("SELECT min(n), max(n) FROM jobs.work"))
+        for verb in ("resume", "await"):
+            for job in jobs:
+                node.sql(f"SELECT isochron.{verb}_job({job})")
+        self.assertEqual(["1|1|273"], node.sql(
+            "SELECT min(n), max(n), (SELECT count(*) FROM rescued.spread) FROM jobs.work"))
+        self.assertRaisesRegex(RuntimeError, "duplicate key", node.sql,
+                               "INSERT INTO jobs.unbuilt VALUES (1), (1)")
+        node.sql(f"SELECT isochron.verify_backup('{PLACES}/paused')")
+
+    def check_schedules(self, app):
+        until("the row has expired", lambda: app.ask("SELECT id FROM tickets") == ["1"])
+        until("the schedule has taken a backup", lambda: app.ask(
+            "SELECT 1 FROM isochron.backups "
+            f"WHERE place LIKE '%scheduled' AND as_of > '{moment('scheduled')}'"))
+        app.ask(PASSPHRASE)
+        app.ask(f"SELECT isochron.verify_backup('{PLACES}/scheduled')")
+
+    def check_placements(self, nodes):
+        for table in ("near", "safe", "everywhere"):
+            nodes[0].sql(f"INSERT INTO {table} VALUES (2)")
+            self.assertEqual(["3"], nodes[-1].sql(f"SELECT sum(id) FROM {table}"))
+        until("the placements are met", lambda: nodes[0].sql(
+            "SELECT name FROM isochron.named_placements WHERE met ORDER BY 1") == ["near", "safe"])
+        self.assertEqual(["t|t" if len(nodes) > 1 else "f|f"], nodes[0].sql(
+            "SELECT bool_or(tables::text ~ 'safe' AND witnesses = '{3}'), "
+            "bool_or(tables::text ~ 'near' AND read_only = '{2}') FROM isochron.shards"))
+
+    def check_locale(self, node):
+        with connect(node, "swedish") as session:
+            self.assertEqual(["t|t"], session.ask("SELECT 'z' < 'ä', 'a' < 'B'"))
+
+    def check_features(self, nodes):
+        with connect(nodes[-1]) as app:
+            app.ask("INSERT INTO fed VALUES (3, 'new')")
+            app.ask("INSERT INTO tickets VALUES (2, '2001-01-01')")
+            self.check_holds(app)
+            self.check_slot(app)
+            self.check_jobs(nodes[0])
+            self.check_placements(nodes)
+            self.check_locale(nodes[0])
+            features.use(nodes[0])
+            self.check_schedules(app)
+
     def check(self, size, ending):
         self.assertTrue(ARCHIVES)
         for path in ARCHIVES:
-            scratch = self.enterContext(tempfile.TemporaryDirectory())
-            name = f"{size}-{ending}"
-            with tarfile.open(path) as archive:
-                archive.extractall(scratch, [one for one in archive if one.name.startswith(name)])
-            nodes = [Node(ISOCHRON, f"{scratch}/{name}", n) for n in range(1, size + 1)]
-            for node in nodes:
-                self.addCleanup(node.end)
+            nodes = self.unpack(path, size, ending)
             self.start(nodes)
-            for query, rows in json.loads(Path(scratch, name, "answers.json").read_text()).items():
-                self.assertEqual(rows, nodes[-1].sql(query), f"{path.name}: {query}")
+            self.check_answers(nodes[-1], path)
+            if path.name not in BEFORE_FEATURES:
+                if ending == "killed":  # The other ending is checked at the archive's own level.
+                    until("the finalize", lambda: finalizes(nodes[0]))
+                self.check_features(nodes)
             self.check_writes(nodes[0])
             if path.name not in BEFORE_OBJECTS:
                 self.check_objects(nodes[0])
@@ -110,6 +207,53 @@ class Releases(unittest.TestCase):
 
     def test_cluster_killed(self):
         self.check(3, "killed")
+
+    def test_backups(self):
+        """A new cluster restores the backups of three nodes."""
+        for path in (one for one in ARCHIVES if one.name not in BEFORE_FEATURES):
+            self.unpack(path, 3, "stopped")
+            node = Node(ISOCHRON, ".", 4)
+            self.addCleanup(node.end)
+            node.start()
+            node.sql(f"SELECT isochron.restore('{PLACES}/chain')")
+            # A backup has no replicas, zones and shard sizes.
+            self.check_answers(node, path, lambda query: "FROM isochron." not in query)
+            self.check_writes(node)
+            self.check_objects(node)
+            self.check_definitions(node)
+            self.check_locale(node)
+            features.use(node)
+
+            rows = "SELECT id, v FROM fed WHERE id < 100 ORDER BY id"
+            with connect(node) as app:
+                self.assertEqual(["2|between"], app.ask(rows))
+                app.ask(f"SELECT isochron.restore('{PLACES}/chain', database => 'app', "
+                        f"into_database => 'earlier', before => '{moment('last')}')")
+                sealed = f"SELECT isochron.restore('{PLACES}/sealed', into_database => 'opened')"
+                self.assertIn("passphrase", app.run(sealed).message)
+                app.ask(PASSPHRASE)
+                app.ask(sealed)
+            with connect(node, "earlier") as earlier:
+                self.assertEqual(["1|read", "2|between"], earlier.ask(rows))
+            features.use(node, "opened")
+            self.doCleanups()
+
+    def test_an_increment_continues_an_old_backup(self):
+        for path in (one for one in ARCHIVES if one.name not in BEFORE_FEATURES):
+            [node] = self.unpack(path, 1, "killed")
+            self.start([node])
+            with connect(node) as app:
+                app.ask("SELECT isochron.finalize()")
+                app.ask("INSERT INTO fed VALUES (3, 'new')")
+                app.ask(f"SELECT isochron.backup('{PLACES}/chain', incremental => true)")
+                self.assertEqual(["full", "incremental", "incremental"], app.ask(
+                    "SELECT kind FROM isochron.backups WHERE place LIKE '%chain' ORDER BY as_of"))
+                app.ask(f"SELECT isochron.restore('{PLACES}/chain', database => 'app', "
+                        "into_database => 'copy')")
+            with connect(node, "copy") as copy:
+                self.assertEqual(["between", "new", "filtered"], copy.ask(
+                    "SELECT v FROM fed ORDER BY id"))
+            self.doCleanups()
 
 
 if __name__ == "__main__":
