@@ -1,9 +1,10 @@
 """Follows docs/upgrading.md under the bank: three nodes go up, back and up, and are finalized.
 
-Usage: upgrade_test.py ISOCHRON FOLDER [TEST...]
+Usage: upgrade_test.py ISOCHRON FOLDER RELEASE [TEST...]
 
-The previous release is built in FOLDER, unless it is there already or ISOCHRON_PREVIOUS_RELEASE
-names its executable. The test is skipped if it would have to build, and git lacks the commit.
+RELEASE is the number of the release that the cluster comes from. It is built in FOLDER, unless
+FOLDER/isochron-RELEASE exists, or ISOCHRON_PREVIOUS_RELEASE names its executable. That variable may
+name several, separated by colons. The test is skipped if it has to build, and git lacks the commit.
 """
 
 import os
@@ -17,17 +18,19 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+import features
 from node_process import LIMIT, Node, start_cluster, until
 
-PREVIOUS, COMMIT = "0.1.0", "487edb9"
-NEW, FOLDER = sys.argv.pop(1), Path(sys.argv.pop(1))
+NEW, FOLDER, PREVIOUS = sys.argv.pop(1), Path(sys.argv.pop(1)), sys.argv.pop(1)
+COMMIT, LEVEL = {"0.1.0": ("487edb9", 1), "0.2.0": ("f4f406f6", 2)}[PREVIOUS]
 REPOSITORY = Path(__file__).parents[2]
 SKIPPED = 77
 
 
 def previous_release():
-    if named := os.environ.get("ISOCHRON_PREVIOUS_RELEASE"):
-        return named
+    for named in filter(None, os.environ.get("ISOCHRON_PREVIOUS_RELEASE", "").split(":")):
+        if run(named, "--version")[1].split()[1] == PREVIOUS:
+            return named
     executable, source = FOLDER / f"isochron-{PREVIOUS}", FOLDER / COMMIT
     if not executable.exists():
         tree = subprocess.run(["git", "-C", REPOSITORY, "archive", COMMIT], capture_output=True)
@@ -126,7 +129,8 @@ class Upgrade(unittest.TestCase):
         for command in (last.command(), [OLD, "repair", "--data", last.data]):
             status, output = run(*command)
             self.assertEqual(2, status)
-            self.assertIn("was written by a later version of isochron", output)
+            self.assertIn("was written by a later version of isochron" if LEVEL == 1
+                          else f"which release {PREVIOUS} cannot read", output)
         self.assertTrue(before == files_of(last), "the refused release changed the directory")
         last.isochron = NEW
         last.start()
@@ -136,7 +140,7 @@ class Upgrade(unittest.TestCase):
 
     def test_up_back_up_finalize(self):
         first, second, third = self.nodes
-        self.assertIn(f"runs release {PREVIOUS}", run(NEW, "finalize", first.sql_address)[1])
+        self.assertIn(f"release {PREVIOUS}", run(NEW, "finalize", first.sql_address)[1])
         self.assertIn("● leads   ○ has a replica\n", run(NEW, "shards", first.sql_address)[1])
         self.replace(first, NEW)
         self.check_versions(first)
@@ -168,6 +172,7 @@ class Upgrade(unittest.TestCase):
         self.assertEqual((1, True), (status, f"node 4 at {joiner.address}" in output), output)
         first.sql("SELECT isochron.remove_node(4)")
 
+        self.assertEqual([str(LEVEL)], first.sql("SELECT level FROM isochron.cluster_level"))
         status, output = run(NEW, "finalize", second.sql_address)
         self.assertEqual((0, True), (status, "is now at level" in output), output)
         for node in self.nodes:
@@ -183,11 +188,11 @@ class Upgrade(unittest.TestCase):
 
 
 class Definitions(unittest.TestCase):
-    """What a new node stores below level 2, a node of the previous release can use."""
+    """What a new node stores before the finalize, a node of the previous release can use."""
 
     def setUp(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        nodes = [Node(OLD, folder, number) for number in (1, 2, 3)]
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        nodes = [Node(OLD, self.folder, number) for number in (1, 2, 3)]
         for node in nodes:
             self.addCleanup(node.end)
         start_cluster(nodes)
@@ -230,7 +235,10 @@ class Definitions(unittest.TestCase):
             "TABLE {}", "SELECT v.* FROM {} v", "SELECT (v).* FROM {} v",
             "SELECT * FROM {0} a NATURAL JOIN (TABLE {0}) b")]
         columns = "SELECT attname FROM pg_attribute WHERE attrelid = 'v'::regclass AND attnum > 0"
-        for query in queries:
+        # A natural join cannot compare columns of type json.
+        valid = self.accepted(self.old, "PREPARE p AS {}; DEALLOCATE ALL;", queries)
+        self.assertEqual([], [query for query in set(queries) - set(valid) if "JOIN" not in query])
+        for query in valid:
             expected = self.old.sql(f"BEGIN; CREATE VIEW v AS {query}; {columns}; ROLLBACK")
             self.assertEqual(expected, self.new.sql(
                 f"BEGIN; CREATE VIEW v AS {query}; {columns}; ROLLBACK"), query)
@@ -240,6 +248,22 @@ class Definitions(unittest.TestCase):
             "REFRESH MATERIALIZED VIEW m; SELECT (SELECT count(*) FROM v), count(*) FROM m"))
         # A table stores no definition, so it has the columns that a query shows.
         self.new.sql("CREATE TABLE t AS TABLE isochron.nodes; INSERT INTO t TABLE isochron.nodes")
+
+    def check_features(self, maker, user):
+        features.create(maker)
+        place = f"{self.folder}/backups"
+        maker.sql(f"SELECT isochron.backup('{place}', database => 'app')")
+        features.use(user)
+        user.sql(f"SELECT isochron.restore('{place}', into_database => 'copy')")
+        features.use(maker, "copy")
+
+    @unittest.skipIf(LEVEL < 2, "the release lacks these features")
+    def test_the_previous_release_uses_new_objects_and_backups(self):
+        self.check_features(self.new, self.old)
+
+    @unittest.skipIf(LEVEL < 2, "the release lacks these features")
+    def test_this_release_uses_old_objects_and_backups(self):
+        self.check_features(self.old, self.new)
 
     def test_each_release_follows_the_renames_of_the_other(self):
         self.new.sql("""
