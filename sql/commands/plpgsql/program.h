@@ -122,8 +122,8 @@ inline constexpr const char* kAppendingFunctions[] = {"array_append", "array_cat
 struct Compute {
   Sql sql;
   Target target;
-  // Set for `a := a || x` and the same with array_append() or array_cat(). The expression reads this
-  // variable in place of the first `a`. If it gets an empty array, the result is what to append.
+  // Set for `a := a || x` and the same with array_append() or array_cat(). The expression reads
+  // this variable for the first `a`. If it gets an empty array, the result is what to append.
   std::optional<Slot> head = {};
 };
 struct Jump {

@@ -1,4 +1,4 @@
-// The assignment `array[i][j] = value`, for a caller that owns the array and may change it in place.
+// The assignment `array[i][j] = value`, for a caller that may change its array in place.
 #ifndef SQL_EXPRESSION_RESOLVER_SUBSCRIPTS_H_
 #define SQL_EXPRESSION_RESOLVER_SUBSCRIPTS_H_
 
