@@ -1,6 +1,7 @@
 #include "sql/coordination/notification_log.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -19,6 +20,7 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kLogPollEvery = std::chrono::milliseconds(25);
+constexpr runtime::Duration kWaitWithCounterMax = std::chrono::seconds(2);
 
 storage::Key LogCounterKey() { return SystemPrefix(SystemRows::kNotifications); }
 storage::Key LogEntryKey(uint64_t number) { return SystemKey(SystemRows::kNotifications, number); }
@@ -37,9 +39,9 @@ std::string EncodeLogEntry(const NotificationEntry& entry) {
   storage::AppendVarint(entry.database, &bytes);
   storage::AppendFixed32(entry.node, &bytes);
   storage::AppendFixed32(static_cast<uint32_t>(entry.process_id), &bytes);
-  for (const NotificationEntry::Message& message : entry.messages) {
-    storage::AppendBytes(message.channel, &bytes);
-    storage::AppendBytes(message.payload, &bytes);
+  for (const auto& message : entry.messages) {
+    storage::AppendBytes(message->channel, &bytes);
+    storage::AppendBytes(message->payload, &bytes);
   }
   return bytes;
 }
@@ -51,7 +53,10 @@ absl::StatusOr<NotificationEntry> DecodeLogEntry(absl::string_view bytes) {
                           .node = record.TakeFixed32(),
                           .process_id = static_cast<int32_t>(record.TakeFixed32())};
   while (!record.at_end() && !record.failed()) {
-    entry.messages.push_back({std::string(record.TakeBytes()), std::string(record.TakeBytes())});
+    NotificationEntry::Message message{std::string(record.TakeBytes()),
+                                       std::string(record.TakeBytes())};
+    entry.messages.push_back(
+        std::make_shared<const NotificationEntry::Message>(std::move(message)));
   }
   RETURN_IF_ERROR(record.Finish("the notifications of a transaction"));
   return entry;
@@ -59,18 +64,30 @@ absl::StatusOr<NotificationEntry> DecodeLogEntry(absl::string_view bytes) {
 
 }  // namespace
 
-Task<absl::Status> NotificationLog::Append(txn::Transaction* transaction, NotificationEntry entry) {
-  CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
+Task<absl::Status> NotificationLog::Append(txn::Transaction* transaction,
+                                           std::vector<NotificationEntry> entries) {
+  const bool locks_counter_last = entries.size() == 1;
+  if (locks_counter_last) CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
                       co_await transaction->GetLast({LogCounterKey()}, txn::LockMode::kExclusive));
-  CO_ASSIGN_OR_RETURN(const uint64_t newest, DecodeLogCounter(rows.front()));
-  entry.number = newest + 1;
+  if (!locks_counter_last) {
+    // All other senders wait for the counter now, and one may hold a lock that this commit needs.
+    transaction->LimitLockWaits(
+        kWaitWithCounterMax,
+        absl::AbortedError("it waited for a lock while other notifications waited for it"));
+  }
+  CO_ASSIGN_OR_RETURN(uint64_t newest, DecodeLogCounter(rows.front()));
+  for (NotificationEntry& entry : entries) {
+    entry.number = ++newest;
+    if (newest > kEntriesKept)
+      CO_RETURN_IF_ERROR(transaction->Delete(LogEntryKey(newest - kEntriesKept)));
+    CO_RETURN_IF_ERROR(transaction->Put(LogEntryKey(newest), EncodeLogEntry(entry)));
+    entry.messages.clear();
+    if (!locks_counter_last) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+  }
   std::string counter;
-  storage::AppendVarint(entry.number, &counter);
-  CO_RETURN_IF_ERROR(transaction->Put(LogCounterKey(), std::move(counter)));
-  if (entry.number > kEntriesKept)
-    CO_RETURN_IF_ERROR(transaction->Delete(LogEntryKey(entry.number - kEntriesKept)));
-  co_return transaction->Put(LogEntryKey(entry.number), EncodeLogEntry(entry));
+  storage::AppendVarint(newest, &counter);
+  co_return transaction->Put(LogCounterKey(), std::move(counter));
 }
 
 Task<absl::StatusOr<uint64_t>> NotificationLog::Subscribe(std::weak_ptr<Subscriber> subscriber) {

@@ -1,8 +1,8 @@
 // NotificationLog: carries the messages of NOTIFY to the listening sessions of all nodes.
 //
-// Storage:     a transaction appends one numbered entry, so its messages commit with its writes. It
-//              locks the counter last, so entries are in commit order and have no gaps.
-// Bounds:      each append deletes the entry that is kEntriesKept older.
+// Storage:     a transaction appends numbered entries, so its messages commit with its writes. It
+//              locks a counter, so entries are in commit order and have no gaps.
+// Bounds:      each new entry deletes the one that is kEntriesKept older.
 // Delivery:    a node with subscribers polls the log, and gives each of them every entry once, in
 //              order. If it has missed entries, it gives them an error.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
@@ -23,7 +23,7 @@
 
 namespace sql {
 
-// The notifications of one transaction.
+// The notifications of one transaction, or a part of them.
 struct NotificationEntry {
   struct Message {
     std::string channel;
@@ -33,7 +33,7 @@ struct NotificationEntry {
   uint64_t database = 0;
   uint32_t node = 0;
   int32_t process_id = 0;
-  std::vector<Message> messages = {};
+  std::vector<std::shared_ptr<const Message>> messages = {};  // The listeners share them.
 };
 
 class NotificationLog {
@@ -46,8 +46,10 @@ class NotificationLog {
   explicit NotificationLog(txn::Gateway* gateway) : gateway_(*gateway) {}
   runtime::Task<void> Close() { return scope_.Close(); }
 
-  // Numbers the entry and writes it. Call it just before the commit.
-  static runtime::Task<absl::Status> Append(txn::Transaction* transaction, NotificationEntry entry);
+  // Numbers the entries and writes them. Call it just before the commit. Several entries must come
+  // before Transaction::Flush(), which leaves room for only one.
+  static runtime::Task<absl::Status> Append(txn::Transaction* transaction,
+                                            std::vector<NotificationEntry> entries);
 
   // Returns the number of the newest entry. As long as `subscriber` lives, it is called on the
   // caller's loop with all later entries, and maybe some earlier ones. It may subscribe repeatedly.

@@ -14,13 +14,16 @@ using ChannelVerb = syntax::ChannelCommand::Kind;
 
 constexpr size_t kChannelNameMax = 63;
 constexpr size_t kPayloadMax = 7999;
-constexpr size_t kCommandBytesMax = 1 << 20;  // For one transaction.
-constexpr size_t kInboxBytesMax = 16 << 20;
+constexpr size_t kEntryBytesMax = 1 << 20;
+constexpr size_t kCommandBytesMax = 128 << 20;  // For one transaction.
+constexpr size_t kInboxBytesMax = 2 * kCommandBytesMax;
 constexpr runtime::Duration kCatchUpMax = std::chrono::seconds(1);
 
-size_t CommandBytes(const syntax::ChannelCommand& command) {
-  constexpr size_t kLengthBytes = 4;
-  return kLengthBytes + command.channel.size() + command.payload.size();
+// Takes a command or a message.
+template <typename Notification>
+size_t CommandBytes(const Notification& one) {
+  constexpr size_t kOverhead = 64;
+  return kOverhead + one.channel.size() + one.payload.size();
 }
 
 }  // namespace
@@ -45,13 +48,14 @@ void SessionChannels::Receive(const NotificationLog::Delivery& delivery) {
     const NotificationEntry& entry = (*delivery)[i];
     if (entry.database != database_.value()) continue;
     // Process ids are unique only within a node, and clients skip messages that have their own.
-    const int32_t sender = entry.node == node_ ? entry.process_id : 0;
-    for (const auto& [name, payload] : entry.messages) {
-      const auto channel = channels_.find(name);
+    Unread unread{.sender = entry.node == node_ ? entry.process_id : 0};
+    for (const auto& message : entry.messages) {
+      const auto channel = channels_.find(message->channel);
       if (channel == channels_.end() || entry.number <= channel->second.after) continue;
-      inbox_.push_back({sender, name, payload});
-      inbox_bytes_ += sizeof(ChannelMessage) + name.size() + payload.size();
+      unread.messages.push_back(message);
+      inbox_bytes_ += CommandBytes(*message);
     }
+    if (!unread.messages.empty()) inbox_.push_back(std::move(unread));
     if (inbox_bytes_ > kInboxBytesMax) {
       loss_ = SqlError(sqlstate::kLimitExceeded,
                        "terminating connection because it has too many unread notifications");
@@ -62,13 +66,27 @@ void SessionChannels::Receive(const NotificationLog::Delivery& delivery) {
 
 absl::StatusOr<std::vector<ChannelMessage>> SessionChannels::Take() {
   RETURN_IF_ERROR(loss_);
-  std::erase_if(channels_, [](const auto& entry) { return !entry.second.active; });
+  if (std::erase_if(channels_, [](const auto& entry) { return !entry.second.active; }) > 0) {
+    const auto drop_unwanted = [this](const auto& message) {
+      if (channels_.contains(message->channel)) return false;
+      inbox_bytes_ -= CommandBytes(*message);
+      return true;
+    };
+    for (Unread& unread : inbox_) std::erase_if(unread.messages, drop_unwanted);
+  }
   if (channels_.empty()) subscriber_.reset();
-  std::erase_if(inbox_, [this](const ChannelMessage& message) {
-    return !channels_.contains(message.channel);
-  });
-  inbox_bytes_ = 0;
-  return std::exchange(inbox_, {});
+  std::vector<ChannelMessage> taken;
+  size_t bytes = 0;
+  auto next = inbox_.begin();
+  for (; next != inbox_.end() && bytes < kEntryBytesMax; ++next) {
+    for (const auto& message : next->messages) {
+      taken.push_back({next->sender, message->channel, message->payload});
+      bytes += CommandBytes(*message);
+    }
+  }
+  inbox_.erase(inbox_.begin(), next);
+  inbox_bytes_ -= bytes;
+  return taken;
 }
 
 std::vector<std::string> SessionChannels::Names() const {
@@ -97,7 +115,7 @@ absl::Status ChannelCommands::Add(SessionChannels* session, int32_t process_id,
   if (notify && messages_.contains({command.channel, command.payload})) return absl::OkStatus();
   if (bytes_ + CommandBytes(command) > kCommandBytesMax) {
     return SqlError(sqlstate::kLimitExceeded,
-                    "a transaction's notifications may take at most 1 MiB");
+                    "a transaction's notifications may take at most 128 MiB");
   }
   session_ = session;
   process_id_ = process_id;
@@ -106,6 +124,8 @@ absl::Status ChannelCommands::Add(SessionChannels* session, int32_t process_id,
   commands_.push_back(std::move(command));
   return absl::OkStatus();
 }
+
+bool ChannelCommands::are_many() const { return bytes_ > kEntryBytesMax; }
 
 void ChannelCommands::RollBackTo(size_t mark) {
   for (; commands_.size() > mark; commands_.pop_back()) {
@@ -117,17 +137,25 @@ void ChannelCommands::RollBackTo(size_t mark) {
 
 Task<absl::Status> ChannelCommands::BeforeCommit(txn::Transaction* transaction) {
   std::vector<std::string> listened;
-  NotificationEntry entry{
-      .database = session_->database_.value(), .node = session_->node_, .process_id = process_id_};
+  std::vector<NotificationEntry> entries;
+  size_t room = 0;
   for (const syntax::ChannelCommand& command : commands_) {
     if (command.kind == ChannelVerb::kListen) listened.push_back(command.channel);
-    if (command.kind == ChannelVerb::kNotify)
-      entry.messages.push_back({command.channel, command.payload});
+    if (command.kind != ChannelVerb::kNotify) continue;
+    if (room < CommandBytes(command)) {
+      entries.push_back({.database = session_->database_.value(),
+                         .node = session_->node_,
+                         .process_id = process_id_});
+      room = kEntryBytesMax;
+    }
+    room -= CommandBytes(command);
+    entries.back().messages.push_back(std::make_shared<const NotificationEntry::Message>(
+        NotificationEntry::Message{command.channel, command.payload}));
   }
   if (!listened.empty())
     CO_RETURN_IF_ERROR(co_await session_->StartCollecting(std::move(listened)));
   if (!notifies()) co_return absl::OkStatus();
-  co_return co_await NotificationLog::Append(transaction, std::move(entry));
+  co_return co_await NotificationLog::Append(transaction, std::move(entries));
 }
 
 Task<void> ChannelCommands::AfterCommit() {

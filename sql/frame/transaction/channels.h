@@ -33,7 +33,8 @@ class SessionChannels {
   // The channels whose LISTEN has committed.
   std::vector<std::string> Names() const;
   void OnMessage(std::function<void()> wake) { wake_ = std::move(wake); }
-  // Call it only between transactions. Fails with 54000 if messages were lost.
+  // Returns the oldest messages, up to about 2 MiB. Call it only between transactions. Fails with
+  // 54000 if messages were lost.
   absl::StatusOr<std::vector<ChannelMessage>> Take();
   void UnlistenAll();
 
@@ -47,6 +48,12 @@ class SessionChannels {
     bool active = false;
   };
 
+  // The messages of one entry of the log.
+  struct Unread {
+    int32_t sender = 0;
+    std::vector<std::shared_ptr<const NotificationEntry::Message>> messages = {};
+  };
+
   runtime::Task<absl::Status> StartCollecting(std::vector<std::string> names);
   void Receive(const NotificationLog::Delivery& delivery);
 
@@ -55,7 +62,7 @@ class SessionChannels {
   const TableId database_;
   std::map<std::string, Channel> channels_;
   std::shared_ptr<NotificationLog::Subscriber> subscriber_;
-  std::vector<ChannelMessage> inbox_;
+  std::vector<Unread> inbox_;
   size_t inbox_bytes_ = 0;
   absl::Status loss_;
   std::function<void()> wake_;
@@ -68,6 +75,8 @@ class ChannelCommands {
   absl::Status Add(SessionChannels* session, int32_t process_id, syntax::ChannelCommand command);
   bool empty() const { return commands_.empty(); }
   bool notifies() const { return !messages_.empty(); }
+  // Whether they may need several entries of the log (NotificationLog::Append()).
+  bool are_many() const;
 
   size_t Save() const { return commands_.size(); }
   void RollBackTo(size_t mark);

@@ -401,6 +401,8 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
     CO_RETURN_IF_ERROR(co_await pending_checks_.Run(context, /*all=*/true));
   }
   if (migration_ != nullptr) CO_RETURN_IF_ERROR(co_await migration_->BeforeCommit());
+  if (channel_commands_.are_many())
+    CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
   if (lock_timeout_.has_value()) {
     transaction_->LimitLockWaits(
         *lock_timeout_,
@@ -410,7 +412,7 @@ Task<absl::Status> SqlTransaction::PrepareCommit(const FormatOptions* format) {
     CO_RETURN_IF_ERROR(
         co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->LockWrites()));
   }
-  if (!channel_commands_.empty())
+  if (!channel_commands_.empty() && !channel_commands_.are_many())
     CO_RETURN_IF_ERROR(co_await channel_commands_.BeforeCommit(transaction_.get()));
   if (catalog_.has_changes()) schema_.gateway().experiments().Probe("sql.wait.schema_version");
   CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await catalog_.PrepareCommit(transaction_.get()));
