@@ -85,6 +85,9 @@ struct SessionState {
     runtime::Duration lock_waited{};  // See SqlTransactionOptions.
     bool lasting = false;             // It has done something that no error undoes, or may have.
     bool wants_timeline = false;      // EXPLAIN ANALYZE needs the timeline of the next commit.
+    // A routine must not end the transaction, because other statements of the same text share it or
+    // because EXECUTE runs the routine.
+    bool atomic = false;
   };
   Request request;
   // Set while a statement runs that may be forwarded, or has been (forwarding.h).

@@ -145,7 +145,10 @@ Task<absl::Status> RequestRunner::RunText(std::string text, ResultSink* sink) {
   } else {
     CO_ASSIGN_OR_RETURN(const auto parsed, co_await Parse(std::move(text)));
     if (parsed->empty()) co_return co_await sink->Complete("");
-    CO_RETURN_IF_ERROR(co_await RunAll(parsed.get(), sink));
+    session_.request.atomic = parsed->size() > 1;
+    const absl::Status status = co_await RunAll(parsed.get(), sink);
+    session_.request.atomic = false;
+    CO_RETURN_IF_ERROR(status);
   }
   const TransactionBlock& block = session_.block;
   if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();

@@ -287,7 +287,8 @@ std::string Machine::OuterContext() const {
 Task<absl::Status> Machine::StartAnew(EndTransaction end) {
   SessionState& session = frame_.session();
   TransactionBlock& block = session.block;
-  if (frame_.transaction() != nullptr || block.is_explicit() || !compiled_.may_end_transaction) {
+  if (frame_.transaction() != nullptr || block.is_explicit() || session.request.atomic ||
+      !compiled_.may_end_transaction) {
     co_return SqlError(kInvalidTermination, "invalid transaction termination");
   }
   if (block.has_savepoints()) {

@@ -275,7 +275,11 @@ Task<absl::Status> SqlRunner::Run(const plpgsql::Run* run) {
     if (!run->into.empty() && !is_dynamic) statement.rows_max = run->strict ? 2 : 1;
     const bool is_last = &statement == &prepared.statements.back();
     Collector result(1, is_last && run->use == Run::Use::kReturnQuery ? &results_ : nullptr);
-    CO_RETURN_IF_ERROR(co_await Execute(&statement, prepared.sql, &result));
+    bool& atomic = frame_.session().request.atomic;
+    const bool was_atomic = std::exchange(atomic, atomic || is_dynamic);
+    const absl::Status status = co_await Execute(&statement, prepared.sql, &result);
+    atomic = was_atomic;
+    CO_RETURN_IF_ERROR(status);
     if (is_last) co_return StoreResult(*run, statement, &result);
   }
   co_return run->into.empty() ? absl::OkStatus() : NothingForInto();
