@@ -48,7 +48,11 @@ Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
 }
 
 Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
-  co_return Datum(frame->ClientStatement().statement->text);
+  const BoundStatement& statement = frame->ClientStatement();
+  if (!statement.written.empty()) co_return Datum(statement.written);
+  // No statement of the client is running when a commit fires the deferred triggers of a text.
+  const std::string* const source = statement.parsed->source();
+  co_return Datum(source != nullptr ? *source : frame->session().record.query);
 }
 
 // The address is "host:port" or "[host]:port". Over a Unix socket, both functions return null.

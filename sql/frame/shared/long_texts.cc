@@ -50,7 +50,7 @@ LongTexts::Parsed ParseWithin(Workspace* workspace, const std::string& text) {
   };
   ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, syntax::Parse(text));
   RETURN_IF_ERROR(runtime::CheckInterrupt());  // Frees an unwanted tree on this thread.
-  return MakeParsedText(std::move(statements));
+  return MakeParsedText(std::move(statements), &text);
 }
 
 }  // namespace

@@ -75,10 +75,12 @@ bool MayNameMonitoringView(const std::string& text) {
 
 }  // namespace
 
-ParsedStatement::ParsedStatement(syntax::Statement statement)
+ParsedStatement::ParsedStatement(syntax::Statement statement,
+                                 std::shared_ptr<const std::string> source)
     : statement_(std::move(statement)),
       fingerprint_(syntax::FingerprintOf(statement_.text, statement_.parameters)),
-      may_name_monitoring_view_(MayNameMonitoringView(fingerprint_.text)) {}
+      may_name_monitoring_view_(MayNameMonitoringView(fingerprint_.text)),
+      source_(std::move(source)) {}
 
 absl::InlinedVector<PlannedPtr, 2> ParsedStatement::ValidPlans(const Catalog& catalog,
                                                                const std::vector<Type>& parameters,
@@ -139,10 +141,12 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   return plan;
 }
 
-std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements) {
+std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements,
+                                                 const std::string* source) {
+  const auto shared = source != nullptr ? std::make_shared<const std::string>(*source) : nullptr;
   auto parsed = std::make_shared<ParsedText>();
   for (syntax::Statement& statement : statements) {
-    parsed->push_back(std::make_shared<ParsedStatement>(std::move(statement)));
+    parsed->push_back(std::make_shared<ParsedStatement>(std::move(statement), shared));
   }
   return parsed;
 }
@@ -152,7 +156,7 @@ absl::StatusOr<std::shared_ptr<const ParsedText>> StatementCache::Parse(const st
     if (std::shared_ptr<const ParsedText> known = Find(text)) return known;
   }
   ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, ParseBesideLoop(text));
-  std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements));
+  std::shared_ptr<const ParsedText> parsed = MakeParsedText(std::move(statements), &text);
   Keep(text, parsed);
   return parsed;
 }

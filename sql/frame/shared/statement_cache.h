@@ -36,11 +36,14 @@ using UsedSizes = std::map<TableId, std::pair<std::optional<double>, StatisticsP
 // A parsed statement with its cached plans.
 class ParsedStatement {
  public:
-  explicit ParsedStatement(syntax::Statement statement);
+  explicit ParsedStatement(syntax::Statement statement,
+                           std::shared_ptr<const std::string> source = nullptr);
   ParsedStatement(const ParsedStatement&) = delete;
   ParsedStatement& operator=(const ParsedStatement&) = delete;
 
   const syntax::Statement& statement() const { return statement_; }
+  // The whole text that has the statement. Null for a statement in the body of a routine.
+  const std::string* source() const { return source_.get(); }
   const syntax::Fingerprint& fingerprint() const { return fingerprint_; }
   // If this is false, the statement names no view of schema isochron and no pg_stat view.
   bool may_name_monitoring_view() const { return may_name_monitoring_view_; }
@@ -74,10 +77,12 @@ class ParsedStatement {
   bool needs_constants_ = false;
   std::vector<Made> plans_;
   uint64_t sizes_version_ = 0;  // When the plans' sizes were last checked.
+  const std::shared_ptr<const std::string> source_;
 };
 using ParsedStatementPtr = std::shared_ptr<ParsedStatement>;
 using ParsedText = std::vector<ParsedStatementPtr>;
-std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements);
+std::shared_ptr<const ParsedText> MakeParsedText(std::vector<syntax::Statement> statements,
+                                                 const std::string* source = nullptr);
 
 class StatementCache {
  public:
