@@ -150,6 +150,7 @@ enum FunctionTrait : unsigned {
   kMakesFields = 1 << 7,   // It makes the fields of a record, so their domains must be checked.
   kPreferred = 1 << 8,     // This overload wins if the call would be ambiguous.
   kSpreadsNull = 1 << 20,  // A null array after VARIADIC counts as an empty one.
+  kTakesFields = 1 << 21,  // A null of a known row type counts as a row of nulls.
   kWritesText = 1 << 30,   // It is as volatile as the cast of each argument to text.
 
   // What the planner may assume of an aggregate.

@@ -174,6 +174,12 @@ ExpressionPtr MakeFieldAt(ExpressionPtr record, size_t index) {
   return InternalCall<SelectField, true>("field", type, {std::move(record), IndexConstant(index)});
 }
 
+ExpressionPtr OrRowOfNulls(const ExpressionPtr& record) {
+  const Type type = BaseTypeOf(record->type);
+  const ExpressionPtr nulls = MakeConstant(type, Datum(Record{type, Row(FieldsOf(type).size())}));
+  return MakeExpression(type, CoalesceExpression{{record, nulls}});
+}
+
 absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr& operand,
                                          const Type& to, CastContext context, int position) {
   if (!to.definition || PlainTypeOf(operand->type) == to) return Relabelled(operand, to);

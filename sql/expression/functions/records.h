@@ -27,6 +27,9 @@ ExpressionPtr InternalCall(const char* name, const Type& type,
   return MakeExpression(type, Call{function, std::move(arguments)});
 }
 
+// Replaces a null by a row of nulls. The record's type must have a definition.
+ExpressionPtr OrRowOfNulls(const ExpressionPtr& record);
+
 }  // namespace sql
 
 #endif  // SQL_EXPRESSION_FUNCTIONS_RECORDS_H_

@@ -270,7 +270,7 @@ constexpr FunctionEntry kHstoreFunctions[] = {
     {"#=(record, hstore) record", Wrap<PopulateFromHstore>, kPopulates},
     {"%%(hstore) text[]", Wrap<ListOfHstore<true, true>>},
     {"%#(hstore) text[]", Wrap<MatrixOfHstore>},
-    {"hstore(record) hstore", Wrap<HstoreOfRecord>, kStable},
+    {"hstore(record) hstore", Wrap<HstoreOfRecord>, kStable | kTakesFields},
     {"hstore(text[]) hstore", Wrap<HstoreOfArray>},
     {"hstore(text[], text[]) hstore", Wrap<HstoreOfArrays>, kTakesNulls},
     {"hstore(text, text) hstore", Wrap<HstoreOfPair>, kTakesNulls},

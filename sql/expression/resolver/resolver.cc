@@ -455,6 +455,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                      Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
                           CastContext::kImplicit, position));
   }
+  if (generic && function->Has(kTakesFields)) arguments[0] = OrRowOfNulls(arguments[0]);
   ASSIGN_OR_RETURN(function, ApplyCollation(catalog_, function, &arguments, &result));
   traits_ |= function->traits;
   AddCalled(function);
