@@ -154,6 +154,15 @@ const BuiltInCollation* FindBuiltInCollation(absl::string_view name) {
   return found == BuiltInCollations().end() ? nullptr : &*found;
 }
 
+bool MayHoldStrings(const Type& type) {
+  return type.id == TypeId::kJsonb || type.id == TypeId::kRecord;
+}
+
+bool TakesDatabaseOrder(const Type& type) {
+  return !type.collation &&
+         (MayHoldStrings(type) || (IsCollatable(type) && type.id != TypeId::kName));
+}
+
 uint32_t CollationOidOf(const Type& type) {
   if (!IsCollatable(type)) return 0;
   if (!type.collation) return type.id == TypeId::kName ? kBytesCollationOid : kDefaultCollationOid;

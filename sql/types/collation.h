@@ -78,6 +78,11 @@ inline constexpr uint32_t kDefaultCollationOid = 100, kBytesCollationOid = 950;
 const std::vector<BuiltInCollation>& BuiltInCollations();
 // Returns null if there is none.
 const BuiltInCollation* FindBuiltInCollation(absl::string_view name);
+// Whether the values are documents or records, or arrays of them. The strings inside them sort in
+// the database's order. Only the type of an operand that is being sorted has that as its collation.
+bool MayHoldStrings(const Type& type);
+// Whether the type has no collation, and so takes that of the database. `name` compares bytes.
+bool TakesDatabaseOrder(const Type& type);
 // Returns pg_attribute.attcollation for a column of the type.
 uint32_t CollationOidOf(const Type& type);
 

@@ -50,7 +50,7 @@ int CompareArrays(const Type& type, const Array& a, const Array& b) {
 }
 
 // Anonymous records can differ in their fields. Fields of unrelated types sort by type.
-int CompareRecords(const Record& a, const Record& b) {
+int CompareRecords(const Record& a, const Record& b, CollationPtr of_database = {}) {
   const auto family = [](const Type& type) {
     const bool is_string = type.id == TypeId::kVarchar || type.id == TypeId::kUnknown;
     return std::pair(type.array, is_string            ? TypeId::kText
@@ -61,11 +61,21 @@ int CompareRecords(const Record& a, const Record& b) {
   const std::vector<RecordField>& b_fields = FieldsOf(b.type);
   for (size_t i = 0; i < std::min(a.fields.size(), b.fields.size()); ++i) {
     const bool has_null = a.fields[i].is_null() || b.fields[i].is_null();
-    int order = has_null ? 0 : CompareValues(family(a_fields[i].type), family(b_fields[i].type));
-    if (order == 0) order = CompareForSort(a_fields[i].type, {}, a.fields[i], b.fields[i]);
+    const Type& own = a_fields[i].type;
+    const Type ordered{.id = own.id, .array = own.array, .collation = of_database};
+    const Type& type = of_database && TakesDatabaseOrder(own) ? ordered : own;
+    int order = has_null ? 0 : CompareValues(family(type), family(b_fields[i].type));
+    if (order == 0) order = CompareForSort(type, {}, a.fields[i], b.fields[i]);
     if (order != 0) return order;
   }
   return CompareValues(a.fields.size(), b.fields.size());
+}
+
+int CompareByLocale(const Type& type, const Datum& a, const Datum& b) {
+  if (type.id == TypeId::kRecord) return CompareRecords(a.record(), b.record(), type.collation);
+  if (type.id == TypeId::kJsonb)
+    return CompareJsonb(Jsonb(a.text()), Jsonb(b.text()), type.collation.get());
+  return type.collation->Compare(ComparedText(type.id, a.text()), ComparedText(type.id, b.text()));
 }
 
 // Spreads neighbouring values over all bits (the finalizer of SplitMix64).
@@ -292,8 +302,7 @@ std::string ComparedText(TypeId type, const std::string& text) {
 int Compare(const Type& type, const Datum& a, const Datum& b) {
   if (type.array) return a.Shares(b) ? 0 : CompareArrays(type, a.array(), b.array());
   if (!type.collation.compares_bytes()) [[unlikely]]
-    return type.collation->Compare(ComparedText(type.id, a.text()),
-                                   ComparedText(type.id, b.text()));
+    return CompareByLocale(type, a, b);
   switch (type.id) {
     case TypeId::kBoolean:
       return a.boolean() - b.boolean();

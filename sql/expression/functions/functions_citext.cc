@@ -21,8 +21,6 @@
 namespace sql {
 namespace {
 
-constexpr Type kCitextType{TypeId::kCitext};
-
 // Calls the overload of a function or an operator that takes these values as text.
 absl::StatusOr<Datum> CallOnTexts(FunctionLibrary::List overloads, const Row& texts,
                                   const Evaluation& in) {
@@ -95,15 +93,17 @@ absl::StatusOr<Datum> TranslateCitext(const Evaluation& in, const Datum& text,
 }
 
 template <Comparison kComparison>
-bool CitextsSatisfy(const Datum& a, const Datum& b) {
-  return Satisfies(kComparison, Compare(kCitextType, a, b));
+bool CitextsSatisfy(const Function& self, const Datum& a, const Datum& b) {
+  return Satisfies(kComparison, Compare(self.arguments[0], a, b));
 }
 
-int64_t OrderOfCitexts(const Datum& a, const Datum& b) { return Compare(kCitextType, a, b); }
+int64_t OrderOfCitexts(const Function& self, const Datum& a, const Datum& b) {
+  return Compare(self.arguments[0], a, b);
+}
 
 template <int kSign>
-Datum ExtremeCitext(const Datum& a, const Datum& b) {
-  return Compare(kCitextType, a, b) * kSign > 0 ? a : b;
+Datum ExtremeCitext(const Function& self, const Datum& a, const Datum& b) {
+  return Compare(self.arguments[0], a, b) * kSign > 0 ? a : b;
 }
 
 constexpr FunctionEntry kCitextFunctions[] = {

@@ -27,6 +27,8 @@ struct CollationUse {
 constexpr CollationUse kCollationUses[] = {
     {"greatest"},
     {"least"},
+    {"width_bucket"},
+    {"citext_"},
     {"mode"},
     {"array_position"},
     {"array_positions"},
@@ -68,6 +70,24 @@ const CollationUse* CollationUseOf(const Function& function) {
   return found == std::end(kCollationUses) ? nullptr : found;
 }
 
+bool TestsEquality(const Function& function) {
+  return function.comparison == Comparison::kEqual || function.comparison == Comparison::kNotEqual;
+}
+
+// Whether the result depends on which of two different values is the lesser.
+bool UsesOrder(const Function& function) {
+  if (function.comparison != Comparison::kNone) return !TestsEquality(function);
+  return function.routine == nullptr &&
+         (function.Has(kLeast) || function.Has(kGreatest) || function.name == "greatest" ||
+          function.name == "least" || function.name == "width_bucket");
+}
+
+// Like WithCollation(), but also for the strings inside a value.
+Type WithOrder(Type type, CollationPtr collation) {
+  if (IsCollatable(type) || MayHoldStrings(type)) type.collation = collation;
+  return type;
+}
+
 // Returns the same record for the same arguments, so calls can be compared by address. `plain`
 // must be built in.
 const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
@@ -82,8 +102,8 @@ const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
   };
   const auto make = [&] {
     auto copy = std::make_unique<Copy>(Copy{plain, collation.get(), *plain});
-    for (Type& type : copy->function.arguments) type = WithCollation(type, collation);
-    copy->function.result = WithCollation(plain->result, collation);
+    for (Type& type : copy->function.arguments) type = WithOrder(type, collation);
+    copy->function.result = WithOrder(plain->result, collation);
     // Shards know only the plain record.
     copy->function.since = std::max(copy->function.since, runtime::Level::k2);
     return copy;
@@ -122,17 +142,53 @@ CollationPtr WrittenCollationOf(const Expression& expression) {
   return {};
 }
 
-// The type `name` always compares bytes.
 bool TakesDefaultCollation(const ExpressionPtr& value) {
-  return IsCollatable(value->type) && value->type.id != TypeId::kName && !value->type.collation &&
-         !WrittenCollationOf(*value);
+  return TakesDatabaseOrder(value->type) && !WrittenCollationOf(*value);
+}
+
+// Implements Recollated(), also for the strings inside a value.
+ExpressionPtr Reordered(const ExpressionPtr& operand, CollationPtr collation) {
+  Expression::Node node = operand->node;
+  if (operand->type.collation != collation && !As<Constant>(operand) &&
+      !As<ParameterRef>(operand)) {
+    static const auto* const convert =
+        new Function{.name = "collate", .arguments = {}, .result = {}, .body = Wrap<SameString>};
+    node = Call{FunctionUnder(convert, collation.compares_bytes() ? CollationPtr() : collation),
+                {operand}};
+  }
+  return std::make_shared<const Expression>(Expression{WithOrder(operand->type, collation),
+                                                       std::move(node), operand->position, 0,
+                                                       operand->written_collation});
+}
+
+// Returns "C" for a name that becomes another string, which would else take the database's order.
+CollationPtr CollationAfterCast(const Catalog* catalog, const Type& from, const Type& to) {
+  if (from.id != TypeId::kName || from.collation || !IsCollatable(to) || !TakesDatabaseOrder(to) ||
+      catalog == nullptr || !catalog->default_collation()) {
+    return from.collation;
+  }
+  return Collation::Of(FindBuiltInCollation("C")->spec);
+}
+
+// The database's order has the same equality as that of bytes. It stays unless the other side is a
+// column too, so that an index serves `owner = current_user`.
+CollationPtr CollationOfEquality(CollationPtr common, const std::vector<ExpressionPtr>& sides) {
+  for (size_t i = 0; i < sides.size() && common.compares_bytes(); ++i) {
+    const CollationPtr own = sides[i]->type.collation;
+    const ExpressionPtr& other = sides[sides.size() - 1 - i];
+    if (!own.compares_bytes() && own->spec().name == "default" && !As<ColumnRef>(other) &&
+        !WrittenCollationOf(*other)) {
+      return own;
+    }
+  }
+  return common;
 }
 
 // Returns the database's collation if the call's result depends on it.
 CollationPtr DefaultCollationFor(const Catalog* catalog, const Function& function,
                                  const std::vector<ExpressionPtr>& arguments) {
   if (catalog == nullptr || arguments.empty() || !TakesDefaultCollation(arguments[0]) ||
-      function.comparison == Comparison::kEqual || function.comparison == Comparison::kNotEqual) {
+      TestsEquality(function) || (MayHoldStrings(arguments[0]->type) && !UsesOrder(function))) {
     return {};
   }
   const CollationPtr collation = catalog->default_collation();
@@ -173,28 +229,20 @@ absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr colla
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation) {
   if (!IsCollatable(operand->type) || operand->type.collation.get() == collation.get())
     return operand;
-  const Type type = WithCollation(operand->type, collation);
-  Expression::Node node = operand->node;
-  if (operand->type.collation != collation && !As<Constant>(operand) &&
-      !As<ParameterRef>(operand)) {
-    static const auto* const convert =
-        new Function{.name = "collate", .arguments = {}, .result = {}, .body = Wrap<SameString>};
-    node = Call{FunctionUnder(convert, collation.compares_bytes() ? CollationPtr() : collation),
-                {operand}};
-  }
-  return std::make_shared<const Expression>(
-      Expression{type, std::move(node), operand->position, 0, operand->written_collation});
+  return Reordered(operand, collation);
 }
 
 ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key) {
   if (!TakesDefaultCollation(key)) return key;
-  return Recollated(std::move(key), catalog.default_collation());
+  const CollationPtr collation = catalog.default_collation();
+  return collation ? Reordered(key, collation) : key;
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
   if (cast_observer_) cast_observer_(*operand, to, context);
-  const CollationPtr own = operand->type.collation, written = operand->written_collation;
+  const CollationPtr own = CollationAfterCast(catalog_, operand->type, to);
+  const CollationPtr written = operand->written_collation;
   if (!own && !written && !to.collation) return Convert(std::move(operand), to, context, position);
   ASSIGN_OR_RETURN(operand, Convert(std::move(operand), WithCollation(to, own), context, position));
   if (written && IsCollatable(to)) {
@@ -242,6 +290,11 @@ absl::StatusOr<const Function*> ApplyCollation(const Catalog* catalog, const Fun
     return FunctionUnder(function, common ? common : WrittenCollationOf(*arguments->front()));
   if (!common) common = DefaultCollationFor(catalog, *function, *arguments);
   if (!common) return function;
+  if (TestsEquality(*function)) common = CollationOfEquality(common, *arguments);
+  if (UsesOrder(*function) && MayHoldStrings(arguments->front()->type)) {
+    for (ExpressionPtr& argument : *arguments) argument = Reordered(argument, common);
+    return FunctionUnder(function, common);
+  }
   // A domain keeps a collation of its own.
   if (!result->collation || !IsDomain(*result)) *result = WithCollation(*result, common);
   const CollationUse* const use = CollationUseOf(*function);

@@ -22,7 +22,8 @@ absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr colla
 // Returns the operand with this collation in its type.
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation);
 
-// Gives the database's collation to a string that has none, so that it can be sorted.
+// Gives the database's collation to a string that has none, or to the strings inside a document or
+// a record, so that it can be sorted.
 ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key);
 
 // Fails with 42P21 if COLLATE names two. Two others give Collation::Undetermined().

@@ -115,7 +115,7 @@ absl::StatusOr<BoundAggregate> ExpressionBinder::BindOrderedSet(const syntax::Fu
   if (keys.size() != 1) return NoOrderedSetAggregate(name, arguments, "", position);
   ASSIGN_OR_RETURN(bound.call,
                    binding_.resolver().MakeAggregate(overloads, std::move(arguments), position));
-  plan->order = {{bound.call.arguments.back(), keys[0].order}};
+  plan->order = {{InDefaultOrder(binding_.catalog(), bound.call.arguments.back()), keys[0].order}};
   return bound;
 }
 

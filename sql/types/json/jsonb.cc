@@ -15,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/types/collation.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
@@ -52,14 +53,18 @@ absl::StatusOr<std::string> WithOrderedKeys(Jsonb object) {
   return std::move(ordered).Finish();
 }
 
-int CompareNested(Jsonb a, Jsonb b) {
+int CompareNested(Jsonb a, Jsonb b, const Collation* collation) {
+  const auto compare = [collation](absl::string_view x, absl::string_view y) {
+    return collation != nullptr ? collation->Compare(x, y) : x.compare(y);
+  };
   if (a.kind() != b.kind()) return a.kind() < b.kind() ? -1 : 1;
   if (a.kind() == JsonKind::kNumber) return Decimal::Compare(a.number(), b.number());
+  if (a.kind() == JsonKind::kString) return compare(a.text(), b.text());
   if (a.is_scalar()) return a.text().compare(b.text());
   if (a.size() != b.size()) return a.size() < b.size() ? -1 : 1;
   for (size_t i = 0; i < a.size(); ++i) {
-    int order = a.is_object() ? a.key(i).compare(b.key(i)) : 0;
-    if (order == 0) order = CompareNested(a.value(i), b.value(i));
+    int order = a.is_object() ? compare(a.key(i), b.key(i)) : 0;
+    if (order == 0) order = CompareNested(a.value(i), b.value(i), collation);
     if (order != 0) return order;
   }
   return 0;
@@ -166,10 +171,10 @@ absl::StatusOr<std::string> JsonbBuilder::Finish() && {
   return std::move(bytes_);
 }
 
-int CompareJsonb(Jsonb a, Jsonb b) {
+int CompareJsonb(Jsonb a, Jsonb b, const Collation* collation) {
   // In PostgreSQL, a document that is an empty array sorts before all others.
   const bool a_first = a.is_array() && a.size() == 0, b_first = b.is_array() && b.size() == 0;
-  return a_first || b_first ? b_first - a_first : CompareNested(a, b);
+  return a_first || b_first ? b_first - a_first : CompareNested(a, b, collation);
 }
 
 size_t HashJsonb(Jsonb value) {

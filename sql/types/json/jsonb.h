@@ -17,6 +17,8 @@
 
 namespace sql {
 
+class Collation;  // Defined in collation.h.
+
 // In the order in which jsonb values sort. The numbers are stored.
 enum class JsonKind : uint8_t { kNull, kString, kNumber, kBoolean, kArray, kObject };
 
@@ -90,7 +92,8 @@ class JsonbBuilder {
   absl::Status status_;
 };
 
-int CompareJsonb(Jsonb a, Jsonb b);
+// Strings and keys compare by `collation`, which must be deterministic, or else by their bytes.
+int CompareJsonb(Jsonb a, Jsonb b, const Collation* collation = nullptr);
 size_t HashJsonb(Jsonb value);
 
 }  // namespace sql
