@@ -300,9 +300,14 @@ runtime::Task<absl::Status> Variables::FinishAssignments() {
 
 absl::Status Variables::AssignRow(const Targets& targets, Row row,
                                   const std::vector<OutputColumn>& columns) {
+  const bool has_row = !row.empty();
   row.resize(columns.size());
   const Target& first = targets.front();
   if (targets.size() == 1 && first.path.empty() && IsRowType(types_[first.slot])) {
+    if (!has_row && !adapts_[first.slot]) {
+      const Type type = BaseTypeOf(types_[first.slot]);
+      return Set(first.slot, Datum(Record{type, Row(FieldsOf(type).size())}));
+    }
     const auto is_same = [](const RecordField& field, const OutputColumn& column) {
       return field.name == column.name && field.type == column.type;
     };

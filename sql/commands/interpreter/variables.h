@@ -50,7 +50,8 @@ class Variables {
   absl::Status Set(Slot slot, Datum value);
   absl::Status Assign(const Target& target, Datum value, const Type& type);
   // A single record or composite variable gets the whole row. Otherwise each target gets a column.
-  // A missing value is null, and a surplus one is dropped.
+  // A missing value is null, and a surplus one is dropped. An empty `row` means that none was
+  // found: a composite variable then gets null fields, which no domain checks.
   absl::Status AssignRow(const Targets& targets, Row row, const std::vector<OutputColumn>& columns);
 
   // Sets Compute::head. With `may_append`, it stands for an array as an empty one.
