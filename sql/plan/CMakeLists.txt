@@ -31,6 +31,7 @@ add_floor(
           optimize/term_order.cc optimize/group_planner.cc
           step_parts.cc write/routine_reach.cc write/write_order.cc
           key_libraries.cc
+          bind/field_call_binder.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

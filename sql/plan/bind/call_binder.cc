@@ -170,7 +170,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
                     absl::StrCat("window function ", overloads.name, " requires an OVER clause"),
                     position);
   }
-  return BindCall(node, overloads, position, /*inlines=*/true);
+  RETURN_IF_ERROR(CheckPlainCall(node, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  if (ExpressionPtr field = BindAsField(node, overloads, arguments)) return field;
+  return CallWith(node, overloads, std::move(arguments), position, /*inlines=*/true);
 }
 
 // The kind decides how the arguments are bound, and their types decide the kind. So if the
@@ -196,6 +199,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindCall(const syntax::FunctionC
                                                          bool inlines) {
   RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+  return CallWith(node, overloads, std::move(arguments), position, inlines);
+}
+
+absl::StatusOr<ExpressionPtr> ExpressionBinder::CallWith(const syntax::FunctionCall& node,
+                                                         const Overloads& overloads,
+                                                         std::vector<ExpressionPtr> arguments,
+                                                         int position, bool inlines) {
   if (!overloads.routines.empty()) {
     ASSIGN_OR_RETURN(
         const std::optional<RoutineMatch> match,

@@ -171,6 +171,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
       if (node.name.back() != name) continue;
       return NotSupported(absl::StrCat("the system column ", name), position);
     }
+    if (node.name.size() == 1) return column.status();
+    const syntax::Star row{{node.name.begin(), node.name.end() - 1}};
+    ASSIGN_OR_RETURN(ExpressionPtr call, BindAsCall(node, row, position));
+    if (call != nullptr) return call;
     return column.status();
   }
   const Attribute attribute = (*column)->attribute;

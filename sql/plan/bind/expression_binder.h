@@ -151,6 +151,14 @@ class ExpressionBinder {
   // Defined in call_binder.cc.
   Bound BindNode(const syntax::FunctionCall& node, int position);
   Bound BindNode(const syntax::CurrentValue& node, int position);
+  Bound CallWith(const syntax::FunctionCall& node, const Overloads& overloads,
+                 std::vector<ExpressionPtr> arguments, int position, bool inlines);
+  // Defined in field_call_binder.cc. These bind `row.f` as f(row), and f(row) as `row.f`. They
+  // return null if no such function or field exists.
+  Bound BindAsCall(const syntax::ColumnName& node, syntax::Expression::Node row, int position);
+  Bound BindAsCall(const syntax::Field& node, const ExpressionPtr& row, int position);
+  ExpressionPtr BindAsField(const syntax::FunctionCall& node, const Overloads& overloads,
+                            const std::vector<ExpressionPtr>& arguments);
   // Defined in subquery_binder.cc.
   Bound BindNode(const syntax::Subquery& node, int position);
 

@@ -173,7 +173,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Field& no
     const auto field = std::ranges::find(fields, node.id, &RecordField::id);
     if (field != fields.end()) return MakeFieldAt(record, field - fields.begin());
   }
-  return Resolver::MakeField(std::move(record), node.name, position);
+  Bound field = Resolver::MakeField(record, node.name, position);
+  if (field.ok() || node.id != 0) return field;
+  ASSIGN_OR_RETURN(ExpressionPtr call, BindAsCall(node, record, position));
+  return call != nullptr ? Bound(std::move(call)) : field;
 }
 
 absl::StatusOr<const syntax::Expression*> ExpressionBinder::BindSubscripts(

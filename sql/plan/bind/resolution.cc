@@ -109,6 +109,8 @@ class Resolution::Rewriter final : public syntax::TreeVisitor {
   absl::Status ResolveCall(syntax::FunctionCall* call);
   void ResolveVariable(syntax::Expression* expression) const;
   void ResolveParts(syntax::Expression* expression);
+  // Replaces a node that stands for a call, and returns whether it has.
+  bool ResolveAsCall(syntax::Expression::Node* node);
   // Appends the values that a star stands for, or else the item itself.
   void Expand(syntax::SelectItem item, std::vector<syntax::SelectItem>* items);
 
@@ -200,9 +202,30 @@ void Resolution::Rewriter::ResolveVariable(syntax::Expression* expression) const
   field.name = std::move(field_name);
 }
 
+bool Resolution::Rewriter::ResolveAsCall(syntax::Expression::Node* node) {
+  auto* const field = std::get_if<syntax::Field>(node);
+  const std::shared_ptr<syntax::FunctionCall> call =
+      field != nullptr ? notes_.CallFor(field)
+                       : notes_.CallFor(std::get_if<syntax::ColumnName>(node));
+  if (call == nullptr) return false;
+  if (field != nullptr) {
+    call->arguments.push_back(std::move(field->row));
+  } else {
+    Visit(call->arguments.data());
+  }
+  status_.Update(ResolveCall(call.get()));
+  *node = std::move(*call);
+  return true;
+}
+
 void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
   syntax::Expression::Node& node = expression->node;
+  if (ResolveAsCall(&node)) return;
   RemoveOperatorSchema(&node);
+  if (auto* const call = std::get_if<syntax::FunctionCall>(&node);
+      std::erase(notes_.fields_, call) > 0) {
+    node = syntax::Field{std::move(call->arguments[0]), call->name.back()};
+  }
   if (auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
     status_.Update(ResolveCall(call));
   } else if (auto* const field = std::get_if<syntax::Field>(&node)) {
@@ -344,7 +367,7 @@ ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope&
   note.name = ColumnNameOf(node);
   const auto* const name = std::get_if<syntax::ColumnName>(&node.node);
   const auto* const star = std::get_if<syntax::Star>(&node.node);
-  if (name != nullptr && std::ranges::count(variables_, &name->variable) == 0) {
+  if (name != nullptr && std::ranges::count(variables_, &name->variable) == 0 && !CallFor(name)) {
     const absl::StatusOr<const Scope::Column*> column = scope.Find(name->name, -1);
     note.key = column.ok() ? (*column)->key : syntax::ColumnKey{scope.FindRange(name->name)->range};
   } else if (star != nullptr && std::ranges::count(variables_, &star->variable) == 0) {
@@ -353,6 +376,23 @@ ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope&
   auto marked = std::make_shared<Expression>(*value);
   marked->origin = node.serial;
   return marked;
+}
+
+std::shared_ptr<syntax::FunctionCall> Resolution::CallFor(const void* written) const {
+  for (const auto& [node, call] : calls_) {
+    if (node == written) return call;
+  }
+  return nullptr;
+}
+
+std::shared_ptr<syntax::FunctionCall> Resolution::NoteCall(
+    const void* written, std::shared_ptr<syntax::FunctionCall> call) {
+  if (std::shared_ptr<syntax::FunctionCall> known = CallFor(written)) return known;
+  for (const syntax::ExpressionPtr& argument : call->arguments) {
+    argument->serial = static_cast<uint32_t>(values_.size());
+    values_.emplace_back();
+  }
+  return calls_.emplace_back(written, std::move(call)).second;
 }
 
 void Resolution::NoteCast(const Expression& operand, const Type& to, CastContext context) {

@@ -7,6 +7,7 @@
 #define SQL_PLAN_BIND_RESOLUTION_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -46,6 +47,12 @@ class Resolution {
   void NoteRoutine(const syntax::FunctionCall& call, const Routine& routine) {
     routines_.emplace_back(&call, &routine);
   }
+  // Records that `written`, a ColumnName or a Field, means a call. The call for a Field lacks its
+  // argument. Returns the call to bind, which is the same each time.
+  std::shared_ptr<syntax::FunctionCall> NoteCall(const void* written,
+                                                 std::shared_ptr<syntax::FunctionCall> call);
+  // Records that a call means a field of its argument.
+  void NoteField(const syntax::FunctionCall& call) { fields_.push_back(&call); }
   // Records that a name means a parameter of the routine whose body is resolved.
   void NoteVariable(const syntax::VariableUse& use) { variables_.push_back(&use); }
   // Records that a GROUP BY is valid only because the table has its primary key.
@@ -83,6 +90,9 @@ class Resolution {
     std::vector<syntax::ColumnKey> right_keys = {};
   };
 
+  // Returns what NoteCall() has recorded for the node, or null.
+  std::shared_ptr<syntax::FunctionCall> CallFor(const void* written) const;
+
   syntax::Tree& tree_;
   const runtime::Level level_;
   std::vector<ValueNote> values_;  // By Expression::serial.
@@ -91,6 +101,8 @@ class Resolution {
   std::vector<std::pair<const syntax::FunctionCall*, const Routine*>> routines_;
   std::vector<const syntax::VariableUse*> variables_;
   std::set<int> used_;  // The positions of WITH queries.
+  std::vector<std::pair<const void*, std::shared_ptr<syntax::FunctionCall>>> calls_;
+  std::vector<const syntax::FunctionCall*> fields_;
 };
 
 }  // namespace sql

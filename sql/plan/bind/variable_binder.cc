@@ -62,6 +62,12 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Colum
   if (fields == 1 &&
       std::ranges::count(FieldsOf(*type), node.name.back(), &RecordField::name) == 0) {
     if (is_column) return nullptr;
+    // A parameter of an SQL function may be followed by the name of a function.
+    if (use.conflict == NameConflict::kUseColumn) {
+      ASSIGN_OR_RETURN(ExpressionPtr call,
+                       BindAsCall(node, syntax::Parameter{use.parameter}, position));
+      if (call != nullptr) return call;
+    }
     const std::string& record = node.name[use.parts - 1];
     return type->definition ? RecordHasNoField(record, node.name.back())
                             : RecordNotAssigned(record);
