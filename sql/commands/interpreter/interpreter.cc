@@ -25,14 +25,13 @@ namespace {
 constexpr size_t kProgramsMax = 1000;
 constexpr char kNameOfDoBlock[] = "inline_code_block";
 
-absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(const Frame& frame,
-                                                           const RoutineBody& routine,
-                                                           const std::string& name,
-                                                           std::string signature,
-                                                           bool may_end_transaction) {
+absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(
+    const Frame& frame, const RoutineBody& routine, const std::string& name, std::string signature,
+    bool may_end_transaction, std::vector<ErrorReport>* shadows = nullptr) {
   const CompilerOptions options{
       .variable_conflict = frame.Setting("plpgsql.variable_conflict").value_or(""),
-      .print_strict_params = IsSettingOn(frame, "plpgsql.print_strict_params", false)};
+      .print_strict_params = IsSettingOn(frame, "plpgsql.print_strict_params", false),
+      .shadows = shadows};
   ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, Compile(routine, name, options));
   return std::make_shared<const Compiled>(
       Compiled{routine, name, std::move(signature), std::move(program), may_end_transaction});
@@ -147,9 +146,14 @@ Interpreter::Interpreter(Portals* portals)
 
 absl::Status Interpreter::Check(Frame* frame, const Function& function) {
   const Routine& routine = *function.routine;
+  std::vector<ErrorReport> shadows;
   const absl::StatusOr<CompiledPtr> compiled =
-      CompileFor(*frame, routine, routine.name, "", /*may_end_transaction=*/false);
+      CompileFor(*frame, routine, routine.name, "", /*may_end_transaction=*/false, &shadows);
   RETURN_IF_ERROR(InStatementOf(*frame, compiled.status()));
+  for (ErrorReport& shadow : shadows) {
+    const absl::Status checked = ReportExtraCheck(*frame, "shadowed_variables", std::move(shadow));
+    if (!checked.ok()) return InStatementOf(*frame, InQuery(checked, routine.source, ""));
+  }
   const Program& program = *(*compiled)->program;
   Variables variables(&program, frame);
   RETURN_IF_ERROR(GiveParameters(program, function, {}, nullptr, &variables));

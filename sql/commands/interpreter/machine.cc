@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
+#include "runtime/log.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/conditions.h"
@@ -226,6 +227,12 @@ absl::Status Machine::Execute(const Raise& raise) {
   const bool is_error = raise.report.severity.empty();
   ASSIGN_OR_RETURN(ErrorReport report, RaisedReport(raise, variables_));
   if (is_error) return RaisedError(std::move(report));
+  if (report.severity == "LOG") {
+    frame_.session().database.world().log().Write(runtime::Severity::kInfo, "sql.raise_log",
+                                                  {{"user", frame_.login_user()},
+                                                   {"database", frame_.database()},
+                                                   {"message", report.message}});
+  }
   if (!ReachesClient(report.severity, frame_)) return absl::OkStatus();
   report.context = Context() + OuterContext();
   if (frame_.notices().empty()) session_.notice_bytes = 0;

@@ -3,14 +3,30 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/plpgsql/conditions.h"
 #include "sql/types/value_limit.h"
 
 namespace sql::plpgsql {
+namespace {
+
+bool NamesExtraCheck(const Frame& frame, absl::string_view setting, absl::string_view check) {
+  const auto found = frame.settings().made_up().find(setting);
+  if (found == frame.settings().made_up().end()) return false;
+  for (absl::string_view word : absl::StrSplit(found->second, ',')) {
+    word = absl::StripAsciiWhitespace(word);
+    if (absl::EqualsIgnoreCase(word, check) || absl::EqualsIgnoreCase(word, "all")) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 absl::StatusOr<ErrorReport> RaisedReport(const Raise& raise, const Variables& variables) {
   ErrorReport report = raise.report;
@@ -78,6 +94,36 @@ bool IsSettingOn(const Frame& frame, const char* name, bool unset) {
   if (absl::EqualsIgnoreCase(value, "off")) return false;
   bool on = unset;
   return absl::SimpleAtob(value, &on) ? on : unset;
+}
+
+bool IsExtraCheckOn(const Frame& frame, absl::string_view check) {
+  return NamesExtraCheck(frame, "plpgsql.extra_errors", check) ||
+         NamesExtraCheck(frame, "plpgsql.extra_warnings", check);
+}
+
+absl::Status ReportExtraCheck(const Frame& frame, absl::string_view check, ErrorReport found) {
+  if (NamesExtraCheck(frame, "plpgsql.extra_errors", check)) return SqlError(std::move(found));
+  // A loop may find the same in each round, and nothing else bounds these notices.
+  const std::vector<ErrorReport>& sent = frame.notices();
+  constexpr size_t kNoticesMax = 10'000;
+  if (IsExtraCheckOn(frame, check) && sent.size() < kNoticesMax &&
+      ReachesClient("WARNING", frame)) {
+    found.severity = "WARNING";
+    frame.notices().push_back(std::move(found));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckFieldCount(const Frame& frame, size_t sources, size_t targets) {
+  constexpr char kCheck[] = "strict_multi_assignment";
+  if (sources == targets || !IsExtraCheckOn(frame, kCheck)) return absl::OkStatus();
+  const bool fails = NamesExtraCheck(frame, "plpgsql.extra_errors", kCheck);
+  return ReportExtraCheck(
+      frame, kCheck,
+      {sqlstate::kDatatypeMismatch,
+       "number of source and target fields in assignment does not match",
+       absl::StrCat(kCheck, " check of extra_", fails ? "errors" : "warnings", " is active."),
+       "Make sure the query returns the exact list of columns."});
 }
 
 }  // namespace sql::plpgsql

@@ -2,10 +2,12 @@
 #ifndef SQL_COMMANDS_INTERPRETER_RAISE_H_
 #define SQL_COMMANDS_INTERPRETER_RAISE_H_
 
+#include <cstddef>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "sql/commands/interpreter/variables.h"
 
 namespace sql::plpgsql {
@@ -21,6 +23,13 @@ bool IsCatchable(const absl::Status& error, const Frame& frame);
 
 // Returns a boolean setting such as plpgsql.check_asserts, which exists only once it has been set.
 bool IsSettingOn(const Frame& frame, const char* name, bool unset);
+
+// Whether plpgsql.extra_errors or plpgsql.extra_warnings names the check.
+bool IsExtraCheckOn(const Frame& frame, absl::string_view check);
+// Returns what a check has found as an error, sends it as a warning, or drops it if the check is off.
+absl::Status ReportExtraCheck(const Frame& frame, absl::string_view check, ErrorReport found);
+// Implements the check strict_multi_assignment.
+absl::Status CheckFieldCount(const Frame& frame, size_t sources, size_t targets);
 
 }  // namespace sql::plpgsql
 

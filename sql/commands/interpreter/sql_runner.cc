@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/routine.h"
+#include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/conditions.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
@@ -22,6 +23,8 @@ namespace sql::plpgsql {
 using runtime::Task;
 
 namespace {
+
+constexpr char kTooManyRowsCheck[] = "too_many_rows";
 
 std::string ContextOf(const Sql& sql) {
   const char* const kind = sql.kind == Sql::Kind::kStatement    ? "SQL statement"
@@ -272,7 +275,8 @@ Task<absl::Status> SqlRunner::Run(const plpgsql::Run* run) {
   for (BoundStatement& statement : prepared.statements) {
     CO_RETURN_IF_ERROR(CheckRunnableInRoutine(*statement.statement, is_dynamic));
     dynamic.shift = statement.statement->position;
-    if (!run->into.empty() && !is_dynamic) statement.rows_max = run->strict ? 2 : 1;
+    if (!run->into.empty() && !is_dynamic)
+      statement.rows_max = run->strict || IsExtraCheckOn(frame_, kTooManyRowsCheck) ? 2 : 1;
     const bool is_last = &statement == &prepared.statements.back();
     Collector result(1, is_last && run->use == Run::Use::kReturnQuery ? &results_ : nullptr);
     bool& atomic = frame_.session().request.atomic;
@@ -314,10 +318,12 @@ absl::Status SqlRunner::StoreInto(const plpgsql::Run& run, const BoundStatement&
   if (result->count == 0 && run.strict) {
     return SqlError({kNoDataFound, "query returned no rows", DescribeParameters(run.source)});
   }
-  if (result->count > 1 && (run.strict || (changes && is_static))) {
-    return SqlError({kTooManyRows, "query returned more than one row",
+  if (result->count > 1 && (run.strict || is_static)) {
+    ErrorReport many{kTooManyRows, "query returned more than one row",
                      DescribeParameters(run.source),
-                     is_static ? "Make sure the query returns a single row, or use LIMIT 1." : ""});
+                     is_static ? "Make sure the query returns a single row, or use LIMIT 1." : ""};
+    if (run.strict || changes) return SqlError(std::move(many));
+    RETURN_IF_ERROR(ReportExtraCheck(frame_, kTooManyRowsCheck, std::move(many)));
   }
   return variables_.AssignRow(run.into, result->TakeFirst(), result->columns);
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/conversion.h"
+#include "sql/commands/interpreter/raise.h"
 #include "sql/expression/evaluator.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/subscripts.h"
@@ -173,6 +174,8 @@ absl::Status Variables::Assign(const Target& target, Datum value, const Type& ty
   if (value.is_null() ? !IsDomain(to) : NeedsNoConversion(from, to)) {
     return Set(slot, std::move(value));
   }
+  if (is_row && IsRowType(to))
+    RETURN_IF_ERROR(CheckFieldCount(frame_, FieldsOf(from).size(), FieldsOf(to).size()));
   return Convert(target, std::move(value), from);
 }
 
@@ -320,6 +323,7 @@ absl::Status Variables::AssignRow(const Targets& targets, Row row,
     }
     return Assign(first, Datum(Record{first.row_type, std::move(row)}), first.row_type);
   }
+  if (has_row) RETURN_IF_ERROR(CheckFieldCount(frame_, row.size(), targets.size()));
   for (size_t i = 0; i < targets.size(); ++i) {
     RETURN_IF_ERROR(i < row.size() ? Assign(targets[i], std::move(row[i]), columns[i].type)
                                    : Assign(targets[i], Datum(), kUnknownType));

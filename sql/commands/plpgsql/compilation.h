@@ -15,6 +15,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/commands/plpgsql/program.h"
 #include "sql/commands/plpgsql/token_reader.h"
+#include "sql/types/error.h"
 
 namespace sql::plpgsql {
 
@@ -84,6 +85,7 @@ class Compilation {
   size_t scopes = 0;  // How many are open when those instructions run.
   Jump to_end = {};   // The jump of RETURN.
   syntax::VariableUse::Conflict conflict = syntax::VariableUse::Conflict::kError;
+  std::vector<ErrorReport> shadows;  // The declarations that hide another variable.
 };
 
 }  // namespace sql::plpgsql

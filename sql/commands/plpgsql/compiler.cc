@@ -357,6 +357,7 @@ absl::StatusOr<std::shared_ptr<const Program>> Compile(const RoutineBody& routin
   if (!out.in.status().ok()) {
     return InQuery(out.in.status(), routine.source, CompilationContext(name, out.in.error_line()));
   }
+  if (options.shadows != nullptr) *options.shadows = std::move(out.shadows);
   const bool has_value = routine.result != pseudo_type::kVoid && !routine.returns_set;
   out.place = {};
   if (has_value && out.program.outputs.empty()) {

@@ -4,10 +4,12 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/routine.h"
 #include "sql/commands/plpgsql/program.h"
+#include "sql/types/error.h"
 
 namespace sql::plpgsql {
 
@@ -15,6 +17,8 @@ namespace sql::plpgsql {
 struct CompilerOptions {
   std::string variable_conflict = "error";
   bool print_strict_params = false;
+  // If not null, it gets a report for each declaration that hides another variable.
+  std::vector<ErrorReport>* shadows = nullptr;
 };
 
 // `name` labels the parameters. A DO block is like a void function. Fails with 42601 for a

@@ -50,6 +50,18 @@ TypeSource ReadType(Compilation* out) {
   return type;
 }
 
+std::string TakeNewName(Compilation* out) {
+  const int position = static_cast<int>(out->in.Peek().begin);
+  std::string name = out->in.TakeName();
+  if (out->Find({name})) {
+    out->shadows.push_back(
+        {.sqlstate = sqlstate::kDuplicateAlias,
+         .message = absl::StrCat("variable \"", name, "\" shadows a previously defined variable"),
+         .position = position});
+  }
+  return name;
+}
+
 void DeclareAlias(const std::string& name, Compilation* out) {
   out->in.Expect("for");
   const int position = static_cast<int>(out->in.Peek().begin);
@@ -69,7 +81,7 @@ void DeclareCursor(const std::string& name, Compilation* out) {
   out->levels.push_back({.label = name});
   if (in.Accept("(")) {
     do {
-      Variable argument{.name = in.TakeName(), .type = ReadType(out), .line = out->place.line};
+      Variable argument{.name = TakeNewName(out), .type = ReadType(out), .line = out->place.line};
       cursor.arguments.push_back(out->AddVariable(std::move(argument)));
       out->Emit(Declare{.slot = cursor.arguments.back(), .has_default = true});
     } while (in.Accept(","));
@@ -114,7 +126,7 @@ void CompileDeclarations(Compilation* out) {
       in.Reject("block label must be placed before DECLARE, not after", in.Peek());
     if (out->levels.back().names.contains(in.Peek().text)) in.RejectNext("duplicate declaration");
     out->place = {in.Peek().line, "during statement block local variable initialization"};
-    const std::string name = in.TakeName();
+    const std::string name = TakeNewName(out);
     if (in.Accept("alias")) {
       DeclareAlias(name, out);
     } else if (in.Sees({"cursor", "scroll"}) || (in.Sees({"no"}) && in.Sees({"scroll"}, 1))) {
