@@ -17,6 +17,16 @@
 
 namespace runtime {
 
+// How soon TCP gives up on a silent client. 0 selects the listener's default.
+struct Keepalive {
+  int idle_seconds = 0;  // Before the first probe.
+  int interval_seconds = 0;
+  int probes = 0;
+  int unanswered_milliseconds = 0;  // For probes and for data. It takes the place of `probes`.
+
+  friend bool operator==(const Keepalive&, const Keepalive&) = default;
+};
+
 class ByteStream {
  public:
   virtual ~ByteStream() = default;  // Closes the connection.
@@ -53,6 +63,9 @@ class ByteStream {
   virtual const std::string& peer() const = 0;
   // Whether the client is on this machine.
   virtual bool local() const = 0;
+
+  // Only a TCP connection has probes.
+  virtual void SetKeepalive(const Keepalive& /*keepalive*/) {}
 };
 
 class StreamListener {

@@ -194,6 +194,10 @@ Timeout Session::idle_limit() const {
           .message = "terminating connection due to idle-in-transaction timeout"};
 }
 
+const runtime::Keepalive& Session::keepalive() const {
+  return parts_->state.settings.effects().keepalive;
+}
+
 const FormatOptions& Session::format() const { return parts_->state.format; }
 
 int32_t Session::process_id() const { return parts_->state.record.process_id; }

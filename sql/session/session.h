@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/byte_stream.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/frame/results/result_sink.h"
@@ -118,6 +119,8 @@ class Session {
   txn::Transaction& BlockTransaction();
   // The idle timeout that applies in the session's current state.
   Timeout idle_limit() const;
+  // What the settings ask of the client's connection.
+  const runtime::Keepalive& keepalive() const;
   const FormatOptions& format() const;
   int32_t process_id() const;
   // Returns the settings to send as ParameterStatus: all reported settings at the first call, and

@@ -59,6 +59,7 @@ class ClientChannel {
   runtime::Task<absl::Status> WaitForHangUp() { return stream_.WaitForHangUp(); }
 
   const runtime::ByteStream& stream() const { return stream_; }
+  void SetKeepalive(const runtime::Keepalive& keepalive) { stream_.SetKeepalive(keepalive); }
   const absl::Status& status() const { return status_; }
   // Whether the client can no longer receive messages.
   bool gone() const { return gone_; }

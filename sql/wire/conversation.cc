@@ -206,6 +206,10 @@ Task<absl::Status> Conversation::Ready() {
   for (const auto& [name, value] : session_.TakeParameterStatus()) {
     channel_.out().ParameterStatus(name, value);
   }
+  if (keepalive_ != session_.keepalive()) {
+    keepalive_ = session_.keepalive();
+    channel_.SetKeepalive(keepalive_);
+  }
   // After a loss of notifications, the reply is completed, and Listen() ends the conversation.
   TellNotifications().IgnoreError();
   channel_.out().ReadyForQuery(session_.state());

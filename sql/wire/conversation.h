@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "runtime/byte_stream.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/metrics.h"
 #include "runtime/task.h"
@@ -95,6 +96,7 @@ class Conversation {
   bool stopping_ = false;
   uint64_t handled_ = 0;          // The number of messages handled.
   runtime::MonotonicTime asked_;  // When the current request arrived.
+  runtime::Keepalive keepalive_;  // What the connection has.
   runtime::TaskScope watchers_{runtime::Executor::Current()};
 };
 

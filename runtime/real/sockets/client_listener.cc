@@ -11,9 +11,6 @@ namespace {
 using runtime::ByteStream;
 using runtime::Task;
 
-// TCP keepalive detects a dead client after about two minutes.
-constexpr SilenceLimits kClientSilence = {.silence_seconds = 60, .unanswered_seconds = 120};
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ClientListener>> ClientListener::Open(

@@ -56,6 +56,22 @@ SocketStream::SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls
       tls_(std::move(tls)),
       watch_(std::in_place, &Loop::Current(), socket_.number()) {}
 
+void SocketStream::SetKeepalive(const runtime::Keepalive& keepalive) {
+  // The kernel refuses larger values.
+  constexpr int kSecondsMax = 32'767;
+  constexpr int kProbesMax = 127;
+  PrepareConnection(socket_, kClientSilence);
+  if (keepalive == runtime::Keepalive()) return;
+  const auto set = [fd = socket_.number()](int name, int value) {
+    if (value > 0) SetOption(fd, IPPROTO_TCP, name, value);
+  };
+  set(TCP_KEEPIDLE, std::min(keepalive.idle_seconds, kSecondsMax));
+  set(TCP_KEEPINTVL, std::min(keepalive.interval_seconds, kSecondsMax));
+  set(TCP_KEEPCNT, std::min(keepalive.probes, kProbesMax));
+  // The default timeout would override the number of probes, so 0 turns it off.
+  SetOption(socket_.number(), IPPROTO_TCP, TCP_USER_TIMEOUT, keepalive.unanswered_milliseconds);
+}
+
 SocketStream::~SocketStream() {
   if (session_.has_value() && !cut_off_) {
     session_->Close();

@@ -41,6 +41,9 @@ struct SilenceLimits {
   int unanswered_seconds;
 };
 
+// A dead client is detected after about two minutes.
+inline constexpr SilenceLimits kClientSilence = {.silence_seconds = 60, .unanswered_seconds = 120};
+
 // Enables TCP_NODELAY and TCP keepalive.
 void PrepareConnection(const FileDescriptor& socket, SilenceLimits limits);
 
@@ -80,6 +83,7 @@ class SocketStream final : public runtime::ByteStream {
   absl::Status JoinLoop() override;
   const std::string& peer() const override { return peer_.text; }
   bool local() const override { return peer_.local; }
+  void SetKeepalive(const runtime::Keepalive& keepalive) override;
 
  private:
   // Raw socket I/O, below TLS.

@@ -149,6 +149,15 @@ Checked Time(const SettingDefinition& setting, const Values& values) {
   return Quantity(setting, values, kTimeScales);
 }
 
+// A time whose base unit is the second. It is shown without a unit.
+Checked Seconds(const SettingDefinition& setting, const Values& values) {
+  ASSIGN_OR_RETURN(std::string value, One(setting, values));
+  if (double bare = 0; absl::SimpleAtod(value, &bare)) value += "s";
+  ASSIGN_OR_RETURN(value, Time(setting, {value}));
+  const double milliseconds = ParseQuantity(value, kTimeScales).value_or(0);
+  return absl::StrCat(static_cast<int64_t>(std::ceil(milliseconds / 1000)));
+}
+
 Checked Memory(const SettingDefinition& setting, const Values& values) {
   return Quantity(setting, values, kMemoryScales);
 }
@@ -299,7 +308,6 @@ Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {
 
 constexpr absl::string_view kForLog = "No effect; the node's flags decide what it logs";
 constexpr absl::string_view kForStorage = "No effect; tunes PostgreSQL's storage";
-constexpr absl::string_view kForSocket = "No effect; the node sets the options of its sockets";
 constexpr absl::string_view kLogLevels =
     "debug5, debug4, debug3, debug2, debug1, info, notice, warning, error, log, fatal, panic";
 
@@ -474,10 +482,10 @@ constexpr SettingDefinition kSettings[] = {
     {"synchronous_commit", "on", "Commits are always durable", Choice, false,
      "local, remote_write, remote_apply, on, off"},
     {"synchronize_seqscans", "off", "No effect; accepted for pg_dump", Boolean},
-    {"tcp_keepalives_count", "0", kForSocket, Integer<0, INT32_MAX>},
-    {"tcp_keepalives_idle", "0", kForSocket, Time},
-    {"tcp_keepalives_interval", "0", kForSocket, Time},
-    {"tcp_user_timeout", "0", kForSocket, Time},
+    {"tcp_keepalives_count", "0", "How many TCP probes a client may miss; 0 means 6", Integer<0, INT32_MAX>},
+    {"tcp_keepalives_idle", "0", "The silence before the first TCP probe; 0 means 60 s", Seconds},
+    {"tcp_keepalives_interval", "0", "The time between TCP probes; 0 means 20 s", Seconds},
+    {"tcp_user_timeout", "0", "How long a client may leave TCP unanswered; 2 min if all four TCP settings are 0", Time},
     {"temp_buffers", "8MB", "No effect: temporary tables are stored like others", Pages},
     {"temp_tablespaces", "", "The only tablespace is pg_default", Tablespace},
     {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
@@ -526,6 +534,7 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
     return absl::StrCat(static_cast<int64_t>(ParseQuantity(value, scales).value_or(0)));
   };
   if (setting.check == Time) return {count(kTimeScales), "integer", "ms"};
+  if (setting.check == Seconds) return {std::string(value), "integer", "s"};
   if (setting.check == Memory) return {count(kMemoryScales), "integer", "kB"};
   if (setting.check == Pages) {
     return {absl::StrCat(MemoryBytesOf(value) >> 13), "integer", "8kB"};

@@ -1,6 +1,8 @@
 #include "sql/frame/settings/settings.h"
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -45,6 +47,16 @@ DateOrder DateOrderOf(absl::string_view style) {
   return style == "ISO, YMD" ? DateOrder::kYmd : DateOrder::kMdy;
 }
 
+runtime::Keepalive KeepaliveOf(const std::vector<std::string>& values) {
+  // A bare number is read as milliseconds, and so comes back as it is.
+  const auto number = [&values](absl::string_view name) {
+    const runtime::Duration parsed = TimeoutOf(values, name).value_or(runtime::Duration::zero());
+    return static_cast<int>(std::min<int64_t>(parsed / std::chrono::milliseconds(1), INT32_MAX));
+  };
+  return {number("tcp_keepalives_idle"), number("tcp_keepalives_interval"),
+          number("tcp_keepalives_count"), number("tcp_user_timeout")};
+}
+
 // The values must already have been validated.
 SettingEffects EffectsOf(const std::vector<std::string>& values) {
   SettingEffects effects;
@@ -75,6 +87,7 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.idle_in_transaction_timeout = TimeoutOf(values, "idle_in_transaction_session_timeout");
   // PostgreSQL's minimum of 64 kB applies to smaller values.
   effects.work_mem = std::max<size_t>(MemoryBytesOf(Known(values, "work_mem")), 64 << 10);
+  effects.keepalive = KeepaliveOf(values);
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.replay = Known(values, "isochron.replay") == "on";
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";

@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/byte_stream.h"
 #include "runtime/time.h"
 #include "sql/plan/isolation.h"
 #include "sql/types/format.h"
@@ -55,6 +56,8 @@ struct SettingEffects {
   std::optional<runtime::Duration> read_staleness = {};
   std::optional<runtime::Duration> max_staleness = {};
   std::optional<runtime::Timestamp> read_timestamp = {};
+
+  runtime::Keepalive keepalive = {};
 };
 
 // Returns the error 42704.
