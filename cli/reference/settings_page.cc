@@ -42,7 +42,8 @@ std::string SettingsPage() {
       markdown::Title("Settings"), kSettingsIntroduction, "\n## Isochron's own settings\n",
       SettingsTable(/*of_isochron=*/true),
       "\n## PostgreSQL's settings\n\nA setting that names a fixed behaviour accepts "
-      "only its default.\n",
+      "only its default. The SQL reference\nlists those "
+      "[without effect](../sql.md#accepted-without-effect).\n",
       SettingsTable(/*of_isochron=*/false));
 }
 

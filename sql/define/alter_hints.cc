@@ -68,7 +68,7 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       if (int target = 0; absl::SimpleAtoi(action.value, &target) && target < -1) {
         return Error(sqlstate::kInvalidParameter, "statistics target ", target, " is too low");
       }
-      editor->Notice("SET STATISTICS has no effect: the planner keeps no statistics of columns");
+      editor->Notice("SET STATISTICS has no effect: ANALYZE chooses what it gathers");
       break;
     case Kind::kColumnOptions:
       for (const syntax::StorageParameter& parameter : action.parameters) {

@@ -249,6 +249,14 @@ absl::Status Apply(const GrantPrivileges& written, Editor* editor) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     RETURN_IF_ERROR(granter.ChangeObject(target));
   }
+  if (written.grants || written.on != GrantPrivileges::On::kParameter) return absl::OkStatus();
+  for (const syntax::Name& name : written.names) {
+    if (name.back() == "session_replication_role") continue;
+    editor->result().notices.push_back(
+        {.sqlstate = sqlstate::kWarning,
+         .message = absl::StrCat("REVOKE on parameter ", Quoted(name.back()), " has no effect"),
+         .detail = "Only session_replication_role needs a privilege."});
+  }
   return absl::OkStatus();
 }
 

@@ -50,6 +50,20 @@ absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
                       option.position);
 }
 
+// The case of letters follows the collation. Only these languages have rules of their own for it.
+void WarnOfUnusedCtype(const DatabaseDefinition::Locale& locale, Editor* editor) {
+  for (const char* const language : {"az", "lt", "tr"}) {
+    if (locale.provided_by_icu ||
+        locale.ctype.starts_with(language) == locale.collate.starts_with(language))
+      continue;
+    editor->result().notices.push_back(
+        {.sqlstate = sqlstate::kWarning,
+         .message = "LC_CTYPE has no effect",
+         .detail = "lower(), upper() and ILIKE follow the rules of LC_COLLATE."});
+    return;
+  }
+}
+
 absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name) {
   if (name.starts_with("pg_")) {
     return SqlError({.sqlstate = sqlstate::kReservedName,
@@ -199,6 +213,7 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
     }
   }
   ASSIGN_OR_RETURN(DatabaseDefinition::Locale locale, LocaleOfDatabase(written));
+  WarnOfUnusedCtype(locale, editor);
   database->As<DatabaseDefinition>()->set_locale(std::move(locale));
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/frame/settings/stored_defaults.h"
 
 namespace sql {
@@ -120,7 +121,9 @@ absl::Status SetAsUser(const Frame& frame, const std::string& name,
   const bool checked = SettingNeedsRoles(frame, name, values);
   if (name != "role" && !of_session) {
     if (checked) RETURN_IF_ERROR(RequireRightToSet(frame.catalog(), name));
-    return settings.Set(name, values, local);
+    RETURN_IF_ERROR(settings.Set(name, values, local));
+    if (values && !values->empty()) WarnOfSetting(name, values->front(), &frame.notices());
+    return absl::OkStatus();
   }
   if (frame.acts_as_owner()) {
     return SqlError(

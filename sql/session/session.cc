@@ -10,6 +10,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"
 #include "sql/session/counted_statement.h"
 #include "sql/session/database.h"
@@ -49,6 +50,7 @@ Session::Session(Database* database, SessionOptions options)
   }
   for (const auto& [name, value] : options.settings) {
     parts_->opened.Update(parts_->state.settings.SetInitial(name, value, SettingSource::kClient));
+    WarnOfSetting(name, value, &parts_->state.notices);
   }
   if (options.defaults.value_or(nullptr) != nullptr)
     parts_->opened.Update(NoteLogin(*options.defaults, &parts_->state));

@@ -155,7 +155,7 @@ const char* TagOfStatistics(const PgQuery__Node& node) {
 absl::StatusOr<Maintenance> ToStatistics(const PgQuery__Node& node, Conversion* conversion) {
   Maintenance command{
       .tag = TagOfStatistics(node),
-      .notice = "extended statistics have no effect: the planner keeps no statistics of columns"};
+      .notice = "extended statistics have no effect: ANALYZE chooses what it gathers"};
   if (node.node_case != PG_QUERY__NODE__NODE_CREATE_STATS_STMT) return command;
   const PgQuery__CreateStatsStmt& written = *node.create_stats_stmt;
   if (written.n_relations != 1 ||

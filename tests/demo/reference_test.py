@@ -4,6 +4,7 @@ Usage: reference_test.py ISOCHRON [TEST...]
 """
 
 import difflib
+import fnmatch
 import re
 import subprocess
 import sys
@@ -59,6 +60,15 @@ class Reference(unittest.TestCase):
         address = f"http://{self.node.host}:{self.node.ports[2]}/metrics"
         with urllib.request.urlopen(address, timeout=LIMIT) as reply:
             self.check_listed("metrics.md", re.findall(r"# HELP (\w+)", reply.read().decode()))
+
+    def test_the_sql_reference_lists_the_settings_without_effect(self):
+        text = (ROOT / "docs/sql.md").read_text(encoding="utf-8")
+        section = text.partition("\n## Accepted without effect\n")[2].partition("\n### Commands")[0]
+        names = self.node.sql("SELECT name FROM pg_settings")
+        listed = {name for pattern in re.findall(r"`([a-z_*]+)`", section)
+                  for name in fnmatch.filter(names, pattern) or [pattern]}
+        idle = self.node.sql("SELECT name FROM pg_settings WHERE short_desc LIKE 'No effect%'")
+        self.assertEqual(sorted(idle), sorted(listed - {"session_replication_role"}))
 
     def test_metrics_that_a_node_registers_only_sometimes_are_listed(self):
         registration = re.compile(r'[.>]Get(?:Counter|Gauge|LatencyHistogram)\(\s*"(\w+)"')

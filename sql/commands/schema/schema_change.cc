@@ -25,6 +25,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/settings/setting_table.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/transact.h"
@@ -168,6 +169,13 @@ Task<absl::StatusOr<std::string>> HashPassword(runtime::World* world, std::strin
   });
 }
 
+absl::StatusOr<StoredSetting> CheckSettingToStore(Frame* frame,
+                                                  const syntax::AlterDefaults& written) {
+  ASSIGN_OR_RETURN(StoredSetting stored, CheckStoredDefault(frame, written));
+  if (!written.resets()) WarnOfSetting(stored.name, stored.value, &frame->notices());
+  return stored;
+}
+
 // Waits while another transaction runs an online build on one of the statement's tables.
 Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) {
   SessionState& session = frame->session();
@@ -181,7 +189,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
                           .parameter_types = PresentTypes(frame->catalog(), bound.types),
                           .temporary_schema = [&session] { return session.TemporarySchema(); },
                           .database_aliases = session.database_aliases,
-                          .check_setting = std::bind_front(CheckStoredDefault, frame),
+                          .check_setting = std::bind_front(CheckSettingToStore, frame),
                           .verifier = verifier,
                           .large_objects = large_objects});
   };

@@ -306,8 +306,9 @@ Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {
   return values == Values{"-1"} ? Checked("-1") : Time(setting, values);
 }
 
-constexpr absl::string_view kForLog = "No effect; the node's flags decide what it logs";
+constexpr absl::string_view kForLog = "No effect, with a warning: statements are not logged";
 constexpr absl::string_view kForStorage = "No effect; tunes PostgreSQL's storage";
+constexpr absl::string_view kForSnapshots = "No effect: conflicts never abort a snapshot";
 constexpr absl::string_view kLogLevels =
     "debug5, debug4, debug3, debug2, debug1, info, notice, warning, error, log, fatal, panic";
 
@@ -337,7 +338,7 @@ constexpr SettingDefinition kSettings[] = {
     {"default_text_search_config", "pg_catalog.english",
      "The configuration of text search functions that name none", SearchConfigurationName},
     {"default_toast_compression", "pglz", kForStorage, Choice, false, "pglz, lz4"},
-    {"default_transaction_deferrable", "off", "Snapshots never wait", Boolean},
+    {"default_transaction_deferrable", "off", kForSnapshots, Boolean},
     {"default_transaction_isolation", "serializable", "The isolation level of new transactions",
      IsolationLevel},
     {"default_transaction_read_only", "off", "Whether new transactions are read-only", Boolean,
@@ -479,20 +480,22 @@ constexpr SettingDefinition kSettings[] = {
     {"standard_conforming_strings", "on", "Backslashes in '...' are ordinary characters",
      FixedBoolean, true},
     {"statement_timeout", "0", "How long a statement may take; 0 turns the limit off", Time},
-    {"synchronous_commit", "on", "Commits are always durable", Choice, false,
+    {"synchronous_commit", "on", "No effect: commits are always durable", Choice, false,
      "local, remote_write, remote_apply, on, off"},
     {"synchronize_seqscans", "off", "No effect; accepted for pg_dump", Boolean},
-    {"tcp_keepalives_count", "0", "How many TCP probes a client may miss; 0 means 6", Integer<0, INT32_MAX>},
+    {"tcp_keepalives_count", "0", "How many TCP probes a client may miss; 0 means 6",
+     Integer<0, INT32_MAX>},
     {"tcp_keepalives_idle", "0", "The silence before the first TCP probe; 0 means 60 s", Seconds},
     {"tcp_keepalives_interval", "0", "The time between TCP probes; 0 means 20 s", Seconds},
-    {"tcp_user_timeout", "0", "How long a client may leave TCP unanswered; 2 min if all four TCP settings are 0", Time},
+    {"tcp_user_timeout", "0",
+     "How long a client may leave TCP unanswered; 2 min if all four TCP settings are 0", Time},
     {"temp_buffers", "8MB", "No effect: temporary tables are stored like others", Pages},
     {"temp_tablespaces", "", "The only tablespace is pg_default", Tablespace},
     {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
     {"track_activities", "on", "pg_stat_activity shows each statement", FixedBoolean},
     {"track_functions", "none", "Calls of functions are not counted", Fixed},
     {"track_io_timing", "off", kForStorage, Boolean},
-    {"transaction_deferrable", "off", "Snapshots never wait", Boolean},
+    {"transaction_deferrable", "off", kForSnapshots, Boolean},
     {"transaction_isolation", "serializable", "The isolation level of the current transaction",
      IsolationLevel},
     {"transaction_read_only", "off", "Whether the current transaction is read-only", Boolean},
@@ -516,6 +519,26 @@ std::optional<size_t> FindSetting(absl::string_view name) {
     if (own.size() == name.size() && absl::EqualsIgnoreCase(own, name)) return i;
   }
   return std::nullopt;
+}
+
+void WarnOfSetting(absl::string_view name, absl::string_view value,
+                   std::vector<ErrorReport>* notices) {
+  // The modules of PostgreSQL that log statements have no counterpart either.
+  bool asks_for_log = absl::StartsWithIgnoreCase(name, "auto_explain.") ||
+                      absl::StartsWithIgnoreCase(name, "pgaudit.");
+  if (const std::optional<size_t> index = FindSetting(name)) {
+    const SettingDefinition& setting = kSettings[*index];
+    if (setting.description != kForLog) return;
+    const std::string usual = setting.check(setting, {std::string(value)}).value_or("");
+    asks_for_log = setting.choices == kLogLevels
+                       ? kLogLevels.find(usual) < kLogLevels.find(setting.initial)
+                       : usual != setting.initial;
+  }
+  if (!asks_for_log) return;
+  notices->push_back({.sqlstate = sqlstate::kWarning,
+                      .message = absl::StrCat("parameter \"", name, "\" has no effect"),
+                      .detail = "The node does not write statements to its log.",
+                      .hint = "See the views isochron.statements and isochron.slow_statements."});
 }
 
 std::optional<Isolation> FindIsolation(absl::string_view name) {
