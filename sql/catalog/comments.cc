@@ -61,12 +61,23 @@ std::optional<std::string> CommentKeyOfPart(const CatalogObject& part, ObjectCla
   return CommentKey(CommentOn::kConstraint, part.foreign_key->name);
 }
 
+std::optional<CommentPlace> PlaceOfPolicy(const Catalog& catalog, uint32_t oid) {
+  for (const Table* const table : catalog.tables()) {
+    for (const Policy& policy : table->row_security.policies) {
+      if (policy.oid == oid)
+        return CommentPlace{table->id, CommentKey(CommentOn::kPolicy, policy.name)};
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<CommentPlace> PlaceOfAddress(const Catalog& catalog, const ObjectAddress& address,
                                            const std::string& user) {
   if (address.kind == ObjectClass::kRole) {
     const std::string* const role = NameOfRole(catalog, address.oid, user);
     return role != nullptr ? std::optional(PlaceOfRoleComment(catalog, *role)) : std::nullopt;
   }
+  if (address.kind == ObjectClass::kPolicy) return PlaceOfPolicy(catalog, address.oid);
   const Object* object = catalog.Find(ObjectId(address.oid));
   std::optional<std::string> key;
   if (object == nullptr) {

@@ -342,12 +342,16 @@ Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalo
 Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
   for (const ObjectClass kind :
        {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
-        ObjectClass::kExtension, ObjectClass::kSearchDictionary,
-        ObjectClass::kSearchConfiguration}) {
+        ObjectClass::kExtension, ObjectClass::kSearchDictionary, ObjectClass::kSearchConfiguration,
+        ObjectClass::kFunction, ObjectClass::kTrigger, ObjectClass::kCollation,
+        ObjectClass::kPublication}) {
     Datum comment = CommentOf(in, kind, oid);
     if (!comment.is_null()) return comment;
   }
-  return Datum();
+  // Only a search of all tables finds a policy.
+  const bool is_other =
+      FindObject(in.session->catalog(), static_cast<uint32_t>(oid)).table != nullptr;
+  return is_other ? Datum() : CommentOf(in, ObjectClass::kPolicy, oid);
 }
 
 // --- Names ---
