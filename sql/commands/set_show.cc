@@ -40,6 +40,9 @@ absl::Status ChangeSetting(Frame* frame, const syntax::Set& set) {
     ASSIGN_OR_RETURN(const std::string level, CheckedValueOf(set));
     return SetIsolation(frame, level);
   }
+  if ((set.name == "transaction_read_only" || set.name == "transaction_isolation") &&
+      block.is_explicit())
+    frame->Warn(sqlstate::kWarning, "resetting " + set.name + " has no effect in a transaction");
   if (set.name.empty()) {
     session.settings.ResetAll();
     return absl::OkStatus();

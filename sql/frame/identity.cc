@@ -4,11 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
-#include "sql/frame/settings/setting_table.h"
+#include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 
 namespace sql {
@@ -122,7 +123,7 @@ absl::Status SetAsUser(const Frame& frame, const std::string& name,
   if (name != "role" && !of_session) {
     if (checked) RETURN_IF_ERROR(RequireRightToSet(frame.catalog(), name));
     RETURN_IF_ERROR(settings.Set(name, values, local));
-    if (values && !values->empty()) WarnOfSetting(name, values->front(), &frame.notices());
+    if (values) WarnOfSetting(name, absl::StrJoin(*values, ", "), &frame.notices());
     return absl::OkStatus();
   }
   if (frame.acts_as_owner()) {

@@ -10,7 +10,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
-#include "sql/frame/settings/setting_table.h"
+#include "sql/frame/settings/settings.h"
 #include "sql/frame/transact.h"
 #include "sql/session/counted_statement.h"
 #include "sql/session/database.h"

@@ -67,7 +67,8 @@ insert into dd values ('B', row('B')), ('a', row('a'));
 select x from dd order by x;
 select y from dd order by y;
 -- A name and the texts that come from it compare bytes.
-select min(n), max(n), min(n::text), min(lower(n)), bool_or(n < s || 'x'), bool_or(n < 'a'::text) from t;
+select min(n), max(n), min(n::text), min(lower(n)), bool_or(n < s || 'x'),
+  bool_or(n < 'a'::text) from t;
 select n::text from t order by 1;
 select id from t order by n || 'x';
 select t.id, u.id from t join t u on t.n = u.s and u.s < t.n || 'Z' order by 1;
@@ -75,9 +76,11 @@ select t.id, u.id from t join t u on t.n = u.s and u.s < t.n || 'Z' order by 1;
 create index on t (j);
 select j from t order by j;
 select j->'k' from t where j < '{"k": "bb"}' and j >= '{"k": "apple"}' order by 1 desc limit 2;
-select id from t where j = '{"k": "bar"}' or j @> '{"k": "Bar"}' or j > all (array['{"k": "Y"}'::jsonb])
+select id from t where j = '{"k": "bar"}' or j @> '{"k": "Bar"}'
+  or j > all (array['{"k": "Y"}'::jsonb])
   order by 1;
-select greatest('"a"'::jsonb, '"B"'), '{"a": 1}'::jsonb < '{"B": 1}', min(array[j]), jsonb_agg(distinct j),
+select greatest('"a"'::jsonb, '"B"'), '{"a": 1}'::jsonb < '{"B": 1}', min(array[j]),
+  jsonb_agg(distinct j),
   percentile_disc(0.3) within group (order by j), mode() within group (order by j),
   rank('{"k": "b"}') within group (order by j), rank('b') within group (order by j->>'k') from t;
 select id, rank() over (order by j) from t order by 1;
@@ -88,6 +91,7 @@ create table documents as select greatest(j, '{}') j from t;
 create unique index on documents (j);
 select j from documents where j = '{"k": "bar"}';
 select width_bucket('a'::text, array['A', 'B']), width_bucket(s, array['b', 'Y']),
-  width_bucket(c, array['Y', 'b']), width_bucket(j->'k', array['"b"', '"Y"']::jsonb[]) from t order by id;
+  width_bucket(c, array['Y', 'b']), width_bucket(j->'k', array['"b"', '"Y"']::jsonb[])
+  from t order by id;
 select citext_lt('Ä', 'b'), citext_cmp('Ä', 'b') < 0, citext_larger('Ä', 'b'), 'Ä'::citext < 'b';
 select datlocprovider, daticulocale from pg_database where datname = current_database();

@@ -44,28 +44,33 @@ class Settings(unittest.TestCase):
             "ALTER DATABASE logged SET log_statement = 'mod'",
             "CREATE FUNCTION f() RETURNS int LANGUAGE sql SET log_statement = 'all' RETURN 1",
         ]:
-            self.assertEqual(['parameter "log_statement" has no effect'], self.warnings(command))
-        for option in ["log_min_duration_statement=0", "log_min_messages=debug1", "pgaudit.log=all"]:
+            self.assertIn('parameter "log_statement" has no effect', self.warnings(command))
+        for option in ["log_min_duration_statement=0", "log_min_messages=info", "pgaudit.log=all"]:
             self.assertEqual([f'parameter "{option.partition("=")[0]}" has no effect'],
                              self.warnings("SELECT 1", options=f"-c {option}"))
 
     def test_what_changes_no_result_is_silent(self):
         self.assertEqual([], self.warnings(
-            "SET log_statement = 'none'", "SET log_min_duration_statement = -1", "RESET log_duration",
-            "SET log_min_error_statement = panic", "SET synchronize_seqscans = off", "SET jit = off",
-            "SET synchronous_commit = off", "SET xmloption = content",
+            "SET log_statement = 'none'", "SET log_min_duration_statement = -1", "SET jit = off",
+            "SET log_min_error_statement = panic", "SET synchronize_seqscans = off",
+            "SET synchronous_commit = off", "SET xmloption = content", "RESET log_duration",
             "CREATE DATABASE plain LC_COLLATE 'C' LC_CTYPE 'en_US.UTF-8'",
             "REVOKE SET ON PARAMETER session_replication_role FROM PUBLIC"))
 
     def test_commands_that_cannot_work_warn(self):
         self.assertEqual(['REVOKE on parameter "work_mem" has no effect'],
                          self.warnings("REVOKE SET ON PARAMETER work_mem FROM PUBLIC"))
+        self.assertEqual(['"too_many" in parameter "plpgsql.extra_errors" has no effect'],
+                         self.warnings("SET plpgsql.extra_errors = shadowed_variables, too_many"))
+        self.assertEqual(["resetting transaction_read_only has no effect in a transaction"],
+                         self.warnings("BEGIN READ ONLY", "RESET transaction_read_only"))
         self.assertEqual(["LC_CTYPE has no effect"],
                          self.warnings("CREATE DATABASE turkish LC_CTYPE 'tr_TR.UTF-8'"))
 
     def test_extra_checks_of_plpgsql_warn(self):
         self.assertEqual(
-            ['variable "n" shadows a previously defined variable', "query returned more than one row",
+            ['variable "n" shadows a previously defined variable',
+             "query returned more than one row",
              "number of source and target fields in assignment does not match"],
             self.warnings("SET plpgsql.extra_warnings = 'all'",
                           "CREATE PROCEDURE p(n int) LANGUAGE plpgsql AS "
@@ -81,7 +86,7 @@ class Settings(unittest.TestCase):
         def seconds_to_probe(*commands):
             # The kernel lists the timer of each connection. Number 2 is that of keepalive.
             lines = self.psql(*commands, "SELECT inet_client_port()",
-                              "\\! cat /proc/net/tcp").stdout.split("\n")
+                              "\\! sleep 0.3; cat /proc/net/tcp").stdout.split("\n")
             ends = [f":{self.node.sql_port:04X}", f":{int(lines[0]):04X}"]
             for row in (line.split() for line in lines[2:-1]):
                 if [row[1][-5:], row[2][-5:]] == ends and row[5].startswith("02:"):

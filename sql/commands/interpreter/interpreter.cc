@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
@@ -29,7 +30,8 @@ absl::StatusOr<std::shared_ptr<const Compiled>> CompileFor(
     const Frame& frame, const RoutineBody& routine, const std::string& name, std::string signature,
     bool may_end_transaction, std::vector<ErrorReport>* shadows = nullptr) {
   const CompilerOptions options{
-      .variable_conflict = frame.Setting("plpgsql.variable_conflict").value_or(""),
+      .variable_conflict =
+          absl::AsciiStrToLower(frame.Setting("plpgsql.variable_conflict").value_or("")),
       .print_strict_params = IsSettingOn(frame, "plpgsql.print_strict_params", false),
       .shadows = shadows};
   ASSIGN_OR_RETURN(std::shared_ptr<const Program> program, Compile(routine, name, options));

@@ -26,7 +26,7 @@ bool IsSettingOn(const Frame& frame, const char* name, bool unset);
 
 // Whether plpgsql.extra_errors or plpgsql.extra_warnings names the check.
 bool IsExtraCheckOn(const Frame& frame, absl::string_view check);
-// Returns what a check has found as an error, sends it as a warning, or drops it if the check is off.
+// Returns what a check has found as an error, sends it as a warning, or drops it.
 absl::Status ReportExtraCheck(const Frame& frame, absl::string_view check, ErrorReport found);
 // Implements the check strict_multi_assignment.
 absl::Status CheckFieldCount(const Frame& frame, size_t sources, size_t targets);

@@ -25,7 +25,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
-#include "sql/frame/settings/setting_table.h"
+#include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/transact.h"

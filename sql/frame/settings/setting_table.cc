@@ -521,26 +521,6 @@ std::optional<size_t> FindSetting(absl::string_view name) {
   return std::nullopt;
 }
 
-void WarnOfSetting(absl::string_view name, absl::string_view value,
-                   std::vector<ErrorReport>* notices) {
-  // The modules of PostgreSQL that log statements have no counterpart either.
-  bool asks_for_log = absl::StartsWithIgnoreCase(name, "auto_explain.") ||
-                      absl::StartsWithIgnoreCase(name, "pgaudit.");
-  if (const std::optional<size_t> index = FindSetting(name)) {
-    const SettingDefinition& setting = kSettings[*index];
-    if (setting.description != kForLog) return;
-    const std::string usual = setting.check(setting, {std::string(value)}).value_or("");
-    asks_for_log = setting.choices == kLogLevels
-                       ? kLogLevels.find(usual) < kLogLevels.find(setting.initial)
-                       : usual != setting.initial;
-  }
-  if (!asks_for_log) return;
-  notices->push_back({.sqlstate = sqlstate::kWarning,
-                      .message = absl::StrCat("parameter \"", name, "\" has no effect"),
-                      .detail = "The node does not write statements to its log.",
-                      .hint = "See the views isochron.statements and isochron.slow_statements."});
-}
-
 std::optional<Isolation> FindIsolation(absl::string_view name) {
   for (size_t i = 0; i < std::size(kIsolationNames); ++i) {
     if (kIsolationNames[i] == name) return static_cast<Isolation>(i);

@@ -13,7 +13,6 @@
 #include "absl/types/span.h"
 #include "runtime/time.h"
 #include "sql/plan/isolation.h"
-#include "sql/types/error.h"
 
 namespace sql {
 
@@ -33,10 +32,6 @@ struct SettingDefinition {
 absl::Span<const SettingDefinition> SettingDefinitions();
 // Returns the setting's index in SettingDefinitions(). The name is case-insensitive.
 std::optional<size_t> FindSetting(absl::string_view name);
-
-// Adds a warning if the value asks for something that a user may rely on and does not get.
-void WarnOfSetting(absl::string_view name, absl::string_view value,
-                   std::vector<ErrorReport>* notices);
 
 // These convert between an isolation level and its name in lower case.
 std::optional<Isolation> FindIsolation(absl::string_view name);

@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/placement_uses.h"
@@ -103,11 +104,60 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   return effects;
 }
 
+// The settings of PL/pgSQL are custom ones, which take any text. Returns the words that mean
+// something in one of them, or nothing for another name.
+absl::string_view WordsOfPlpgsql(const std::string& name) {
+  if (name == "plpgsql.variable_conflict") return "error, use_variable, use_column";
+  if (name == "plpgsql.check_asserts" || name == "plpgsql.print_strict_params")
+    return "on, off, true, false, yes, no, t, f, y, n, 1, 0";
+  if (name == "plpgsql.extra_errors" || name == "plpgsql.extra_warnings")
+    return "none, all, shadowed_variables, strict_multi_assignment, too_many_rows";
+  return "";
+}
+
+void WarnOfUnknownWords(absl::string_view name, absl::string_view value,
+                        std::vector<ErrorReport>* notices) {
+  const absl::string_view known = WordsOfPlpgsql(absl::AsciiStrToLower(name));
+  if (known.empty()) return;
+  const std::vector<absl::string_view> words = absl::StrSplit(known, ", ");
+  for (const absl::string_view part : absl::StrSplit(value, ',', absl::SkipWhitespace())) {
+    const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(part));
+    if (std::ranges::count(words, absl::string_view(word)) > 0) continue;
+    notices->push_back(
+        {.sqlstate = sqlstate::kWarning,
+         .message = absl::StrCat("\"", word, "\" in parameter \"", name, "\" has no effect"),
+         .hint = absl::StrCat("Available values: ", known, ".")});
+  }
+}
+
 }  // namespace
 
 absl::Status UnknownSetting(absl::string_view name) {
   return SqlError(sqlstate::kUndefinedObject,
                   absl::StrCat("unrecognized configuration parameter \"", name, "\""));
+}
+
+void WarnOfSetting(absl::string_view name, absl::string_view value,
+                   std::vector<ErrorReport>* notices) {
+  WarnOfUnknownWords(name, value, notices);
+  // The modules of PostgreSQL that log statements have no counterpart either.
+  bool asks_for_log = absl::StartsWithIgnoreCase(name, "auto_explain.") ||
+                      absl::StartsWithIgnoreCase(name, "pgaudit.");
+  if (const std::optional<size_t> index = FindSetting(name)) {
+    const SettingDefinition& setting = SettingDefinitions()[*index];
+    if (!absl::StartsWith(setting.name, "log_")) return;
+    const std::string usual = setting.check(setting, {std::string(value)}).value_or("");
+    // The levels of messages are listed from the most to the least verbose.
+    const absl::string_view levels = setting.choices;
+    asks_for_log = absl::StartsWith(levels, "debug")
+                       ? levels.find(usual) < levels.find(setting.initial)
+                       : usual != setting.initial;
+  }
+  if (!asks_for_log) return;
+  notices->push_back({.sqlstate = sqlstate::kWarning,
+                      .message = absl::StrCat("parameter \"", name, "\" has no effect"),
+                      .detail = "The node does not write statements to its log.",
+                      .hint = "See the views isochron.statements and isochron.slow_statements."});
 }
 
 bool IsReadTimeSetting(absl::string_view name) {

@@ -19,6 +19,7 @@
 #include "runtime/byte_stream.h"
 #include "runtime/time.h"
 #include "sql/plan/isolation.h"
+#include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/time_zone.h"
 
@@ -62,6 +63,10 @@ struct SettingEffects {
 
 // Returns the error 42704.
 absl::Status UnknownSetting(absl::string_view name);
+
+// Adds a warning if the value asks for something that a user may rely on and does not get.
+void WarnOfSetting(absl::string_view name, absl::string_view value,
+                   std::vector<ErrorReport>* notices);
 
 // Whether the setting says at which time snapshots read. `name` is in lower case.
 bool IsReadTimeSetting(absl::string_view name);
