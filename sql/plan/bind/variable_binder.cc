@@ -29,6 +29,11 @@ bool MayHaveFields(const Type* type) {
   return type != nullptr && type->id == TypeId::kRecord && !type->array;
 }
 
+// A read checks no domain. The fields of a row variable are null after INTO has found no row.
+ExpressionPtr RowVariable(const Type& type, const syntax::VariableUse& use, int position) {
+  return MakeExpression(type, ParameterRef{static_cast<size_t>(use.parameter) - 1}, position);
+}
+
 absl::Status VariableOrColumn(const std::string& name, int position) {
   return SqlError({.sqlstate = sqlstate::kAmbiguousColumn,
                    .message = absl::StrCat("column reference \"", name, "\" is ambiguous"),
@@ -77,7 +82,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Colum
     return VariableOrColumn(absl::StrJoin(node.name, "."), position);
   }
   if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
-  ASSIGN_OR_RETURN(ExpressionPtr value, BindNode(syntax::Parameter{use.parameter}, position));
+  if (!MayHaveFields(type)) return BindNode(syntax::Parameter{use.parameter}, position);
+  const ExpressionPtr value = RowVariable(*type, use, position);
   return fields == 0 ? value : Resolver::MakeField(value, node.name.back(), position);
 }
 
@@ -92,7 +98,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Star&
   }
   if (!type->definition) return RecordNotAssigned(node.table.back());
   if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
-  return BindNode(syntax::Parameter{use.parameter}, position);
+  return RowVariable(*type, use, position);
 }
 
 }  // namespace sql
