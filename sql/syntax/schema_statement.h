@@ -492,14 +492,14 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
-                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
-                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
-                            CreateDatabase, CreateExtension, CreateCollation, RefreshCollation,
-                            AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
-                            Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
-                            CommentOnRoutine, SearchCommand, ChangePublication, AlterLargeObject,
-                            Reindex>;
+  using Node =
+      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
+                   CreateTrigger, RenameTrigger, DropTrigger, CreateView, CreateSequence,
+                   CreateEnum, CreateComposite, CreateDomain, CreateSchema, CreateDatabase,
+                   CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
+                   RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
+                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine, SearchCommand,
+                   ChangePublication, AlterLargeObject, Reindex>;
   Node node;
 };
 
