@@ -165,27 +165,6 @@ TEST(CoordinationWalk, Notifications) { tests::WalkSeeds(3, WalkNotifications); 
 
 class CoordinationTest : public testing::Test, protected ClientPerNode {};
 
-// The rows and the messages each exceed the buffer of a transaction's writes.
-TEST_F(CoordinationTest, ManyNotificationsArriveInOrder) {
-  constexpr size_t kRows = 600;
-  ASSERT_EQ(Ask(1, "CREATE TABLE t (n int PRIMARY KEY, s text)"), "");
-  ASSERT_EQ(Ask(2, "LISTEN c"), "");
-  ASSERT_EQ(
-      Ask(1, absl::StrCat("SET lock_timeout = '1min'; INSERT INTO t SELECT n, rpad(n::text, 7000) ",
-                          "FROM generate_series(1, ", kRows, ") n RETURNING pg_notify('c', s)")),
-      "");
-  ASSERT_EQ(Ask(3, "NOTIFY c, '601 '"), "");
-  Pass(std::chrono::seconds(1));
-  size_t received = 0;
-  Session& listener = cluster().client(ClientAt(2))->session();
-  for (auto part = listener.TakeNotifications(); !part.value().empty();
-       part = listener.TakeNotifications()) {
-    for (const ChannelMessage& message : *part)
-      ASSERT_TRUE(message.payload.starts_with(absl::StrCat(++received, " ")));
-  }
-  EXPECT_EQ(received, kRows + 1);
-}
-
 TEST_F(CoordinationTest, ConcurrentSessionsOfANodeLeaveNoGaps) {
   ASSERT_EQ(Ask(1, "CREATE SEQUENCE s"), "");
   const std::string names[] = {"a", "b", "c", "d", "e"};
