@@ -44,6 +44,25 @@ bool IsPlainSource(const RelationPtr& relation) {
          logical::As<logical::Values>(relation) != nullptr;
 }
 
+// Whether the rows come from a LIMIT or from groups.
+bool IsLimitedOrGrouped(const RelationPtr& relation) {
+  if (const auto* const limit = logical::As<logical::Limit>(relation)) return !limit->barrier;
+  if (const auto* const sort = logical::As<logical::Sort>(relation))
+    return IsLimitedOrGrouped(sort->input);
+  if (const auto* const filter = logical::As<logical::Join>(relation))
+    return filter->inputs.size() == 1 && IsLimitedOrGrouped(filter->inputs[0]);
+  return logical::As<logical::Aggregation>(relation) != nullptr;
+}
+
+// Whether a value that is computed on the rows of `input` must be computed there:
+// - A value that reads no column of `input` could run before the conditions of `input`.
+// - A value that waits would run for each joined row, instead of once for each of a few rows.
+bool BelongsTo(const Expression& value, const RelationPtr& input) {
+  if (logical::As<logical::Values>(input) != nullptr) return false;
+  return !AttributesOf(value).HasAnyOf(input->attributes) ||
+         (Waits(value) && IsLimitedOrGrouped(input));
+}
+
 class ColumnDelayer {
  public:
   // Takes definitions out of the tree. Returns the attributes that the relation no longer gives.
@@ -120,7 +139,8 @@ class ColumnDelayer {
       const size_t nodes_max = CountNodes(*column.value) + kAddedNodesMax;
       Substitute(&column.value);
       return !stay && !IsHarmless(column.value) &&
-             CountNodes(*column.value, nodes_max) <= nodes_max;
+             CountNodes(*column.value, nodes_max) <= nodes_max &&
+             !BelongsTo(*column.value, node->input);
     };
     for (logical::Computed& column : TakeIf(&node->columns, leaves)) {
       definitions_[column.attribute] = std::move(column.value);
