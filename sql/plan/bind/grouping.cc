@@ -124,7 +124,7 @@ absl::Status Grouping::Regroup(ExpressionPtr* expression) {
     for (const logical::Computed& group : grouped_.keys) {
       // A set may turn a constant key into NULL, but not an equal constant within an expression.
       if (IsConstant(group.value) && part != *expression) continue;
-      if (As<ColumnRef>(group.value) == nullptr && AlikeButForType(*group.value, *part))
+      if (!columns_.Has(group.attribute) && AlikeButForType(*group.value, *part))
         return Relabelled(binding_.Ref(group.attribute), part->type);
     }
     return nullptr;
