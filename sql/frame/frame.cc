@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
+#include "sql/exec/trigger_call.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/loop_access.h"
@@ -92,8 +93,16 @@ void Frame::ActAsOwnerOf(const Object& object) {
 }
 
 bool Frame::IsUsedByCaller(TableId table) const {
+  // A statement that fires its AFTER triggers has finished with the partitions of its tables.
+  bool has_finished = false;
   for (const Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
-    if (frame->plan_ != nullptr && frame->plan_->Uses(table)) return true;
+    if (const PlannedStatement* const plan = frame->plan_) {
+      if (has_finished ? std::ranges::count(plan->relations, table) > 0 : plan->Uses(table))
+        return true;
+      has_finished = false;
+    } else if (frame->trigger_ != nullptr) {
+      has_finished = frame->trigger_->trigger->timing == Trigger::Timing::kAfter;
+    }
   }
   return false;
 }
