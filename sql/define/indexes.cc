@@ -23,6 +23,7 @@
 #include "sql/define/storage_hints.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/rows/key_datum.h"
 #include "sql/syntax/parse.h"
@@ -246,6 +247,7 @@ absl::Status CheckKeyType(const Type& type) {
 }
 
 absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Column* column) {
+  const BindingStoredKeys stored_keys;
   ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, column->generation));
   ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, &table, kUnknownType));
   if (!stored.immutable()) {

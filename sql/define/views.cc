@@ -17,10 +17,17 @@
 #include "sql/define/names.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/types/collation.h"
 #include "sql/types/format.h"
 
 namespace sql::define {
 namespace {
+
+// The database's collation counts as none, because only some expressions have it in their type.
+Type WithoutDatabaseCollation(Type type) {
+  if (type.collation && type.collation->spec().name == "default") type.collation = CollationPtr();
+  return type;
+}
 
 // CREATE OR REPLACE VIEW may only add columns at the end.
 absl::Status CheckReplacement(const Table& view, const std::vector<Column>& columns) {
@@ -33,7 +40,7 @@ absl::Status CheckReplacement(const Table& view, const std::vector<Column>& colu
       return Error(sqlstate::kInvalidTableDefinition, "cannot change name of view column ",
                    Quoted(old.name), " to ", Quoted(columns[i].name));
     }
-    if (old.type != columns[i].type) {
+    if (WithoutDatabaseCollation(old.type) != WithoutDatabaseCollation(columns[i].type)) {
       return Error(sqlstate::kInvalidTableDefinition, "cannot change data type of view column ",
                    Quoted(old.name), " from ", TypeName(old.type), " to ",
                    TypeName(columns[i].type));

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -40,6 +41,7 @@ absl::StatusOr<PartitionLevel> BindLevel(const Catalog& catalog, const Table& ta
     const Column& column = table.columns[position];
     ExpressionPtr key = MakeColumnRef(column.type, position, column.name);
     if (column.is_index_expression()) {
+      const BindingStoredKeys stored_keys;
       ASSIGN_OR_RETURN(key, BindTableExpression(catalog, column.generation, &table, column.type));
     }
     level.keys.push_back(Rewrite(key, [&](const ExpressionPtr& part) -> ExpressionPtr {

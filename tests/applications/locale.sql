@@ -95,3 +95,9 @@ select width_bucket('a'::text, array['A', 'B']), width_bucket(s, array['b', 'Y']
   from t order by id;
 select citext_lt('Ä', 'b'), citext_cmp('Ä', 'b') < 0, citext_larger('Ä', 'b'), 'Ä'::citext < 'b';
 select datlocprovider, daticulocale from pg_database where datname = current_database();
+-- An index compares as its entries were stored, so a query that compares otherwise must not use it.
+create table partial as select id, j, n from t;
+create index on partial (id) where j > '{"k": "b"}';
+create index on partial (id) where n::text > 'b';
+select id from partial where j > '{"k": "b"}' order by 1;
+select id from partial where n::text > 'b' order by 1;

@@ -18,6 +18,8 @@
 namespace sql {
 namespace {
 
+constinit thread_local bool binds_stored_keys = false;
+
 // A function that needs the collation of its arguments, besides the comparisons, min and max.
 struct CollationUse {
   absl::string_view function;
@@ -63,6 +65,10 @@ const CollationUse* CollationUseOf(const Function& function) {
   if (function.routine != nullptr) return nullptr;
   if (function.comparison != Comparison::kNone || function.Has(kLeast) || function.Has(kGreatest))
     return kCollationUses;
+  if (binds_stored_keys &&
+      (function.name == "width_bucket" || absl::StartsWith(function.name, "citext_"))) {
+    return nullptr;
+  }
   const auto* const found = std::ranges::find_if(kCollationUses, [&](const CollationUse& use) {
     return use.function.back() == '_' ? absl::StartsWith(function.name, use.function)
                                       : function.name == use.function;
@@ -161,13 +167,19 @@ ExpressionPtr Reordered(const ExpressionPtr& operand, CollationPtr collation) {
                                                        operand->written_collation});
 }
 
+// "C" as the collation of a text that comes from a name. It yields to a column's own collation.
+CollationPtr CollationOfNames() {
+  static const CollationPtr of_names = Collation::Of({.name = "C"});
+  return of_names;
+}
+
 // Returns "C" for a name that becomes another string, which would else take the database's order.
 CollationPtr CollationAfterCast(const Catalog* catalog, const Type& from, const Type& to) {
   if (from.id != TypeId::kName || from.collation || !IsCollatable(to) || !TakesDatabaseOrder(to) ||
       catalog == nullptr || !catalog->default_collation()) {
     return from.collation;
   }
-  return Collation::Of(FindBuiltInCollation("C")->spec);
+  return CollationOfNames();
 }
 
 // The database's order has the same equality as that of bytes. It stays unless the other side is a
@@ -188,9 +200,10 @@ CollationPtr CollationOfEquality(CollationPtr common, const std::vector<Expressi
 CollationPtr DefaultCollationFor(const Catalog* catalog, const Function& function,
                                  const std::vector<ExpressionPtr>& arguments) {
   if (catalog == nullptr || arguments.empty() || !TakesDefaultCollation(arguments[0]) ||
-      TestsEquality(function) || (MayHoldStrings(arguments[0]->type) && !UsesOrder(function))) {
+      TestsEquality(function)) {
     return {};
   }
+  if (MayHoldStrings(arguments[0]->type) && (binds_stored_keys || !UsesOrder(function))) return {};
   const CollationPtr collation = catalog->default_collation();
   if (!collation || CollationUseOf(function) == nullptr) return {};
   const auto is_written = [](const ExpressionPtr& one) { return !!WrittenCollationOf(*one); };
@@ -203,6 +216,10 @@ bool AreDifferentCollations(CollationPtr a, CollationPtr b) {
 }
 
 }  // namespace
+
+BindingStoredKeys::BindingStoredKeys() : outer_(std::exchange(binds_stored_keys, true)) {}
+
+BindingStoredKeys::~BindingStoredKeys() { binds_stored_keys = outer_; }
 
 absl::Status CheckCollatable(const Type& type, int position) {
   if (IsCollatable(type)) return absl::OkStatus();
@@ -241,7 +258,8 @@ ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key) {
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
   if (cast_observer_) cast_observer_(*operand, to, context);
-  const CollationPtr own = CollationAfterCast(catalog_, operand->type, to);
+  const CollationPtr own =
+      binds_stored_keys ? operand->type.collation : CollationAfterCast(catalog_, operand->type, to);
   const CollationPtr written = operand->written_collation;
   if (!own && !written && !to.collation) return Convert(std::move(operand), to, context, position);
   ASSIGN_OR_RETURN(operand, Convert(std::move(operand), WithCollation(to, own), context, position));
@@ -253,7 +271,7 @@ absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& 
 }
 
 absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> operands) {
-  CollationPtr common, of_database;
+  CollationPtr common, of_name, of_database;
   bool matters = false;
   for (const ExpressionPtr& operand : operands) {
     const CollationPtr own = operand->type.collation;
@@ -262,11 +280,15 @@ absl::StatusOr<CollationPtr> CommonCollation(absl::Span<const ExpressionPtr> ope
       if (!own.compares_bytes()) of_database = own;
       continue;
     }
+    if (own.get() == CollationOfNames().get()) {
+      of_name = own;
+      continue;
+    }
     common = AreDifferentCollations(common, own) ? Collation::Undetermined()
              : common                            ? common
                                                  : own;
   }
-  if (!common) common = of_database;
+  if (!common) common = of_name ? of_name : of_database;
   if (!matters) return common;
   CollationPtr written;
   for (const ExpressionPtr& operand : operands) {

@@ -15,6 +15,21 @@
 
 namespace sql {
 
+// While one exists, its thread binds the expressions of indexes and partition keys. Stored keys
+// depend on their results, so these rules are a part of the format: a text that comes from a name
+// has the database's collation, and documents, records, width_bucket() and citext's functions
+// compare bytes. A query that binds otherwise does not match the index. Keep none across a wait.
+class BindingStoredKeys {
+ public:
+  BindingStoredKeys();
+  ~BindingStoredKeys();
+  BindingStoredKeys(const BindingStoredKeys&) = delete;
+  BindingStoredKeys& operator=(const BindingStoredKeys&) = delete;
+
+ private:
+  const bool outer_;
+};
+
 // Fails with 42804 unless the type is collatable.
 absl::Status CheckCollatable(const Type& type, int position = -1);
 // Builds `operand COLLATE collation`.

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/plan/partition_tree.h"
@@ -205,6 +206,7 @@ absl::Status CheckParentKeysAreCurrent(const BoundReference& reference) {
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
                                           const Index& index) {
+  const BindingStoredKeys stored_keys;
   IndexRules rules;
   if (index.partial()) {
     ASSIGN_OR_RETURN(rules.predicate,

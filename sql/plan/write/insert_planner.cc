@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/rewrite.h"
@@ -48,6 +49,7 @@ bool HasEachOf(const std::vector<ExpressionPtr>& all, const std::vector<Expressi
 absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
                                           const ChangeTarget& target, Attribute first,
                                           ExpressionBinder* binder) {
+  const BindingStoredKeys stored_keys;
   std::vector<ExpressionPtr> wanted;
   for (const std::string& name : conflict.columns) {
     ASSIGN_OR_RETURN(const size_t column, target.FindColumn(name, conflict.position));
