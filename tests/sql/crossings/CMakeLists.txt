@@ -1,4 +1,4 @@
-add_node_test(sql.crossings crossings.py 31-42)
+add_node_test(sql.crossings crossings.py 1-42)
 add_node_test(sql.crossings.generator generator_test.py)
 set_property(
   TEST sql.crossings sql.crossings.generator APPEND
