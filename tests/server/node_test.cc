@@ -511,7 +511,7 @@ absl::Status UseFeatureAfterUpgrade(uint32_t nodes) {
   std::optional<absl::Status> result;
   FindNode(&universe, NodeId(1))->Spawn(UseNextLevel(&world, &result));
   EXPECT_TRUE(universe.RunUntil([&] { return result.has_value(); }, kLimit));
-  EXPECT_EQ(world.level().Allows(kNextLevel), result == absl::OkStatus());
+  EXPECT_EQ(world.level().get() >= kNextLevel, result == absl::OkStatus());
   return result.value_or(absl::DeadlineExceededError("no answer"));
 }
 
