@@ -1,6 +1,7 @@
 """Lost disks and damaged small files, handled step by step as docs/recovery.md says."""
 
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -166,7 +167,7 @@ class LostDisks(unittest.TestCase):
         sound = {file: file.read_bytes() for file in (identity, founded, cache)}
         for file, damaged in [
             (identity, sound[identity].replace(b"node: 1", b"node: 3")),
-            (identity, sound[identity].replace(b"level: 2", b"level: 1")),
+            (identity, re.sub(rb"level: \d+", b"level: 1", sound[identity])),
             (founded, sound[founded][:-1] + b"\0"),
             (founded, b""),
         ]:
