@@ -296,11 +296,12 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
   }
   const size_t named = tables.ids.size();  // Their partitions need no privileges of their own.
   for (size_t next = 0; next < tables.in_order.size(); ++next) {
-    RETURN_IF_ERROR(editor->EditInStep(tables.in_order[next], [&](Table* table) -> absl::Status {
+    const auto truncate = [&](Table* table) -> absl::Status {
       if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
       RETURN_IF_ERROR(AddTruncatedChildren(*table, written.cascade, &tables, editor));
       return TruncateTable(written, table, editor);
-    }));
+    };
+    RETURN_IF_ERROR(editor->EditInStep(tables.in_order[next], truncate));
   }
   editor->result().truncated = std::move(tables.in_order);
   return absl::OkStatus();

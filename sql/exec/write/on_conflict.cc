@@ -139,7 +139,7 @@ Task<absl::StatusOr<OnConflict::Findings>> OnConflict::Search(RowChanger* change
 }
 
 Task<absl::Status> OnConflict::SearchWithLocks(TableWriter* writer, const Index* arbiter,
-                                               const Batch* rows, Findings* findings) {
+                                               const Batch* rows, Findings* findings) const {
   std::vector<const Row*> open;
   for (size_t i = 0; i < rows->size(); ++i) {
     if (!(*findings)[i].conflicts) open.push_back(&(*rows)[i]);

@@ -52,7 +52,7 @@ class OnConflict {
                                                  const Batch* rows);
   // Reads and locks the keys of the rows that have no conflict yet, and completes their findings.
   runtime::Task<absl::Status> SearchWithLocks(TableWriter* writer, const Index* arbiter,
-                                              const Batch* rows, Findings* findings);
+                                              const Batch* rows, Findings* findings) const;
 
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
   // WHERE clause or a trigger rejects the update.
