@@ -60,7 +60,7 @@ using Acls = std::map<std::string, Acl>;
 using Comments = std::map<std::string, std::string>;
 
 struct Object {
-  // The numbers are stored.
+  // Records store the number of each kind, so new kinds go at the end.
   enum class Kind : uint8_t {
     kStored,      // A table or a materialized view.
     kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.

@@ -79,7 +79,7 @@ struct RepeatedColumn {
 
 // The version of an outside library, or of a part of one, that shapes the keys of an index.
 struct KeyLibrary {
-  // The numbers are stored.
+  // Records store the number of each kind, so new kinds go at the end.
   enum class Kind : uint8_t { kCollation, kUnicode, kCase, kClasses, kStemmer, kTimeZone };
 
   Kind kind = Kind::kCollation;

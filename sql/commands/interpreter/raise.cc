@@ -103,7 +103,7 @@ bool IsExtraCheckOn(const Frame& frame, absl::string_view check) {
 
 absl::Status ReportExtraCheck(const Frame& frame, absl::string_view check, ErrorReport found) {
   if (NamesExtraCheck(frame, "plpgsql.extra_errors", check)) return SqlError(std::move(found));
-  // A loop may find the same in each round, and nothing else bounds these notices.
+  // A loop can give the same warning in each round, so the number of warnings has a limit.
   const std::vector<ErrorReport>& sent = frame.notices();
   constexpr size_t kNoticesMax = 10'000;
   if (IsExtraCheckOn(frame, check) && sent.size() < kNoticesMax &&

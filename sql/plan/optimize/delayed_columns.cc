@@ -65,7 +65,7 @@ bool BelongsTo(const Expression& value, const RelationPtr& input) {
 
 class ColumnDelayer {
  public:
-  // Takes definitions out of the tree. Returns the attributes that the relation no longer gives.
+  // Removes the computed columns that can be delayed from the relation. Returns their attributes.
   AttributeSet Open(RelationPtr* relation) {
     if (runtime::Interrupted()) return {};
     const size_t taken = taken_;

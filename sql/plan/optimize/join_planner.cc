@@ -66,7 +66,7 @@ bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
 // first term guards the second, which may have moved into an input.
 //
 // Precondition: they read no input, neither wait nor are volatile, and need no guard themselves.
-// Calls with effects could not alternate with those above the filter, so the join has none.
+// The join must have no call with effects, because the filter would change the order of calls.
 Conditions OneTimeFiltersOf(const logical::Join& join) {
   if (join.inputs.size() == 1 && logical::As<logical::Scan>(join.inputs[0]) != nullptr) return {};
   AttributeSet all;

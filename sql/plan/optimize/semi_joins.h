@@ -7,8 +7,8 @@
 
 namespace sql {
 
-// Returns the join, or a cheaper equivalent that may have further attributes. Both sides are
-// simplified already.
+// Returns the join, or a cheaper equivalent that may have further attributes. The caller must have
+// simplified both sides.
 logical::RelationPtr SimplifySemiJoin(logical::PairJoin join, Estimator* estimator);
 
 }  // namespace sql

@@ -11,7 +11,7 @@
 namespace sql {
 
 struct RoutineReach {
-  // It may use a table, a cursor or a built-in function that waits.
+  // The routine may use a table, a cursor or a built-in function that waits.
   bool outside = false;
   // It may call nextval(), currval(), lastval() or setval().
   bool sequences = false;
