@@ -63,6 +63,9 @@ enum class SystemRows : uint8_t {
   kEndedJobs = 25,       // The most recent jobs that have ended.
   kBackups = 30,         // One row per finished backup.
   kRestores = 31,        // The fences of running restores, and the objects that they load.
+  // The audit trail can be large. It comes last, so that a split within it parts no other rows.
+  kNewAuditRecords = 240,  // The records of changes that are not yet in a node's file.
+  kAuditRecords = 241,     // All other records, by time.
   // A sentinel row. A scan of the operations ends only when the store finds the next live row.
   // Without the sentinel, LevelDB might have to skip the deleted keys of a whole shard that has
   // left the node.

@@ -254,6 +254,8 @@ struct Expiry {
 // The body of a stored table or a materialized view. It is empty for all other kinds.
 struct TableStorage {
   enum class OnCommit : uint8_t { kPreserveRows, kDeleteRows, kDrop };
+  // Which statements on the table enter the audit trail. The numbers are stored.
+  enum class Audit : uint8_t { kNone, kWrites, kAll };
 
   // The primary index comes first. Every stored table has one.
   std::vector<Index> indexes = {};
@@ -271,7 +273,8 @@ struct TableStorage {
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.
   std::optional<Expiry> expiry = {};
-  bool local_reads = false;  // Read it through local_reads.h.
+  bool local_reads = false;    // Read it through local_reads.h.
+  Audit audit = Audit::kNone;  // The same in all tables of a partition tree.
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:

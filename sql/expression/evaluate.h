@@ -67,8 +67,8 @@ class SessionFacts {
   // The number of triggers inside which the statement runs.
   virtual int trigger_depth() const { return 0; }
   // Call these around a referential action. In PostgreSQL, that is a trigger which runs as the
-  // owner of the table that it changes.
-  virtual void BeginAction(const Table& /*child*/) const {}
+  // owner of the table that it changes. After an error, the action has not begun.
+  virtual absl::Status BeginAction(const Table& /*child*/) const { return absl::OkStatus(); }
   virtual void EndAction() const {}
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }

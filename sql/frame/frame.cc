@@ -181,11 +181,12 @@ runtime::Task<absl::StatusOr<Datum>> Frame::Fire(const TriggerCall* call) const 
   return StayOnLoop(CallTrigger(const_cast<Frame*>(this), call));
 }
 
-void Frame::BeginAction(const Table& child) const {
+absl::Status Frame::BeginAction(const Table& child) const {
   const runtime::OnLoop on_loop;
   auto* const frame = const_cast<Frame*>(this);
   frame->ActAsOwnerOf(child);
   ++frame->trigger_depth_;
+  return absl::OkStatus();
 }
 
 void Frame::EndAction() const {

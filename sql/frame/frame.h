@@ -157,7 +157,7 @@ class Frame final : public SessionFacts {
   }
   runtime::Task<absl::StatusOr<Datum>> Fire(const TriggerCall* call) const override;
   int trigger_depth() const override { return trigger_depth_; }
-  void BeginAction(const Table& child) const override;
+  absl::Status BeginAction(const Table& child) const override;
   void EndAction() const override;
   bool ignores_foreign_keys() const override { return settings().effects().replica; }
   absl::StatusOr<Datum> KeyOfCurrentRow(const Table& table, size_t position) const override;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -115,6 +116,13 @@ struct SessionState {
     std::shared_ptr<const Catalog> merged;
   };
   PresentRights present_rights;
+
+  // What the session has put into the audit trail (auditing.h).
+  struct Audited {
+    uint64_t changes = 0;              // Their number, which orders the records of a transaction.
+    std::set<std::string> reads = {};  // Digests, so that a retry records no read again.
+  };
+  Audited audited;
 
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.

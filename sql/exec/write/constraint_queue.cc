@@ -309,7 +309,7 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
                        .partitions = context_.partitions};
   run.working_tables.push_back(work->keys.get());
   const CursorPtr action = OpenPlan(*plan, &run);
-  context_.session->BeginAction(*work->subject.reference->child);
+  CO_RETURN_IF_ERROR(context_.session->BeginAction(*work->subject.reference->child));
   const absl::Status status = (co_await action->Next()).status();
   context_.session->EndAction();
   co_return status;

@@ -25,6 +25,9 @@
 
 namespace sql {
 
+// The values of log_statement. Each includes the statements of those before it.
+enum class LoggedStatements : uint8_t { kNone, kDdl, kMod, kAll };
+
 // The parsed values of the settings that affect the session's behaviour.
 struct SettingEffects {
   TimeZone time_zone = {};
@@ -48,12 +51,14 @@ struct SettingEffects {
   bool replay = true;
   bool learn_locks = true;
   bool forward = true;
+  LoggedStatements log_statement = LoggedStatements::kNone;
   size_t work_mem = 0;  // In bytes.
   // Each of the following is nullopt when it is turned off.
   std::optional<runtime::Duration> statement_timeout = {};
   std::optional<runtime::Duration> lock_timeout = {};
   std::optional<runtime::Duration> idle_session_timeout = {};
   std::optional<runtime::Duration> idle_in_transaction_timeout = {};
+  std::optional<runtime::Duration> log_min_duration = {};
   std::optional<runtime::Duration> read_staleness = {};
   std::optional<runtime::Duration> max_staleness = {};
   std::optional<runtime::Timestamp> read_timestamp = {};

@@ -15,6 +15,7 @@
 
 namespace sql {
 
+class AuditTrail;
 class Database;
 class RowCounter;
 class TableShards;
@@ -69,6 +70,8 @@ struct DatabaseOptions {
   std::function<runtime::Duration()> compute_time = nullptr;
   // The first login at level 2 makes the cluster enforce rights, unless it does already.
   bool enforce_rights = false;
+  // The node's part of the audit trail. If it is null, nothing is recorded.
+  AuditTrail* audit = nullptr;
 };
 
 }  // namespace sql
