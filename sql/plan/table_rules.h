@@ -59,7 +59,7 @@ struct TableRules {
   std::vector<BoundReference> children = {};   // The foreign keys that reference the table.
   std::vector<BoundTrigger> triggers = {};     // All but the disabled ones.
   Type row_type = {};                          // Set if there are triggers.
-  // The events for which the table has an AFTER row trigger, or an action that can reach a trigger.
+  // The events for which the table has an AFTER row trigger, or actions whose order can show.
   unsigned ordered_events = 0;
   // An error if a write would need an index that has keys of another version of ICU.
   absl::Status writable = {};

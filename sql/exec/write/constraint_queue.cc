@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/step.h"
+#include "sql/exec/trigger_call.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/pending_checks.h"
@@ -205,7 +206,7 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
   RETURN_IF_ERROR(Add({kind, &reference}, std::move(key)));
   if (action != Action::kSetDefault) return absl::OkStatus();
   // The default may be the very key that is going away.
-  return Add({Kind::kNoAction, &reference}, ValuesAt(before, reference.parent_columns));
+  return Add({Kind::kAfterDefault, &reference}, ValuesAt(before, reference.parent_columns));
 }
 
 absl::Status ConstraintQueue::NoteMove(const Table& table, const Row* before, const Row* after) {
@@ -253,9 +254,46 @@ Task<absl::Status> ConstraintQueue::Finish() {
 
 Task<absl::Status> ConstraintQueue::RunList() {
   keeps_order_ = true;
-  for (size_t next = 0; next < list_->size(); ++next) {
+  for (size_t next = 0; next < list_->size();) {
+    const size_t first = std::exchange(next, list_->size());
+    CO_RETURN_IF_ERROR(co_await RunRoundOfList(first));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<bool>> ConstraintQueue::DeferTriggers(size_t first) {
+  PendingChecks* const pending = context_.rows->pending_checks();
+  std::vector<bool> deferred;
+  deferred.reserve(subjects_.size());
+  for (const Subject& subject : subjects_) {
+    deferred.push_back(
+        pending != nullptr && subject.kind == Kind::kTrigger &&
+        pending->IsDeferred({subject.changes->rules->table->id, subject.trigger->name},
+                            subject.trigger->deferral));
+  }
+  if (pending == nullptr || std::ranges::count(deferred, true) == 0) return deferred;
+  RowStore::Reader reader(list_.get());
+  for (size_t i = first; i < list_->size(); ++i) {
+    ASSIGN_OR_RETURN(const Row* const entry, reader.Get(i));
+    const auto position = static_cast<size_t>(entry->back().integer());
+    if (!deferred[position]) continue;
+    const Subject& subject = subjects_[position];
+    const TriggerCall call =
+        QueuedCall(*subject.changes, subject.trigger, Row(entry->begin(), entry->end() - 1));
+    RETURN_IF_ERROR(
+        pending->Add({call.table->id, call.trigger->oid, call.event, call.old_row, call.new_row}));
+  }
+  return deferred;
+}
+
+Task<absl::Status> ConstraintQueue::RunRoundOfList(size_t first) {
+  CO_ASSIGN_OR_RETURN(const std::vector<bool> deferred, DeferTriggers(first));
+  const size_t end = list_->size();
+  for (size_t next = first; next < end; ++next) {
     CO_ASSIGN_OR_RETURN(Row values, list_->Take(next));
-    const Subject subject = subjects_[static_cast<size_t>(values.back().integer())];
+    const auto position = static_cast<size_t>(values.back().integer());
+    if (deferred[position]) continue;
+    const Subject subject = subjects_[position];
     values.pop_back();
     if (subject.kind > Kind::kUpdateAction && subject.kind != Kind::kTrigger) {
       CO_RETURN_IF_ERROR(AddToSet(subject, std::move(values)));
@@ -363,6 +401,7 @@ absl::Status ConstraintQueue::Violated(const Subject& subject, Batch keys) {
   const ChangedSide side =
       subject.kind == Kind::kNewChild ? ChangedSide::kChild : ChangedSide::kParent;
   if (pending == nullptr || subject.kind == Kind::kRestrict ||
+      subject.kind == Kind::kAfterDefault ||
       !pending->IsDeferred(constraint, reference.definition->deferral))
     return ReferenceViolation(reference, side, keys.front(), format);
   return pending->Add({constraint, reference.parent->id, side, std::move(keys)});

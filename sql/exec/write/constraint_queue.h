@@ -13,7 +13,8 @@
 //
 // A trigger could tell the difference. So from the first row that has an AFTER trigger, or whose
 // actions can reach a trigger, the queue keeps PostgreSQL's order: one list, to whose end each
-// action adds. Only checks that follow each other still run together.
+// action adds. Only checks that follow each other still run together. The list runs in rounds too,
+// and a round passes on all its deferred triggers before it fires the first of the others.
 //
 // Owner:  the statement's top cursor.
 // Bounds: keys and rows spill to the statement's temporary file. The rows to skip stay in memory.
@@ -78,6 +79,7 @@ class ConstraintQueue {
     kUpdateAction,  // Each key is followed by its new value.
     kRestrict,
     kNoAction,
+    kAfterDefault,  // Like kNoAction, but never deferred. It follows SET DEFAULT.
     kNewChild,
     kUnique,  // A deferrable unique constraint, or any exclusion constraint.
     kTrigger,
@@ -108,6 +110,11 @@ class ConstraintQueue {
   absl::Status AddToSet(const Subject& subject, Row key);
   absl::Status AddToList(const Subject& subject, Row values);
   runtime::Task<absl::Status> RunList();
+  // Runs the entries from `first` to the present end of the list.
+  runtime::Task<absl::Status> RunRoundOfList(size_t first);
+  // Passes the deferred triggers among those entries to the PendingChecks. Returns which of
+  // `subjects_` are deferred.
+  absl::StatusOr<std::vector<bool>> DeferTriggers(size_t first);
   absl::Status NoteParent(const BoundReference& reference, const Row& before, const Row* after);
   runtime::Task<absl::Status> Act(const Work* work);
   void FinishAction();

@@ -9,7 +9,6 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraint_queue.h"
-#include "sql/exec/write/pending_checks.h"
 #include "sql/rows/column_coding.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
@@ -215,22 +214,22 @@ absl::Status TableTriggers::Capture(Trigger::Event event, const Row* before, con
   return absl::OkStatus();
 }
 
+TriggerCall QueuedCall(const ChangeSet& changes, const Trigger* trigger, const Row& values) {
+  TriggerCall call{changes.rules->table, trigger, changes.event, changes.rules->row_type};
+  if (!trigger->for_each_row) return call;
+  const auto width = std::ssize(FieldsOf(call.row_type));
+  if (call.event != Trigger::kInsert)
+    call.old_row = Datum(Record{call.row_type, Row(values.begin(), values.begin() + width)});
+  if (call.event != Trigger::kDelete)
+    call.new_row = Datum(Record{call.row_type, Row(values.end() - width, values.end())});
+  return call;
+}
+
 Task<absl::Status> FireQueuedTrigger(ChangeSet* changes, const Trigger* trigger, Row values,
                                      const ExecutionContext* context) {
-  const Table& table = *changes->rules->table;
-  TriggerCall call{&table, trigger, changes->event, changes->rules->row_type};
-  if (trigger->for_each_row) {
-    const auto width = std::ssize(FieldsOf(call.row_type));
-    if (call.event != Trigger::kInsert)
-      call.old_row = Datum(Record{call.row_type, Row(values.begin(), values.begin() + width)});
-    if (call.event != Trigger::kDelete)
-      call.new_row = Datum(Record{call.row_type, Row(values.end() - width, values.end())});
-  } else if (values.front().integer() != changes->steps) {
+  if (!trigger->for_each_row && values.front().integer() != changes->steps)
     co_return absl::OkStatus();
-  }
-  PendingChecks* const pending = context->rows->pending_checks();
-  if (pending != nullptr && pending->IsDeferred({table.id, trigger->name}, trigger->deferral))
-    co_return pending->Add({table.id, trigger->oid, call.event, call.old_row, call.new_row});
+  TriggerCall call = QueuedCall(*changes, trigger, values);
   if (trigger->has_transition_table()) {
     changes->closed = true;
     call.transition_tables = changes->rows;

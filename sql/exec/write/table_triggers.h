@@ -79,8 +79,10 @@ class TableTriggers {
   bool conditions_wait_ = false;
 };
 
-// Fires an AFTER trigger, or leaves it to the PendingChecks if it is deferred. `values` are those
-// that TableTriggers has queued with it.
+// Returns the call of an AFTER trigger, without its transition tables. `values` are those that
+// TableTriggers has queued with it.
+TriggerCall QueuedCall(const ChangeSet& changes, const Trigger* trigger, const Row& values);
+// Fires an AFTER trigger that is not deferred.
 runtime::Task<absl::Status> FireQueuedTrigger(ChangeSet* changes, const Trigger* trigger,
                                               Row values, const ExecutionContext* context);
 

@@ -45,19 +45,20 @@ absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table
   return ComputedColumn{position, std::move(value)};
 }
 
-// Whether a referential action that follows the event can fire a trigger.
-bool ActionsReachTrigger(const Catalog& catalog, const Table& table, Trigger::Event event,
-                         std::set<std::pair<TableId, Trigger::Event>>* seen) {
+// Whether the order of the referential actions that follow the event can show. It does if one fires
+// a trigger. It also decides whether a deferred SET DEFAULT fails at once or at the commit.
+bool ActionsNeedOrder(const Catalog& catalog, const Table& table, Trigger::Event event,
+                      std::set<std::pair<TableId, Trigger::Event>>* seen) {
   using Action = ForeignKey::Action;
   for (const auto& [child, key] : catalog.ReferencesToRowsOf(table)) {
     const Action action = event == Trigger::kDelete ? key->on_delete : key->on_update;
     const Trigger::Event next = action == Action::kCascade ? event : Trigger::kUpdate;
+    if (action == Action::kSetDefault && key->deferral != Deferral::kNotDeferrable) return true;
     if (action <= Action::kRestrict || !seen->emplace(child->id, next).second) continue;
     const auto fires = [next](const Trigger& each) { return each.Has(next); };
     for (const Table* changed : catalog.TreeOf(*child)) {
       if (std::ranges::any_of(changed->triggers, fires) ||
-          ActionsReachTrigger(changed == child ? catalog : catalog.unrecorded(), *changed, next,
-                              seen))
+          ActionsNeedOrder(changed == child ? catalog : catalog.unrecorded(), *changed, next, seen))
         return true;
     }
   }
@@ -77,7 +78,7 @@ absl::Status BindTriggers(const Catalog& catalog, const Table& table, TableRules
   if (!rules->triggers.empty()) rules->row_type = TypeDefinedBy(table);
   for (const Trigger::Event event : {Trigger::kUpdate, Trigger::kDelete}) {
     std::set<std::pair<TableId, Trigger::Event>> seen;
-    if (ActionsReachTrigger(catalog, table, event, &seen)) rules->ordered_events |= event;
+    if (ActionsNeedOrder(catalog, table, event, &seen)) rules->ordered_events |= event;
   }
   return absl::OkStatus();
 }
