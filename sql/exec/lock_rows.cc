@@ -1,6 +1,8 @@
 // The cursor that locks rows after they were read (TX-ROW-LOCKS). It serves SKIP LOCKED, and at the
-// weaker isolation levels also UPDATE, DELETE and the other locking clauses.
+// weaker isolation levels also UPDATE, DELETE and the other locking clauses. In the query of a
+// cursor, another cursor drops the rows that the transaction has changed meanwhile.
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <numeric>
@@ -60,6 +62,10 @@ class LockedRowCodec {
   const IndexCodec codec_;
   std::optional<PartitionRows> partitions_;
 };
+
+bool IsMissingInOuterJoin(const Table& table, const Row& row) {
+  return row[table.primary().columns[0].column].is_null();
+}
 
 class LockRowsCursor final : public Cursor {
  public:
@@ -128,8 +134,7 @@ class LockRowsCursor final : public Cursor {
     for (size_t i = 0; i < rows_.size(); ++i) {
       if (states_[i] == State::kDropped) continue;
       const Row own = own_part(i);
-      const bool missing_in_outer_join = own[table->primary().columns[0].column].is_null();
-      if (missing_in_outer_join) continue;
+      if (IsMissingInOuterJoin(*table, own)) continue;
       CO_ASSIGN_OR_RETURN(StoredRow stored, codec.Encode(own));
       seen.push_back({i, std::move(stored)});
     }
@@ -248,10 +253,76 @@ class LockRowsCursor final : public Cursor {
   std::map<ptrdiff_t, MovedRows> moves_;  // By the position of the table's first column.
 };
 
+// Implements LockRowsPlan::skips_own_changes. The transaction may write between two fetches, so a
+// row is tested only when the caller asks for it.
+class UnchangedRowsCursor final : public Cursor {
+ public:
+  UnchangedRowsCursor(const LockRowsPlan* plan, CursorPtr input, const ExecutionContext* context)
+      : plan_(*plan), input_(std::move(input)), context_(*context) {
+    for (size_t i = 0; i < plan->tables.size(); ++i)
+      codecs_.emplace_back(context->catalog, plan->tables[i], plan->partitions[i]);
+  }
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    Batch kept;
+    while (kept.empty()) {
+      if (next_ == rows_.size()) {
+        CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
+        next_ = 0;
+        if (rows_.empty()) break;
+      }
+      while (next_ < rows_.size() && (kept.empty() || !alternates_)) {
+        Row& row = rows_[next_++];
+        row.resize(plan_.width);
+        CO_ASSIGN_OR_RETURN(const bool changed, IsChanged(row));
+        if (!changed) kept.push_back(std::move(row));
+      }
+    }
+    co_return kept;
+  }
+  void Expect(size_t rows) override { input_->Expect(rows); }
+  bool Alternate() override {
+    input_->Alternate();
+    alternates_ = true;
+    return true;
+  }
+
+ private:
+  absl::StatusOr<bool> IsChanged(const Row& row) {
+    if (!context_.rows->has_read_point()) return false;
+    auto next = row.begin();
+    for (size_t i = 0; i < codecs_.size(); ++i) {
+      const Table& table = *plan_.tables[i];
+      const auto begin = std::exchange(next, next + std::ssize(table.columns));
+      const Row own(begin, next);
+      if (IsMissingInOuterJoin(table, own)) continue;
+      ASSIGN_OR_RETURN(const StoredRow stored, codecs_[i].Encode(own));
+      ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(stored.key));
+      if (written) return true;
+    }
+    return false;
+  }
+
+  const LockRowsPlan& plan_;
+  const CursorPtr input_;
+  const ExecutionContext& context_;
+  std::deque<LockedRowCodec> codecs_;  // One for each table of the plan.
+  Batch rows_;
+  size_t next_ = 0;
+  bool alternates_ = false;
+};
+
 }  // namespace
 
 CursorPtr OpenStep(const LockRowsPlan& node, ExecutionContext* context) {
-  return std::make_unique<LockRowsCursor>(&node, context);
+  CursorPtr locked;
+  if (node.lock == RowLock::kNone) {
+    locked = OpenPlan(*node.input, context);
+  } else {
+    locked = std::make_unique<LockRowsCursor>(&node, context);
+  }
+  if (!node.skips_own_changes) return locked;
+  return std::make_unique<UnchangedRowsCursor>(&node, std::move(locked), context);
 }
 
 }  // namespace sql

@@ -125,6 +125,7 @@ struct LockRows {
   LockRowsPlan::Wait wait = LockRowsPlan::Wait::kWait;
   bool for_change = false;  // The rows are those of an UPDATE or DELETE.
   bool rechecks_deleted = false;
+  bool skips_own_changes = false;
 };
 // UNION ALL of any number of inputs, INTERSECT and EXCEPT of two. Gives `columns` only.
 struct SetOperation {

@@ -209,6 +209,9 @@ struct LockRowsPlan {
   bool rechecks_deleted = false;
   // `recheck` alone decides whether any row of the table belongs to the output, at any position.
   bool follows_moves = false;
+  // For a cursor: drops the rows that the transaction has changed since it was opened. `lock` is
+  // kNone if the scans have locked the rows, and the step then does nothing else.
+  bool skips_own_changes = false;
 };
 
 // Keeps the first row for each value of `keys`. If `keys` is empty, whole rows are compared.

@@ -47,8 +47,15 @@ bool IsForUpdate(const syntax::Select& select) {
   return select.locking >= syntax::Select::Locking::kNoKeyUpdate;
 }
 
-// Returns the lock that the locking clause takes on each row.
+// Whether the scans take the locks of the locking clause as they read.
+bool LocksInScans(const syntax::Select& select, Isolation isolation) {
+  return isolation == Isolation::kSerializable &&
+         select.lock_wait != syntax::Select::LockWait::kSkip;
+}
+
+// Returns the lock that the LockRows step of the locking clause takes on each row.
 RowLock RowLockOf(const syntax::Select& select, Isolation isolation) {
+  if (LocksInScans(select, isolation)) return RowLock::kNone;
   if (isolation != Isolation::kSerializable) {
     if (select.locking == syntax::Select::Locking::kKeyShare) return RowLock::kExistence;
     if (select.locking == syntax::Select::Locking::kUpdate) return RowLock::kDelete;
@@ -81,7 +88,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
       BindItems(&binding_, scope_, select_.items,
                 {.name = "SELECT", .aggregates = true, .windows = true, .row_functions = true},
                 &found_));
-  std::vector<TableColumns> unlocked = LockTables();
+  std::vector<TableColumns> tables = LockTables();
   if (select_.where != nullptr) {
     ASSIGN_OR_RETURN(relation_,
                      BindWhere(&binding_, scope_, *select_.where, kWhere, std::move(relation_)));
@@ -99,11 +106,13 @@ absl::StatusOr<Query> SelectBinder::Bind() {
     Deduplicate();
   }
   if (!order_.empty() || !distinct_on_.empty()) Sort();
-  if (!unlocked.empty()) {
-    relation_ = logical::Make(logical::LockRows{.input = std::move(relation_),
-                                                .tables = std::move(unlocked),
-                                                .lock = RowLockOf(select_, binding_.isolation()),
-                                                .wait = LockWaitOf(select_)});
+  if (!tables.empty()) {
+    relation_ =
+        logical::Make(logical::LockRows{.input = std::move(relation_),
+                                        .tables = std::move(tables),
+                                        .lock = RowLockOf(select_, binding_.isolation()),
+                                        .wait = LockWaitOf(select_),
+                                        .skips_own_changes = binding_.cursor().query != nullptr});
   }
   RETURN_IF_ERROR(AddRowFunctions());
   if (select_.offset != nullptr) ComputeEffects();
@@ -124,7 +133,7 @@ std::vector<TableColumns> SelectBinder::LockTables() {
   const bool update = IsForUpdate(select_);
   std::vector<logical::Scan*> scans;
   CollectScans(&relation_, &scans);
-  std::vector<TableColumns> unlocked;
+  std::vector<TableColumns> tables;
   for (logical::Scan* const scan : scans) {
     // A table that OF does not name is read as in any other query.
     const auto left_out = [&](const Scope::Column& column) {
@@ -133,10 +142,10 @@ std::vector<TableColumns> SelectBinder::LockTables() {
     };
     if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
     if (!relation_->attributes.Has(scan->table.first)) continue;
-    const bool serializable = binding_.isolation() == Isolation::kSerializable;
-    if (!serializable || select_.lock_wait == Wait::kSkip) {
-      if (serializable) scan->lock = RowLock::kNone;
-      unlocked.push_back(scan->table);
+    const bool in_scan = LocksInScans(select_, binding_.isolation());
+    if (!in_scan || binding_.cursor().query != nullptr) tables.push_back(scan->table);
+    if (!in_scan) {
+      if (binding_.isolation() == Isolation::kSerializable) scan->lock = RowLock::kNone;
       binding_.CountVolatileCall();  // A second run would find other rows.
     } else if (select_.lock_wait == Wait::kError) {
       scan->lock = update ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
@@ -144,7 +153,7 @@ std::vector<TableColumns> SelectBinder::LockTables() {
       scan->lock = update ? RowLock::kExclusive : RowLock::kShared;
     }
   }
-  return unlocked;
+  return tables;
 }
 
 // --- Keys: output columns by position, name or expression ---

@@ -46,7 +46,7 @@ class SelectBinder {
   AttributeSet KeyAttributes() const;
 
   absl::Status CheckLocking() const;
-  // Sets the lock mode of the scans. Returns the tables whose rows a LockRows step must lock.
+  // Sets the lock mode of the scans. Returns the tables that need a LockRows step.
   std::vector<TableColumns> LockTables();
   absl::Status CheckDistinct() const;
   void ComputeEffects();

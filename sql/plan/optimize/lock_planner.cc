@@ -156,6 +156,7 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
   plan.input = input.plan;
   plan.width = layout.size();
   plan.rechecks_deleted = node.rechecks_deleted;
+  plan.skips_own_changes = node.skips_own_changes;
   if (wanted.order.empty()) plan.limit = Lower(wanted.first, {});
   plan.arguments = ArgumentsOf(frame, input.layout);
   // A new version of a row stays at the position of the old one.
