@@ -148,6 +148,32 @@ absl::StatusOr<ExpressionPtr> ToChangeCondition(const PgQuery__Node* where, bool
   return nullptr;
 }
 
+// Converts the statement of `COPY (...) TO`, which must return rows.
+absl::StatusOr<Statement::Node> ToCopiedQuery(const PgQuery__Node* node, absl::string_view text,
+                                              Conversion* conversion) {
+  size_t returned = 0;
+  switch (node->node_case) {
+    case PG_QUERY__NODE__NODE_INSERT_STMT:
+      returned = node->insert_stmt->n_returning_list;
+      break;
+    case PG_QUERY__NODE__NODE_UPDATE_STMT:
+      returned = node->update_stmt->n_returning_list;
+      break;
+    case PG_QUERY__NODE__NODE_DELETE_STMT:
+      returned = node->delete_stmt->n_returning_list;
+      break;
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
+      return SqlError(sqlstate::kFeatureNotSupported, "MERGE not supported in COPY");
+    default: {
+      ASSIGN_OR_RETURN(std::unique_ptr<Select> select, ToSelect(node, "COPY", conversion));
+      return std::move(*select);
+    }
+  }
+  if (returned == 0)
+    return SqlError(sqlstate::kFeatureNotSupported, "COPY query must have a RETURNING clause");
+  return ToStatement(node, text, conversion);
+}
+
 }  // namespace
 
 absl::StatusOr<Insert> ToInsert(const PgQuery__InsertStmt& written, Conversion* conversion) {
@@ -239,8 +265,8 @@ absl::StatusOr<Copy> ToCopy(const PgQuery__CopyStmt& written, absl::string_view 
   }
   copy.columns = ToStrings(List(written.n_attlist, written.attlist));
   if (written.query != nullptr) {
-    ASSIGN_OR_RETURN(std::unique_ptr<Select> select, ToSelect(written.query, "COPY", conversion));
-    copy.query = MakeInner(std::move(*select), text, *conversion);
+    ASSIGN_OR_RETURN(Statement::Node query, ToCopiedQuery(written.query, text, conversion));
+    copy.query = MakeInner(std::move(query), text, *conversion);
   }
   for (const PgQuery__Node* node : List(written.n_options, written.options)) {
     const PgQuery__Node* const argument = node->def_elem->arg;

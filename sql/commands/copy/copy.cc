@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
@@ -288,8 +289,10 @@ Task<absl::Status> RunCopyTo(Frame* frame, ResultSink* sink) {
   CopyProgress& progress = frame->session().record.copy;
   progress = {.running = true, .from = false};
   const absl::Cleanup ended = [&progress] { progress = {}; };
+  const auto& query = frame->node<syntax::Copy>().query;
+  const bool writes = query != nullptr && !std::holds_alternative<syntax::Select>(query->node);
   BlockStep step{.work = &SendCopyData, .statement = &frame->statement()};
-  co_return co_await Transact(frame, std::move(step), /*writes=*/false, sink);
+  co_return co_await Transact(frame, std::move(step), writes, sink);
 }
 
 }  // namespace sql

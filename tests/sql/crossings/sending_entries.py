@@ -56,6 +56,7 @@ WAYS: Entries = [
         0.5, needs="query", unless="sorted temporary",
     ),
     Entry("COPY ({sql}) TO STDOUT", 0.5, needs="query"),
+    Entry("COPY ({sql}) TO STDOUT", needs="returns", unless="query"),
 ]
 
 TABLES: Tables = {
