@@ -148,6 +148,33 @@ absl::Status CheckUsesOfXmax(Attribute xmax, const std::vector<Query::Column>& c
                    .hint = "RETURNING xmax = 0 tells whether a row was inserted."});
 }
 
+// PostgreSQL computes the values of a query, or of several rows of VALUES, in the order in which
+// they are written, and the other defaults after them. Returns all columns in that order, or
+// nothing if calls with effects have the same order in `rows`, which go by the table's columns.
+std::vector<size_t> OrderOfEffects(const std::vector<size_t>& written,
+                                   const std::vector<std::vector<ExpressionPtr>>& rows) {
+  std::vector<size_t> order;
+  std::vector<size_t> with_effects;
+  std::vector<bool> added(rows.front().size());
+  const auto add = [&](size_t column) {
+    if (added[column]) return;
+    added[column] = true;
+    order.push_back(column);
+    if (std::ranges::any_of(rows, [&](const auto& row) { return HasEffects(row[column]); }))
+      with_effects.push_back(column);
+  };
+  for (const size_t column : written) add(column);
+  for (size_t column = 0; column < added.size(); ++column) add(column);
+  if (std::ranges::is_sorted(with_effects)) order.clear();
+  return order;
+}
+
+template <typename T>
+void Reorder(const std::vector<size_t>& order, std::vector<T>* items) {
+  const std::vector<T> old = *items;
+  for (size_t i = 0; i < order.size(); ++i) (*items)[i] = old[order[i]];
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<size_t>> ChangePlanner::FindColumns(
@@ -278,6 +305,12 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
   for (const syntax::Expressions& written : rows) {
     ASSIGN_OR_RETURN(values.rows.emplace_back(), BindNewRow(insert, written, &binder, &columns));
   }
+  if (rows.size() > 1) {
+    if (const std::vector<size_t> order = OrderOfEffects(columns, values.rows); !order.empty()) {
+      Reorder(order, &values.columns);
+      for (Values& row : values.rows) Reorder(order, &row);
+    }
+  }
   logical::RelationPtr relation =
       JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
   Step step = planner_.BuildWith(*Simplify(std::move(relation), &binding_.estimator()), layout, {});
@@ -305,6 +338,17 @@ absl::StatusOr<Step> ChangePlanner::PlanSource(const syntax::Insert& insert) {
         Give(insert, i, columns[i], query.columns[i].value, positions[i], &row[columns[i]]));
   }
   RETURN_IF_ERROR(AddDefaults(&row));
+  std::vector<logical::Computed> effects;
+  for (const size_t column : OrderOfEffects(columns, {row})) {
+    if (!HasEffects(row[column])) continue;
+    const Attribute attribute = binding_.Add(table().columns[column].name, row[column]->type);
+    effects.push_back({.attribute = attribute, .value = std::move(row[column])});
+    row[column] = binding_.Ref(attribute);
+  }
+  if (!effects.empty()) {
+    query.relation = logical::Make(
+        logical::Extend{.input = std::move(query.relation), .columns = std::move(effects)});
+  }
   return planner_.Build(
       Simplify(Query{std::move(query.relation), Named(row)}, &binding_.estimator()));
 }
