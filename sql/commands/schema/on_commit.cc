@@ -9,7 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
+#include "sql/plan/planner.h"
 
 namespace sql {
 
@@ -17,26 +19,55 @@ using runtime::Task;
 
 namespace {
 
-// Returns the statements that carry out the ON COMMIT clauses of the session's tables.
-std::string OnCommitStatements(const Catalog& catalog) {
-  std::vector<std::string> deletions;
-  std::vector<std::string> dropped;
+// Returns the names of the session's tables that have this clause.
+std::vector<std::string> TablesWithClause(const Catalog& catalog, Table::OnCommit clause) {
+  std::vector<std::string> names;
   for (const Table* table : catalog.objects().Listed<Table>(ObjectSet::List::WithCommitAction())) {
-    if (table->schema != catalog.scope().temporary_schema) continue;
-    const std::string name = "pg_temp." + QuoteIdentifier(table->name);
-    if (table->on_commit == Table::OnCommit::kDrop) {
-      dropped.push_back(name);
-    } else {
-      deletions.push_back(absl::StrCat("d", deletions.size(), " AS (DELETE FROM ", name, ")"));
-    }
+    if (table->schema == catalog.scope().temporary_schema && table->on_commit == clause)
+      names.push_back("pg_temp." + QuoteIdentifier(table->name));
   }
-  std::string text;
-  if (!dropped.empty())
-    text = absl::StrCat("DROP TABLE ", absl::StrJoin(dropped, ", "), " CASCADE;");
-  // One statement empties all tables, so their foreign keys impose no order.
-  if (!deletions.empty())
-    absl::StrAppend(&text, "WITH ", absl::StrJoin(deletions, ", "), " SELECT 1");
-  return text;
+  return names;
+}
+
+// A drop runs no code of a user, so a superuser can make it.
+Task<absl::Status> DropAtCommit(Frame* caller, std::vector<std::string> names) {
+  Frame frame(caller, /*statement=*/nullptr, caller->transaction());
+  if (frame.stored_catalog()->enforces_rights()) {
+    const Object* const built_in = frame.catalog().FindSchema("pg_catalog");
+    if (built_in != nullptr) frame.ActAsOwnerOf(*built_in);
+  }
+  co_return co_await RunText(
+      &frame, absl::StrCat("DROP TABLE ", absl::StrJoin(names, ", "), " CASCADE"), nullptr);
+}
+
+// Plans a statement that needs no privilege on its tables, and obeys no policy.
+absl::StatusOr<PlannedStatement> PlanWithoutRights(const Frame& frame) {
+  NameScope scope = frame.catalog().scope();
+  scope.user.clear();
+  ASSIGN_OR_RETURN(
+      PlannedStatement plan,
+      PlanStatement(*frame.statement().statement, frame.catalog().WithScope(scope),
+                    /*parameters=*/{}, /*sizes=*/nullptr, frame.transaction()->isolation()));
+  plan.needs.clear();
+  return plan;
+}
+
+// A deletion runs the functions of indexes, so the current user stays. One statement empties all
+// tables, so their foreign keys impose no order.
+Task<absl::Status> EmptyAtCommit(Frame* frame, std::vector<std::string> names) {
+  for (size_t i = 0; i < names.size(); ++i)
+    names[i] = absl::StrCat("d", i, " AS (DELETE FROM ", names[i], ")");
+  CO_ASSIGN_OR_RETURN(
+      const auto parsed,
+      co_await ParseText(frame, absl::StrCat("WITH ", absl::StrJoin(names, ", "), " SELECT 1")));
+  const BoundStatement deletion = BoundStatement::Of(parsed->front());
+  QueryOptions options;
+  if (frame->stored_catalog()->enforces_rights()) options.planner = &PlanWithoutRights;
+  frame->transaction()->ExpectSeveral();
+  CO_RETURN_IF_ERROR(co_await frame->transaction()->ConfirmReads());
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
+                      co_await QueryRun::Open(frame, &deletion, std::move(options)));
+  co_return (co_await run->Next()).status();
 }
 
 }  // namespace
@@ -47,11 +78,21 @@ Task<absl::Status> RunOnCommitClauses(Frame* frame) {
   // A commit needs no rights. The statements of the clauses pass the gate themselves.
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.Catalog());
   frame->UseCatalog(std::move(catalog));
-  std::string text = OnCommitStatements(frame->catalog());
-  if (text.empty()) co_return absl::OkStatus();
+  std::vector<std::string> dropped = TablesWithClause(frame->catalog(), Table::OnCommit::kDrop);
+  std::vector<std::string> emptied =
+      TablesWithClause(frame->catalog(), Table::OnCommit::kDeleteRows);
+  if (dropped.empty() && emptied.empty()) co_return absl::OkStatus();
   transaction.RefuseWrites(false);
   frame->SuppressTriggers();
-  co_return co_await RunText(frame, std::move(text), /*sink=*/nullptr);
+  if (!dropped.empty()) {
+    CO_RETURN_IF_ERROR(co_await DropAtCommit(frame, std::move(dropped)));
+    // A drop may have taken partitions with it.
+    CO_ASSIGN_OR_RETURN(catalog, co_await transaction.Catalog());
+    frame->UseCatalog(std::move(catalog));
+    emptied = TablesWithClause(frame->catalog(), Table::OnCommit::kDeleteRows);
+  }
+  if (emptied.empty()) co_return absl::OkStatus();
+  co_return co_await EmptyAtCommit(frame, std::move(emptied));
 }
 
 }  // namespace sql
