@@ -93,7 +93,7 @@ void ShardDirectory::Start() {
     unheard_.insert(node);
     scope_.Spawn(Watch(node, neighbours.contains(node) ? Pull(node) : Greet(node)));
   }
-  majorities_.reset();
+  stuck_.reset();
   scope_.Spawn(AskInTurn());
   for (size_t i = 0; i < options_.seeds.size(); ++i) {
     if (options_.seeds[i] == self_.address) continue;
@@ -129,7 +129,7 @@ void ShardDirectory::Remove(NodeId node) {
 }
 
 void ShardDirectory::Changed() {
-  majorities_.reset();
+  stuck_.reset();
   changed_.Set();
   if (std::exchange(addresses_revision_, revision()) >= journal_.nodes_revision()) return;
   for (const auto& [node, record] : known().nodes()) {
@@ -139,38 +139,45 @@ void ShardDirectory::Changed() {
   for (const NodeId node : known().removed()) world_.network().SetPeer(node, "");
 }
 
-absl::Status ShardDirectory::CheckMajorities() const {
-  if (!majorities_) majorities_ = FindStuckShards();
-  return *majorities_;
-}
-
-absl::Status ShardDirectory::FindStuckShards() const {
+absl::Status ShardDirectory::CheckMajorities(
+    const std::function<bool(const ShardRecord&)>& counts) const {
   if (!Find(storage::Key())) {
     return absl::UnavailableError("the node does not know yet where the system shard is");
   }
-  size_t shards = 0;
-  std::vector<GroupId> stuck;
+  if (!stuck_) stuck_ = FindStuckShards();
+  std::vector<GroupId> counted;
   std::set<uint32_t> needed;
+  for (const GroupId group : *stuck_) {
+    const ShardRecord& shard = known().shards().at(group);
+    if (counts && !counts(shard)) continue;
+    counted.push_back(group);
+    for (const paxos::Member& member : shard.configuration.members()) {
+      if (member.voter && !Answers(member.node)) needed.insert(member.node.value());
+    }
+  }
+  if (counted.empty()) return absl::OkStatus();
+  size_t shards = 0;
+  for (const auto& [group, shard] : known().shards())
+    shards += shard.descriptor.range.empty() ? 0 : 1;
+  return absl::UnavailableError(absl::StrCat(
+      "no majority for ", counted.size(), " of ", shards, " shards (first: shard ",
+      counted.front().value(), "); nodes that do not answer: ", absl::StrJoin(needed, ", ")));
+}
+
+bool ShardDirectory::Answers(NodeId node) const {
+  return !silent_.contains(node) && !unheard_.contains(node) && known().nodes().contains(node);
+}
+
+std::vector<GroupId> ShardDirectory::FindStuckShards() const {
+  const auto answers = [this](const paxos::Member& voter) { return Answers(voter.node); };
+  std::vector<GroupId> stuck;
   for (const auto& [group, shard] : known().shards()) {
     if (shard.descriptor.range.empty()) continue;  // The shard was merged away.
-    ++shards;
-    std::vector<uint32_t> silent;
-    const auto answers = [&](const paxos::Member& voter) {
-      const bool down = silent_.contains(voter.node) || unheard_.contains(voter.node) ||
-                        !known().nodes().contains(voter.node);
-      if (down) silent.push_back(voter.node.value());
-      return !down;
-    };
     if (shard.configuration.HasMajorityOf(answers)) continue;
     // A stale record may have lost its keys to another shard.
-    if (Find(shard.descriptor.range.start)->group != group) continue;
-    stuck.push_back(group);
-    needed.insert(silent.begin(), silent.end());
+    if (Find(shard.descriptor.range.start)->group == group) stuck.push_back(group);
   }
-  if (stuck.empty()) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(
-      "no majority for ", stuck.size(), " of ", shards, " shards (first: shard ",
-      stuck.front().value(), "); nodes that do not answer: ", absl::StrJoin(needed, ", ")));
+  return stuck;
 }
 
 std::vector<NodeId> ShardDirectory::Others() const {
@@ -311,7 +318,7 @@ Task<void> ShardDirectory::AskSeed(NodeId called) {
 Task<void> ShardDirectory::Watch(NodeId node, Task<absl::Status> call) {
   const bool answered = (co_await std::move(call)).ok();
   const bool changed = answered ? silent_.erase(node) > 0 : silent_.insert(node).second;
-  if (unheard_.erase(node) > 0 || changed) majorities_.reset();
+  if (unheard_.erase(node) > 0 || changed) stuck_.reset();
 }
 
 Task<absl::Status> ShardDirectory::Greet(NodeId node) {
@@ -390,7 +397,7 @@ Task<absl::StatusOr<wire::CompareReply>> ShardDirectory::Answer(Request request)
         "node ", self_.node.value(), " at ", self_.address, " belongs to another cluster"));
   }
   const NodeId caller(request.self().node());
-  if (silent_.erase(caller) + unheard_.erase(caller) > 0) majorities_.reset();
+  if (silent_.erase(caller) + unheard_.erase(caller) > 0) stuck_.reset();
   Reply reply;
   reply.set_node(self_.node.value());
   reply.set_started(self_.started.nanoseconds());

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -78,7 +79,8 @@ class ShardDirectory final : public txn::ShardMap {
   // Whether others have removed this node.
   bool removed() const { return known().removed().contains(self_.node); }
   // UNAVAILABLE if most voters of some shard did not answer when this node last asked them.
-  absl::Status CheckMajorities() const;
+  // If `counts` is set, only the shards for which it returns true are considered.
+  absl::Status CheckMajorities(const std::function<bool(const ShardRecord&)>& counts = {}) const;
 
   // Implements the txn::ShardMap interface.
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const override;
@@ -97,7 +99,8 @@ class ShardDirectory final : public txn::ShardMap {
   using Reply = isochron::server::CompareReply;
 
   void Changed();
-  absl::Status FindStuckShards() const;
+  bool Answers(runtime::NodeId node) const;
+  std::vector<storage::GroupId> FindStuckShards() const;
   std::vector<runtime::NodeId> Others() const;
 
   bool IsOver(const Search& search) const;
@@ -130,8 +133,8 @@ class ShardDirectory final : public txn::ShardMap {
   std::set<runtime::NodeId> silent_;      // The last call to them has failed.
   std::set<runtime::NodeId> suspects_;    // A neighbour says that they are silent.
   runtime::NodeId last_checked_;
-  // The result of CheckMajorities(), until the directory or the silent nodes change.
-  mutable std::optional<absl::Status> majorities_;
+  // The result of FindStuckShards(), until the directory or the silent nodes change.
+  mutable std::optional<std::vector<storage::GroupId>> stuck_;
   runtime::Event changed_;
   runtime::Network::Registration answering_;
   runtime::TaskScope scope_;

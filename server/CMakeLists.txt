@@ -10,7 +10,7 @@ add_floor(
           session_loops.cc probation.cc closed_front.cc backup_builtins.cc
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
-          monitor/statement_views.cc placement_builtins.cc
+          monitor/statement_views.cc placement_builtins.cc readiness.cc
   PROTOS experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http

@@ -15,6 +15,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "server/readiness.h"
 #include "server/region_view.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -107,7 +108,10 @@ FrontBase Node::Base() {
             if (host() == nullptr) return loops_.status();
             RETURN_IF_ERROR(truetime_.CheckSafe());
             RETURN_IF_ERROR(loops_.status());
-            return directory_.CheckMajorities();
+            return directory_.CheckMajorities([this](const cluster::ShardRecord& shard) {
+              return CountsForReadiness(directory_.known(),
+                                        *front_.database().core().catalogs().LastKnown(), shard);
+            });
           }};
 }
 
