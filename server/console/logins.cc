@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "runtime/blocking.h"
 #include "runtime/deadline.h"
@@ -11,6 +12,7 @@
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
 #include "sql/roles/scram.h"
 #include "sql/session/database.h"
 
@@ -26,6 +28,13 @@ constexpr runtime::Duration kLoginIdleMax = 1h;
 constexpr runtime::Duration kTransactionIdleMax = 5min;
 constexpr runtime::Duration kStatementMax = 1h;
 constexpr runtime::Duration kRoleTimeout = 10s;
+constexpr runtime::Duration kConfirmTimeout = 1s;
+
+void EndLogin(const char* why, Login* login) {
+  login->ended = true;
+  if (login->busy != nullptr)
+    login->busy->Cancel(sql::SqlError(sql::sqlstate::kAdminShutdown, why));
+}
 
 }  // namespace
 
@@ -62,7 +71,7 @@ Task<absl::StatusOr<sql::Role>> Logins::CheckPassword(std::string user, std::str
 
 absl::StatusOr<std::string> Logins::Add(std::string user, std::string client_address,
                                         bool gave_password, std::optional<sql::Role> role) {
-  if (logins_.size() >= kLoginsMax)
+  if (logins_.size() >= kLoginsMax && !MakeRoomFor(user))
     return absl::ResourceExhaustedError("This node has too many console logins.");
   std::string token = secrets_.Nonce();
   logins_[sql::Sha256(token)] =
@@ -77,11 +86,40 @@ void Logins::Confirm(const std::optional<sql::Role>& present, bool enforced, Log
   if (!enforced && !login->gave_password) return;
   const bool holds = present && present->can_login && present->id == login->role->id &&
                      (!login->gave_password || present->verifier == login->role->verifier);
-  if (holds) return;
-  login->ended = true;
-  if (login->busy != nullptr)
-    login->busy->Cancel(
-        sql::SqlError(sql::sqlstate::kAdminShutdown, "the login has ended with its role"));
+  if (!holds) EndLogin("the login has ended with its role", login);
+}
+
+bool Logins::MakeRoomFor(const std::string& user) {
+  std::map<std::string, std::vector<Login*>> by_user;
+  size_t open = 0;
+  for (const auto& [hash, login] : logins_) {
+    if (login->ended) continue;
+    by_user[login->user].push_back(login.get());
+    ++open;
+  }
+  // Those that have ended are removed within seconds.
+  if (logins_.size() >= 2 * kLoginsMax) return false;
+  if (open < kLoginsMax) return true;
+  const size_t own = by_user[user].size();
+  const std::vector<Login*>& most = std::ranges::max_element(by_user, {}, [](const auto& one) {
+                                      return one.second.size();
+                                    })->second;
+  if (most.size() <= own) return false;
+  EndLogin("the node has too many console logins",
+           std::ranges::min(most, {}, &Login::last_request));
+  return true;
+}
+
+Task<void> Logins::ConfirmAll() {
+  const absl::StatusOr<std::shared_ptr<const sql::Catalog>> catalog = co_await runtime::WithTimeout(
+      kConfirmTimeout, runtime::RunOn(&sql_loop_, database_.NewestCatalog()));
+  if (!catalog.ok() || !(*catalog)->enforces_rights()) co_return;
+  for (const auto& [hash, login] : logins_) {
+    // The role of a login that came during the wait may be newer than the catalog.
+    if (login->ended || runtime::Now() - login->last_request <= kConfirmTimeout) continue;
+    const sql::Role* const role = (*catalog)->FindRole(login->user);
+    Confirm(role != nullptr ? std::optional(*role) : std::nullopt, /*enforced=*/true, login.get());
+  }
 }
 
 Login* Logins::Find(const std::string& token) {
@@ -124,6 +162,7 @@ Task<void> Logins::ResetSession(Login* login) {
 
 Task<void> Logins::Expire() {
   while (!logins_.empty() && (co_await runtime::SleepFor(1s)).ok()) {
+    co_await ConfirmAll();
     // The iterator survives the wait, because only this task erases logins.
     for (auto entry = logins_.begin(); entry != logins_.end();) {
       Login& login = *entry->second;

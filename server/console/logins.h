@@ -44,7 +44,7 @@ class Logins {
 
   // Fails with UNAUTHENTICATED unless the role exists, may log in and has this password.
   runtime::Task<absl::StatusOr<sql::Role>> CheckPassword(std::string user, std::string password);
-  // Returns the token of a new login.
+  // Returns the token of a new login. If the node has too many, the user with the most loses one.
   absl::StatusOr<std::string> Add(std::string user, std::string client_address, bool gave_password,
                                   std::optional<sql::Role> role);
   // Ends the login unless `present`, the role of its name, is still the one that it was made with.
@@ -60,6 +60,10 @@ class Logins {
 
  private:
   runtime::Task<void> Expire();
+  // Ends the logins whose roles have been dropped or changed, even if their pages are silent.
+  runtime::Task<void> ConfirmAll();
+  // Ends the longest unused login of the user that has the most. False if that is `user`.
+  bool MakeRoomFor(const std::string& user);
 
   runtime::World& world_;
   sql::Database& database_;
