@@ -1,5 +1,7 @@
 // isochron start: one node of a cluster, until Ctrl-C or SIGTERM.
 // isochron init: with the same flags, only founds a cluster in the data directory.
+#include <sys/stat.h>
+
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <cstdio>
@@ -49,6 +51,15 @@ bool IsDirectory(const std::string& path) { return CLI::ExistingDirectory(path).
 bool IsMissingOrEmpty(const std::string& directory) {
   std::error_code missing;
   return std::filesystem::is_empty(directory, missing) || !IsDirectory(directory);
+}
+
+// Makes the files that the process creates private, unless the older ones of its data are not.
+void KeepFilesPrivate(const std::string& directory) {
+  using std::filesystem::perms;
+  std::error_code missing;
+  const perms mode = std::filesystem::status(directory + "/identity", missing).permissions();
+  if (missing || (mode & (perms::group_all | perms::others_all)) == perms::none)
+    umask(S_IRWXG | S_IRWXO);
 }
 
 // Makes a new data directory private to its owner. Returns a warning if it is open to all users.
@@ -412,6 +423,7 @@ int StartCommand::Run() {
   // The flags are checked first, so that a later error belongs to a line of the file.
   if (const absl::Status flags = CheckSettings(); !flags.ok()) return Refuse(flags);
   if (const absl::Status read = ReadConfig(); !read.ok()) return Refuse(read);
+  KeepFilesPrivate(options_.data);
   if (kind_ == Kind::kInit) return Init();
   if (!round_trips_.empty() && (!options_.experiments || options_.region.empty()))
     return Refuse(absl::InvalidArgumentError("--round-trips needs --region and --experiments"));
