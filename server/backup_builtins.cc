@@ -98,9 +98,9 @@ absl::Status BackupCall::Open() {
   scope_.mutable_tables()->Add(sorted.begin(), sorted.end());
   backup::pb::Place place;
   place.set_url(TextOf("place"));
-  place.set_passphrase(frame_.Setting("backup.passphrase").value_or(""));
-  place.set_access_key_id(frame_.Setting("backup.access_key_id").value_or(""));
-  place.set_secret_access_key(frame_.Setting("backup.secret_access_key").value_or(""));
+  place.set_passphrase(frame_.settings().Get("backup.passphrase").value_or(""));
+  place.set_access_key_id(frame_.settings().Get("backup.access_key_id").value_or(""));
+  place.set_secret_access_key(frame_.settings().Get("backup.secret_access_key").value_or(""));
   ASSIGN_OR_RETURN(archive_,
                    backup::Archive::Open(&shared_.world(), service_.options().open_store, place));
   return absl::OkStatus();

@@ -20,6 +20,7 @@
 #include "runtime/when.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/explain.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/types/internal_error.h"
 
 namespace server {
@@ -73,8 +74,9 @@ void EncodeKind(const sql::FingerprintCounts& kind, bool details, wire::Statemen
       absl::StrContains(absl::AsciiStrToLower(kind.query), "password")) {
     return;
   }
-  const absl::Status explained =
-      sql::Guarded([&] { out->set_plan(absl::StrJoin(sql::Explain(*kind.plan), "\n")); });
+  const absl::Status explained = sql::Guarded([&] {
+    out->set_plan(sql::syntax::WithoutSecrets(absl::StrJoin(sql::Explain(*kind.plan), "\n")));
+  });
   if (!explained.ok()) out->clear_plan();
 }
 

@@ -8,12 +8,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/routine_function.h"
 #include "sql/print/names.h"
 #include "sql/print/print.h"
+#include "sql/syntax/secret_text.h"
 
 namespace sql {
 namespace {
@@ -59,7 +61,7 @@ std::string SettingValueText(const Routine::Setting& setting) {
   return absl::StrJoin(values, ", ");
 }
 
-std::string RoutineOptionsText(const Routine& routine) {
+std::string RoutineOptionsText(const Catalog& catalog, const Routine& routine) {
   std::string text;
   if (routine.volatility == Routine::Volatility::kImmutable) text += " IMMUTABLE";
   if (routine.volatility == Routine::Volatility::kStable) text += " STABLE";
@@ -72,7 +74,9 @@ std::string RoutineOptionsText(const Routine& routine) {
   if (routine.returns_set && routine.rows != kDefaultRoutineRows)
     absl::StrAppend(&text, " ROWS ", routine.rows);
   if (!text.empty()) text += "\n";
-  for (const Routine::Setting& setting : routine.settings) {
+  for (Routine::Setting setting : routine.settings) {
+    if (!Rights(catalog).Owns(routine))
+      setting.value = syntax::ValueUnlessSecret(setting.name, setting.value);
     absl::StrAppend(&text, " SET ", QuoteIdentifier(setting.name), " TO ",
                     SettingValueText(setting), "\n");
   }
@@ -147,7 +151,8 @@ absl::StatusOr<std::string> DefinitionText(const SessionFacts& session, const Ro
           routine.name),
       "(", arguments, ")\n");
   if (!procedure) absl::StrAppend(&text, " RETURNS ", ResultText(catalog, routine), "\n");
-  absl::StrAppend(&text, " LANGUAGE ", LanguageName(routine), "\n", RoutineOptionsText(routine));
+  absl::StrAppend(&text, " LANGUAGE ", LanguageName(routine), "\n",
+                  RoutineOptionsText(catalog, routine));
   if (routine.statements) {
     ASSIGN_OR_RETURN(const std::string body, SqlBodyText(session, routine));
     return text + body + "\n";

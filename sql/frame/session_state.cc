@@ -11,6 +11,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -81,7 +82,9 @@ std::optional<std::string> SessionState::Setting(absl::string_view name) const {
     const int64_t seconds = database.options().history.retention / std::chrono::seconds(1);
     return CheckHistorySetting(kHistoryRetention, absl::StrCat(seconds, "s")).value_or("");
   }
-  return settings.Get(name);
+  std::optional<std::string> value = settings.Get(name);
+  if (value && syntax::IsSecretSetting(name)) return syntax::ValueUnlessSecret(name, *value);
+  return value;
 }
 
 absl::Status SessionState::CheckSetConfig(const std::string& name,

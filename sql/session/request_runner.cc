@@ -1,13 +1,10 @@
 #include "sql/session/request_runner.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 #include <variant>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
 #include "sql/exec/spill/statement_heap.h"
@@ -19,6 +16,7 @@
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/timeout_scope.h"
 #include "sql/session/counted_statement.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -29,35 +27,6 @@ namespace {
 
 // The number of bytes of the last statement that the session views show.
 constexpr size_t kShownBytes = 1000;
-
-// Whether a string constant follows, as after the PASSWORD of a role.
-bool StartsWithConstant(absl::string_view text) {
-  text = absl::StripLeadingAsciiWhitespace(text);
-  return std::ranges::any_of(
-      std::array{"'", "$", "e'", "u&'", "/*", "--"},
-      [text](const char* start) { return absl::StartsWithIgnoreCase(text, start); });
-}
-
-// Returns the length of the start of a text that holds no secret of a backup and no password.
-size_t BytesBeforeSecret(absl::string_view text) {
-  constexpr absl::string_view kPassword = "password";
-  bool names_backup = false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char first = absl::ascii_tolower(text[i]);
-    if (first != 'b' && first != 'p' && (first != 's' || !names_backup)) continue;
-    const absl::string_view rest = text.substr(i);
-    if (absl::StartsWithIgnoreCase(rest, kPassword) &&
-        StartsWithConstant(rest.substr(kPassword.size()))) {
-      return i + kPassword.size();
-    }
-    names_backup |= absl::StartsWithIgnoreCase(rest, "backup");
-    if (!names_backup) continue;
-    for (const absl::string_view name : {"passphrase", "secret_access_key"}) {
-      if (absl::StartsWithIgnoreCase(rest, name)) return i + name.size();
-    }
-  }
-  return text.size();
-}
 
 // A text that consists of such statements can be retried as a whole.
 bool IsRepeatable(const ParsedStatementPtr& parsed) {
@@ -302,7 +271,7 @@ void RequestRunner::ShowState(absl::string_view state) {
 void RequestRunner::BeginStatement(absl::string_view text) {
   ShowState("active");
   text = text.substr(0, kShownBytes);
-  const size_t harmless = BytesBeforeSecret(text);
+  const size_t harmless = syntax::BytesBeforeSecret(text);
   session_.record.query.assign(text.data(), harmless);
   if (harmless < text.size()) session_.record.query += " ...";
   session_.request.statement_start = ToTimestamptz(session_.record.since);

@@ -32,5 +32,6 @@ add_floor(
     convert_view.cc
     keywords.cc
     convert_search.cc
+    secret_text.cc
   FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

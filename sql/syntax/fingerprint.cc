@@ -1,10 +1,12 @@
 #include "sql/syntax/fingerprint.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "sql/syntax/lexeme.h"
+#include "sql/syntax/secret_text.h"
 
 namespace sql::syntax {
 
@@ -29,6 +31,8 @@ Fingerprint FingerprintOf(std::string_view statement, int parameters) {
   bool after_blank = false;
   bool is_cut = false;
   bool in_keys = false;  // In the list of ORDER BY or GROUP BY, where a number names a column.
+  const absl::string_view whole(statement.data(), statement.size());
+  std::optional<bool> names_secret;  // Few statements need it.
   while (!statement.empty()) {
     const Lexeme next = FirstLexeme(statement, last);
     statement.remove_prefix(next.text.size());
@@ -37,7 +41,13 @@ Fingerprint FingerprintOf(std::string_view statement, int parameters) {
       continue;
     }
     const bool is_key = in_keys && (last.IsWord("by") || last.text == ",");
-    const bool is_constant = next.kind == kString || (next.kind == kNumber && !is_key);
+    bool is_constant = next.kind == kString || (next.kind == kNumber && !is_key);
+    // The value of a secret setting may be written as a name.
+    if ((next.kind == kWord || next.kind == kQuotedName) &&
+        (last.text == "=" || last.IsWord("to"))) {
+      if (!names_secret) names_secret = WithoutSecretSettings(whole) != whole;
+      is_constant = *names_secret;
+    }
     in_keys =
         next.IsWord("by") || (in_keys && next.text != "(" && next.text != ")" && next.text != "[");
     const bool is_value = is_constant || next.kind == kParameter;

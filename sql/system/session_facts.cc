@@ -10,6 +10,7 @@
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/history/snapshot_name.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -49,10 +50,11 @@ Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
 
 Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
   const BoundStatement& statement = frame->ClientStatement();
-  if (!statement.written.empty()) co_return Datum(statement.written);
+  if (!statement.written.empty()) co_return Datum(syntax::WithoutSecretSettings(statement.written));
   // No statement of the client is running when a commit fires the deferred triggers of a text.
   const std::string* const source = statement.parsed->source();
-  co_return Datum(source != nullptr ? *source : frame->session().record.query);
+  co_return Datum(source != nullptr ? syntax::WithoutSecretSettings(*source)
+                                    : frame->session().record.query);
 }
 
 // The address is "host:port" or "[host]:port". Over a Unix socket, both functions return null.

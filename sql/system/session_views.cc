@@ -8,6 +8,7 @@
 #include "sql/commands/commands.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/view_rows.h"
 
@@ -63,7 +64,7 @@ Task<absl::Status> FillPreparedStatements(Frame* frame, ViewRows* rows) {
     std::vector<int64_t> types;
     for (const Type& type : statement->bound.described->parameters) types.push_back(OidOf(type));
     rows->Add({{"name", Text(name)},
-               {"statement", Text(statement->text)},
+               {"statement", Text(syntax::WithoutSecretSettings(statement->text))},
                {"prepare_time", Datum(statement->prepared_at)},
                {"parameter_types", Numbers(types)},
                {"from_sql", Datum(statement->from_sql)},
@@ -76,7 +77,7 @@ Task<absl::Status> FillCursors(Frame* frame, ViewRows* rows) {
   CommandsOfSession(*frame).portals().ForEach(
       *frame, [rows](const std::string& name, const Portal& portal) {
         rows->Add({{"name", Text(name)},
-                   {"statement", Text(portal.statement()->text)},
+                   {"statement", Text(syntax::WithoutSecretSettings(portal.statement()->text))},
                    {"is_holdable", Datum(portal.hold())},
                    {"is_scrollable", Datum(portal.scroll())},
                    {"creation_time", Datum(portal.created_at())}});

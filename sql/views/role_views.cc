@@ -5,6 +5,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -28,12 +29,17 @@ void AddRole(const Role& role, const Datum& password, ViewRows* rows) {
              {"rolbypassrls", Datum(has.bypasses_row_security)}});
 }
 
-// Returns the role's defaults as an array of "name=value", or null if it has none.
-Datum ConfigOf(const DatabaseDefinition& keeper, const std::string& role, bool every_database) {
+// Returns the role's defaults as an array of "name=value", or null if it has none. Superusers see
+// the secret ones, so that a dump is complete.
+Datum ConfigOf(const Catalog& catalog, const DatabaseDefinition& keeper, const std::string& role,
+               bool every_database) {
   Array config;
   for (const StoredSetting& setting : keeper.settings) {
     if (setting.role != role || setting.every_database != every_database) continue;
-    config.elements.emplace_back(absl::StrCat(setting.name, "=", setting.value));
+    const std::string value = Rights(catalog).is_superuser()
+                                  ? setting.value
+                                  : syntax::ValueUnlessSecret(setting.name, setting.value);
+    config.elements.emplace_back(absl::StrCat(setting.name, "=", value));
   }
   return config.elements.empty() ? Datum() : Datum(std::move(config));
 }
@@ -41,7 +47,7 @@ Datum ConfigOf(const DatabaseDefinition& keeper, const std::string& role, bool e
 void AddDefaultsOf(const Role& role, const Catalog& catalog, ViewRows* rows) {
   for (const DatabaseDefinition* const database : catalog.databases()) {
     for (const bool every_database : {true, false}) {
-      const Datum config = ConfigOf(*database, role.name, every_database);
+      const Datum config = ConfigOf(catalog, *database, role.name, every_database);
       if (config.is_null()) continue;
       rows->Add({{"setdatabase", Number(every_database ? 0 : OidOf(*database))},
                  {"setrole", Number(OidOf(role))},
@@ -83,7 +89,7 @@ std::vector<Role> ListedRoles(const SessionFacts& session) {
 }
 
 Datum ConfigOfRole(const SessionFacts& session, const Role& role) {
-  return ConfigOf(*session.catalog().FindDatabase(kInitialDatabase), role.name,
+  return ConfigOf(session.catalog(), *session.catalog().FindDatabase(kInitialDatabase), role.name,
                   /*every_database=*/true);
 }
 

@@ -6,12 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -86,8 +88,11 @@ void AmendWithParameters(const SessionFacts& session, const Routine& routine, Vi
 void AddRoutineRow(const SessionFacts& session, const Routine& routine, ViewRows* rows) {
   const bool aggregate = routine.form == Routine::Form::kAggregate;
   Array settings;
-  for (const auto& [name, value] : routine.settings)
-    settings.elements.emplace_back(absl::StrCat(name, "=", value));
+  for (const auto& [name, value] : routine.settings) {
+    const bool shown = Rights(session.catalog()).Owns(routine);
+    settings.elements.emplace_back(
+        absl::StrCat(name, "=", shown ? value : syntax::ValueUnlessSecret(name, value)));
+  }
   rows->Add(
       {{"oid", Number(OidOf(routine))},
        {"proname", Text(routine.name)},

@@ -16,6 +16,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/plan/procedure_call.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/types/internal_error.h"
 
 namespace sql::plpgsql {
@@ -30,11 +31,17 @@ std::string ContextOf(const Sql& sql) {
   const char* const kind = sql.kind == Sql::Kind::kStatement    ? "SQL statement"
                            : sql.kind == Sql::Kind::kExpression ? "SQL expression"
                                                                 : "PL/pgSQL assignment";
-  return absl::StrCat(kind, " \"", sql.text, "\"");
+  return absl::StrCat(kind, " \"", syntax::WithoutSecrets(sql.text), "\"");
 }
 
 absl::Status InSql(absl::Status error, const Sql& sql) {
   if (error.ok()) return error;
+  // The routine may have put a secret into the text that its caller does not know.
+  if (ErrorReport report = ReportOf(error); report.position >= 0 && report.query.empty() &&
+                                            syntax::BytesBeforeSecret(sql.text) < sql.text.size()) {
+    report.position = -1;
+    error = SqlError(std::move(report));
+  }
   return InQuery(std::move(error), sql.text, ContextOf(sql), sql.shift);
 }
 

@@ -17,6 +17,7 @@
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -217,7 +218,13 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     return SqlError(sqlstate::kLimitExceeded,
                     absl::StrCat("a session has at most ", kMadeUpMax, " settings of its own"));
   }
-  values->made_up[std::string(name)] = absl::StrJoin(*to, ", ");
+  std::string value = absl::StrJoin(*to, ", ");
+  // A program that copies settings must not take the placeholder for the secret.
+  if (value == syntax::kHiddenValue && syntax::IsSecretSetting(name)) {
+    return SqlError(sqlstate::kInvalidParameter,
+                    absl::StrCat("the value of \"", name, "\" is secret, and cannot be copied"));
+  }
+  values->made_up[std::string(name)] = std::move(value);
   return absl::OkStatus();
 }
 

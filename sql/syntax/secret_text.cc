@@ -1,0 +1,73 @@
+#include "sql/syntax/secret_text.h"
+
+#include <algorithm>
+#include <array>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+
+namespace sql::syntax {
+namespace {
+
+constexpr absl::string_view kSecretPrefix = "backup";
+constexpr std::array<absl::string_view, 2> kSecretSettings = {"backup.passphrase",
+                                                              "backup.secret_access_key"};
+
+// Whether a constant follows, as after the PASSWORD of a role. "%" stands for one in format().
+bool StartsWithConstant(absl::string_view text) {
+  text = absl::StripLeadingAsciiWhitespace(text);
+  return std::ranges::any_of(
+      std::array{"'", "$", "e'", "u&'", "/*", "--", "%l", "%s", "%1$", "%2$"},
+      [text](const char* start) { return absl::StartsWithIgnoreCase(text, start); });
+}
+
+}  // namespace
+
+bool IsSecretSetting(absl::string_view name) {
+  return std::ranges::any_of(
+      kSecretSettings, [name](absl::string_view one) { return absl::EqualsIgnoreCase(name, one); });
+}
+
+std::string ValueUnlessSecret(absl::string_view name, absl::string_view value) {
+  return !value.empty() && IsSecretSetting(name) ? kHiddenValue : std::string(value);
+}
+
+size_t BytesBeforeSecret(absl::string_view text) {
+  constexpr absl::string_view kPassword = "password";
+  bool names_backup = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char first = absl::ascii_tolower(text[i]);
+    if (first != 'b' && first != 'p' && (first != 's' || !names_backup)) continue;
+    const absl::string_view rest = text.substr(i);
+    if (absl::StartsWithIgnoreCase(rest, kPassword) &&
+        StartsWithConstant(rest.substr(kPassword.size()))) {
+      return i + kPassword.size();
+    }
+    names_backup |= absl::StartsWithIgnoreCase(rest, kSecretPrefix);
+    if (!names_backup) continue;
+    // The two parts of a name may be quoted, or put together by an expression.
+    for (const absl::string_view setting : kSecretSettings) {
+      const absl::string_view name = setting.substr(kSecretPrefix.size() + 1);
+      if (absl::StartsWithIgnoreCase(rest, name)) return i + name.size();
+    }
+  }
+  return text.size();
+}
+
+std::string WithoutSecrets(absl::string_view text) {
+  const size_t harmless = BytesBeforeSecret(text);
+  return absl::StrCat(text.substr(0, harmless), harmless < text.size() ? " ..." : "");
+}
+
+std::string WithoutSecretSettings(absl::string_view text) {
+  if (BytesBeforeSecret(text) == text.size()) return std::string(text);
+  const std::string bare =
+      absl::AsciiStrToLower(absl::StrReplaceAll(text, {{"\"", ""}, {" ", ""}}));
+  const bool names_one = std::ranges::any_of(
+      kSecretSettings, [&bare](absl::string_view one) { return absl::StrContains(bare, one); });
+  return names_one ? WithoutSecrets(text) : std::string(text);
+}
+
+}  // namespace sql::syntax
