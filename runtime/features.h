@@ -68,6 +68,7 @@ inline constexpr Feature kCheckJob{Level::k3, "a check of indexes and replicas"}
 inline constexpr Feature kAuditTrail{Level::k3, "the audit trail"};
 inline constexpr Feature kClusterPrivileges{Level::k3, "a privilege for the past or for placing"};
 inline constexpr Feature kDatabaseConnectionLimits{Level::k3, "the connection limit of a database"};
+inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
 
 }  // namespace feature
 }  // namespace runtime

@@ -217,6 +217,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     out->set_initial_schema_dropped(!database->initial_schema);
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
     for (const auto& one : database->placements) EncodePlacement(one, out->add_placements());
+    if (database->connection_limit >= 0) out->set_connection_limit(database->connection_limit);
     if (const auto& locale = database->locale(); locale != DatabaseDefinition::Locale()) {
       out->mutable_locale()->set_collate(locale.collate);
       out->mutable_locale()->set_ctype(locale.ctype);
@@ -509,6 +510,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     collation->version = in.collation().version();
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
+    if (in.has_connection_limit()) database->connection_limit = in.connection_limit();
     for (const auto& one : in.placements()) database->placements.push_back(DecodePlacement(one));
     if (const proto::DatabaseLocale& locale = in.locale(); in.has_locale())
       database->set_locale(

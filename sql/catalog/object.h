@@ -159,6 +159,7 @@ struct DatabaseDefinition : Object {
   std::vector<StoredSetting> settings = {};  // In the order of their creation.
   // Only the initial database has these. They are sorted by name.
   std::vector<NamedPlacement> placements = {};
+  int32_t connection_limit = -1;  // -1 means none.
 
   // As CREATE DATABASE gave it. Any other than the initial values needs level 2.
   struct Locale {

@@ -1,11 +1,14 @@
 #include "sql/define/namespaces.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
@@ -17,6 +20,7 @@
 #include "sql/define/grants.h"
 #include "sql/define/names.h"
 #include "sql/define/publications.h"
+#include "sql/define/roles.h"
 
 namespace sql::define {
 namespace {
@@ -25,7 +29,10 @@ bool IsInitialSchema(const Object& object) {
   return object.kind == Object::Kind::kSchema && object.id.value() < kFirstTableId;
 }
 
-// Apart from the locale, all databases have the same properties. An option can only confirm them.
+constexpr char kConnectionLimitOption[] = "connection_limit";
+
+// Apart from the locale and the connection limit, all databases have the same properties. An option
+// can only confirm them.
 absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
   const std::set<std::string> of_locale = {"locale", "lc_collate", "lc_ctype", "locale_provider",
                                            "icu_locale"};
@@ -36,7 +43,6 @@ absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
       {"strategy", {"wal_log", "file_copy"}},
       {"tablespace", {"pg_default"}},
       {"allow_connections", {"true", "on"}},
-      {"connection_limit", {"-1"}},
       {"is_template", {"false", "off"}},
       {"collation_version", {}},
       {"oid", {}}};
@@ -48,6 +54,34 @@ absl::Status CheckDatabaseOption(const syntax::StorageParameter& option) {
   return NotSupported(absl::StrCat("a database with ", absl::AsciiStrToUpper(option.name), " ",
                                    Quoted(option.value)),
                       option.position);
+}
+
+// Superusers are exempt, so a limit turns the rights on, as that of a role does.
+absl::Status SetConnectionLimit(const syntax::StorageParameter& option, Object* database,
+                                Editor* editor) {
+  int32_t limit = -1;
+  if (!option.value.empty() && !absl::SimpleAtoi(option.value, &limit))
+    return Error(sqlstate::kSyntaxError, option.name, " requires an integer value");
+  if (limit < -1) return Error(sqlstate::kInvalidParameter, "invalid connection limit: ", limit);
+  database->As<DatabaseDefinition>()->connection_limit = limit;
+  if (limit < 0) return absl::OkStatus();
+  editor->result().need.Add(runtime::feature::kDatabaseConnectionLimits);
+  return EnforceRights(editor);
+}
+
+absl::Status AlterDatabaseOptions(const std::vector<syntax::StorageParameter>& options,
+                                  Object* database, Editor* editor) {
+  for (const syntax::StorageParameter& option : options) {
+    if (option.name == kConnectionLimitOption) {
+      RETURN_IF_ERROR(SetConnectionLimit(option, database, editor));
+    } else if (option.name != "allow_connections" && option.name != "is_template" &&
+               option.name != "tablespace") {
+      return Error(sqlstate::kSyntaxError, "option ", Quoted(option.name), " not recognized");
+    } else if (!option.value.empty()) {
+      RETURN_IF_ERROR(CheckDatabaseOption(option));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // The case of letters follows the collation. Only these languages have rules of their own for it.
@@ -140,7 +174,7 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   RETURN_IF_ERROR(RefuseSystemObject(**found));
   RETURN_IF_ERROR(editor->rights().RequireOwner(**found));
   ASSIGN_OR_RETURN(Object* const object, EditObject(**found, editor));
-  // The grammar allows one action, which is one of these three.
+  // The grammar allows one action, which is one of these four.
   const AlterTable::Action& action = written.actions.front();
   if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&action)) {
     if (object->kind == Object::Kind::kPublication) {
@@ -154,6 +188,8 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
     return object->kind == Object::Kind::kSchema ? RenameSchema(rename->to, object, editor)
                                                  : RenameDatabase(rename->to, object, editor);
   }
+  if (const auto* const options = std::get_if<AlterTable::SetStorage>(&action))
+    return AlterDatabaseOptions(options->storage, object, editor);
   if (const auto* const set = std::get_if<AlterTable::SetOwner>(&action)) {
     return editor->SetOwner(set->owner, object);
   }
@@ -208,14 +244,17 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
   for (const syntax::StorageParameter& option : written.options) {
     if (option.name == "owner") {
       RETURN_IF_ERROR(editor->SetOwner(option.value, database));
-    } else {
+    } else if (option.name != kConnectionLimitOption) {
       RETURN_IF_ERROR(CheckDatabaseOption(option));
     }
   }
   ASSIGN_OR_RETURN(DatabaseDefinition::Locale locale, LocaleOfDatabase(written));
   WarnOfUnusedCtype(locale, editor);
   database->As<DatabaseDefinition>()->set_locale(std::move(locale));
-  return absl::OkStatus();
+  const auto limit =
+      std::ranges::find(written.options, kConnectionLimitOption, &syntax::StorageParameter::name);
+  return limit == written.options.end() ? absl::OkStatus()
+                                        : SetConnectionLimit(*limit, database, editor);
 }
 
 absl::Status DropDatabase(const Object& database, Editor* editor) {

@@ -1,6 +1,9 @@
 #include "sql/session/database.h"
 
+#include <algorithm>
 #include <functional>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -40,6 +43,52 @@ Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
   FirstValue first;
   CO_RETURN_IF_ERROR(co_await session.Run(std::move(text), &first));
   co_return first.value().value_or(Datum());
+}
+
+std::string QuotedText(const std::string& text) {
+  return absl::StrCat("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
+}
+
+struct SessionLimit {
+  int32_t sessions_max;
+  std::string holder;     // For the error.
+  std::string condition;  // It selects the rows of isochron.sessions that count.
+  // This node's logins that count. Some may not have their sessions yet.
+  std::vector<std::weak_ptr<const CountedLogin>> earlier = {};
+};
+
+// A session has the name that its client gave, and any name may be an alias of the first database.
+std::string ClientsOf(const Catalog& catalog, const DatabaseDefinition& database) {
+  std::string condition = "client_address IS NOT NULL AND database ";
+  if (database.id != kInitialDatabase) return condition + "= " + QuotedText(database.name);
+  condition += "NOT IN ('template1'";
+  for (const DatabaseDefinition* const other : catalog.databases()) {
+    if (other->id != kInitialDatabase) absl::StrAppend(&condition, ", ", QuotedText(other->name));
+  }
+  return condition + ")";
+}
+
+Task<absl::Status> CheckRoomUnder(Database* database, const SessionLimit* limit) {
+  if (limit->sessions_max < 0) co_return absl::OkStatus();
+  // It has the process ids of this node, and -1 for each session of another node.
+  CO_ASSIGN_OR_RETURN(
+      const Datum found,
+      co_await AskAsNode(database, absl::StrCat("SELECT array_agg(CASE node WHEN ",
+                                                database->core().world().node().value(),
+                                                " THEN session ELSE -1 END) FROM isochron.sessions "
+                                                "WHERE ",
+                                                limit->condition)));
+  std::multiset<int64_t> open;
+  if (!found.is_null()) {
+    for (const Datum& process_id : found.array().elements) open.insert(process_id.integer());
+  }
+  const auto is_missing = [&open](const std::weak_ptr<const CountedLogin>& earlier) {
+    const std::shared_ptr<const CountedLogin> login = earlier.lock();
+    return login != nullptr && !open.contains(login->process_id);
+  };
+  if (std::ssize(open) + std::ranges::count_if(limit->earlier, is_missing) < limit->sessions_max)
+    co_return absl::OkStatus();
+  co_return SqlError(sqlstate::kTooManyConnections, "too many connections for " + limit->holder);
 }
 
 }  // namespace
@@ -109,24 +158,42 @@ Task<absl::Status> Database::Admit(SessionOptions* session) {
                      role == nullptr ? "\" does not exist" : "\" is not permitted to log in"));
   }
   if (role->attributes.superuser) co_return absl::OkStatus();
-  if (const int32_t limit = role->attributes.connection_limit; limit >= 0) {
-    CO_ASSIGN_OR_RETURN(
-        const Datum open,
-        co_await AskAsNode(
-            this, absl::StrCat("SELECT count(*) FROM isochron.sessions WHERE user_name = '",
-                               absl::StrReplaceAll(role->name, {{"'", "''"}}), "'")));
-    if (open.integer() >= limit) {
-      co_return SqlError(sqlstate::kTooManyConnections,
-                         absl::StrCat("too many connections for role \"", role->name, "\""));
-    }
+  if (session->replication && !role->attributes.replicates) {
+    co_return SqlError(sqlstate::kInsufficientPrivilege,
+                       "must be superuser or replication role to start walsender");
   }
   const Catalog as_user(*catalog, {.database = session->database_id, .user = role->name});
   if (Rights(as_user).On(*catalog->Find(session->database_id)) & privilege::kConnect)
-    co_return absl::OkStatus();
+    co_return co_await CheckConnectionLimits(catalog.get(), role, session);
   co_return SqlError(
       {.sqlstate = sqlstate::kInsufficientPrivilege,
        .message = absl::StrCat("permission denied for database \"", session->database, "\""),
        .detail = "User does not have CONNECT privilege."});
+}
+
+Task<absl::Status> Database::CheckConnectionLimits(const Catalog* catalog, const Role* role,
+                                                   SessionOptions* session) {
+  const DatabaseDefinition& database =
+      *catalog->Find(session->database_id)->As<DatabaseDefinition>();
+  if (role->attributes.connection_limit < 0 && database.connection_limit < 0)
+    co_return absl::OkStatus();
+  SessionLimit of_role{role->attributes.connection_limit, "role \"" + role->name + "\"",
+                       "user_name = " + QuotedText(role->name)};
+  SessionLimit of_database{database.connection_limit, "database \"" + database.name + "\"",
+                           ClientsOf(*catalog, database)};
+  std::erase_if(counted_logins_, [](const auto& login) { return login.expired(); });
+  for (const std::weak_ptr<const CountedLogin>& earlier : counted_logins_) {
+    const std::shared_ptr<const CountedLogin> login = earlier.lock();
+    if (login == nullptr) continue;
+    if (login->user == role->name) of_role.earlier.push_back(earlier);
+    if (login->database == database.id) of_database.earlier.push_back(earlier);
+  }
+  auto counted = std::make_shared<CountedLogin>(role->name, database.id);
+  counted_logins_.push_back(counted);
+  CO_RETURN_IF_ERROR(co_await CheckRoomUnder(this, &of_role));
+  CO_RETURN_IF_ERROR(co_await CheckRoomUnder(this, &of_database));
+  session->counted = std::move(counted);
+  co_return absl::OkStatus();
 }
 
 const DatabaseOptions& Database::options() const { return core_->options(); }

@@ -35,6 +35,7 @@ namespace sql {
 
 class Catalog;
 class LoopShared;
+struct CountedLogin;
 struct SessionOptions;
 
 namespace changes {
@@ -54,8 +55,8 @@ class Database {
   // has expired is left out.
   runtime::Task<absl::StatusOr<std::optional<Role>>> FindRole(std::string name);
   // Carries out DatabaseOptions::enforce_rights. Then checks what enforced rights ask of a login:
-  // a role with LOGIN and CONNECT, within its connection limit. It uses `session->defaults`, and
-  // passes if that catalog was out of reach.
+  // a role with LOGIN and CONNECT, within the connection limits of the role and the database. It
+  // uses `session->defaults`, and passes if that catalog was out of reach.
   runtime::Task<absl::Status> Admit(SessionOptions* session);
 
   // Returns this node's sessions as rows of isochron.sessions.
@@ -80,9 +81,13 @@ class Database {
   LoopShared& core() { return *core_; }
 
  private:
+  runtime::Task<absl::Status> CheckConnectionLimits(const Catalog* catalog, const Role* role,
+                                                    SessionOptions* session);
+
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   const std::unique_ptr<LoopShared> core_;
   const std::unique_ptr<changes::SlotKeeper> slot_keeper_;  // Null unless it is the primary.
+  std::vector<std::weak_ptr<const CountedLogin>> counted_logins_;
 };
 
 }  // namespace sql

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
 #include "sql/commands/commands.h"
+#include "sql/expression/functions/job_login.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
@@ -33,6 +34,9 @@ struct Session::Parts {
     state.commands = &commands;
     state.tally.enabled = options.counts_statements;
     replicates = options.replication;
+    if (!options.job_login.empty()) state.settings.Fix(kJobLoginSetting, options.job_login);
+    counted = options.counted;
+    if (counted != nullptr) counted->process_id = state.record.process_id;
   }
 
   SessionState state;
@@ -40,6 +44,7 @@ struct Session::Parts {
   SessionCommands commands;
   absl::Status opened;
   bool replicates = false;
+  std::shared_ptr<CountedLogin> counted;
 };
 
 Session::Session(Database* database, SessionOptions options)

@@ -13,6 +13,7 @@
 #ifndef SQL_SESSION_SESSION_H_
 #define SQL_SESSION_SESSION_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -41,6 +42,13 @@ class Catalog;
 class Database;  // Defined in database.h.
 class Frame;
 
+// A login that counts against a connection limit, from Database::Admit() until its session ends.
+struct CountedLogin {
+  std::string user;
+  TableId database;
+  std::atomic<int32_t> process_id = 0;  // 0 until the session exists, which may be on another loop.
+};
+
 struct SessionOptions {
   std::string user = "isochron";
   std::string database = "isochron";
@@ -58,6 +66,9 @@ struct SessionOptions {
   bool replication = false;
   // Whether pg_stat_statements and the metric of errors include the session.
   bool counts_statements = true;
+  // For the session of a job: the session user that has started the job.
+  std::string job_login = {};
+  std::shared_ptr<CountedLogin> counted = {};  // Database::Admit() sets it.
 };
 
 enum class TransactionState : uint8_t { kIdle, kInBlock, kFailed };

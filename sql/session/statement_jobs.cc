@@ -37,7 +37,8 @@ Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, J
                                                       .application_name = absl::StrCat("job ", id),
                                                       .settings = std::move(job.settings),
                                                       .database_id = job.database,
-                                                      .defaults = catalog});
+                                                      .defaults = catalog,
+                                                      .job_login = std::move(job.login)});
   CO_RETURN_IF_ERROR(session->opened());
   co_return session;
 }
@@ -76,7 +77,8 @@ Task<absl::StatusOr<WalkPosition>> WalkInSession(Database* owner, JobRun* run, s
                   .settings = {{"role", "none"},
                                {"isochron.replay", "on"},
                                {"default_transaction_read_only", "off"},
-                               {"lock_timeout", "0"}}};
+                               {"lock_timeout", "0"}},
+                  .login = job.login};
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Session> session,
                       co_await OpenJobSession(owner, run->id(), std::move(user), std::move(login)));
   CO_RETURN_IF_ERROR(co_await session->RunWork("", std::bind_front(ImposeSettings, &job)));

@@ -113,6 +113,20 @@ absl::StatusOr<CreateDatabase> ToCreateDatabase(const PgQuery__CreatedbStmt& wri
   return create;
 }
 
+absl::StatusOr<AlterTable> ToAlterDatabase(const PgQuery__AlterDatabaseStmt& written,
+                                           Conversion* conversion) {
+  const PgNodes options = List(written.n_options, written.options);
+  RETURN_IF_ERROR(RefuseRepeatedOptions(options, conversion));
+  AlterTable::SetStorage action;
+  ASSIGN_OR_RETURN(action.storage, ToStorage(options, conversion));
+  for (size_t i = 0; i < options.size(); ++i) {
+    if (options[i]->def_elem->arg == nullptr) action.storage[i].value.clear();  // DEFAULT.
+  }
+  AlterTable alter{.kind = ObjectKind::kDatabase, .table = {written.dbname}};
+  alter.actions.emplace_back(std::move(action));
+  return alter;
+}
+
 absl::StatusOr<Drop> ToDropDatabase(const PgQuery__DropdbStmt& written) {
   return Drop{.kind = ObjectKind::kDatabase,
               .force = written.n_options > 0,  // The grammar has no other option.
@@ -267,6 +281,8 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
     const Name database = {node.alter_database_refresh_coll_stmt->dbname};
     return MakeSchemaChange("ALTER DATABASE", {RefreshCollation{database, /*of_database=*/true}});
   }
+  if (node.node_case == PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT)
+    return Tagged("ALTER", ToAlterDatabase(*node.alter_database_stmt, conversion));
   if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   return ToChangeByKind(node, text, conversion);
 }

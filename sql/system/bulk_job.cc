@@ -16,6 +16,7 @@
 #include "sql/jobs/jobs.h"
 #include "sql/migration/expiry_schedules.h"
 #include "sql/plan/planner.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/time_values.h"
 #include "sql/views/catalog_rows.h"
@@ -32,6 +33,7 @@ namespace {
 std::vector<std::pair<std::string, std::string>> SettingsOfBulkJob(const Frame& frame) {
   const auto& made_up = frame.settings().made_up();
   std::vector<std::pair<std::string, std::string>> settings(made_up.begin(), made_up.end());
+  std::erase_if(settings, [](const auto& one) { return syntax::IsSecretSetting(one.first); });
   for (const char* const name :
        {"search_path", "TimeZone", "DateStyle", "IntervalStyle", "bytea_output",
         "extra_float_digits", "default_text_search_config", "row_security",
@@ -64,10 +66,11 @@ Task<absl::StatusOr<Datum>> StartBulkDml(const Function* self, Row arguments, Fr
     co_return SqlError(std::move(report));
   }
   CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
-  const BulkJob job{plan->targets.front(),
-                    static_cast<size_t>(rows),
-                    {frame->catalog().scope().database, text, SettingsOfBulkJob(*frame)}};
-  JobSpec spec{BulkJob::kKind, text, frame->user(), job.Encode()};
+  const BulkJob job{
+      plan->targets.front(),
+      static_cast<size_t>(rows),
+      {frame->catalog().scope().database, text, SettingsOfBulkJob(*frame), LoginForJob(*frame)}};
+  JobSpec spec{BulkJob::kKind, syntax::WithoutSecrets(text), frame->user(), job.Encode()};
   CO_ASSIGN_OR_RETURN(const JobId id,
                       co_await frame->session().database.jobs().Start(std::move(spec)));
   co_return Datum(id);

@@ -11,6 +11,7 @@
 #include "sql/jobs/jobs.h"
 #include "sql/migration/expiry_schedules.h"
 #include "sql/syntax/schema_statement.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/system/schema_job.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/time_values.h"
@@ -87,7 +88,9 @@ Task<absl::StatusOr<Datum>> StartSchemaJob(const Function*, Row arguments, Frame
   for (const char* const name : {"search_path", "TimeZone", "DateStyle"}) {
     job.settings.emplace_back(name, *frame->Setting(name));
   }
-  JobSpec spec{SchemaJob::kKind, job.statements, frame->user(), job.Encode()};
+  job.login = LoginForJob(*frame);
+  JobSpec spec{SchemaJob::kKind, syntax::WithoutSecrets(job.statements), frame->user(),
+               job.Encode()};
   CO_ASSIGN_OR_RETURN(const JobId id,
                       co_await frame->session().database.jobs().Start(std::move(spec)));
   co_return Datum(id);

@@ -1,6 +1,11 @@
 #include "sql/system/schema_job.h"
 
+#include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/job_login.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/frame.h"
 #include "storage/coding.h"
 
 namespace sql {
@@ -13,6 +18,9 @@ std::string SchemaJob::Encode() const {
     storage::AppendBytes(name, &bytes);
     storage::AppendBytes(value, &bytes);
   }
+  if (login.empty()) return bytes;
+  storage::AppendBytes(kJobLoginSetting, &bytes);
+  storage::AppendBytes(login, &bytes);
   return bytes;
 }
 
@@ -21,10 +29,18 @@ absl::StatusOr<SchemaJob> SchemaJob::Decode(const std::string& bytes) {
   SchemaJob job{ObjectId(record.TakeFixed64()), std::string(record.TakeBytes())};
   while (!record.at_end() && !record.failed()) {
     const std::string name(record.TakeBytes());
-    job.settings.emplace_back(name, std::string(record.TakeBytes()));
+    std::string& value =
+        name == kJobLoginSetting ? job.login : job.settings.emplace_back(name, "").second;
+    value = std::string(record.TakeBytes());
   }
   RETURN_IF_ERROR(record.Finish("the arguments of a job"));
   return job;
+}
+
+std::string LoginForJob(const Frame& frame) {
+  const bool allowed =
+      frame.session().database.world().level().Allows(runtime::feature::kJobLogins);
+  return allowed ? SessionUser(frame) : "";
 }
 
 }  // namespace sql

@@ -21,7 +21,13 @@ struct SchemaJob {
   ObjectId database;
   std::string statements;
   std::vector<std::pair<std::string, std::string>> settings = {};
+  std::string login = {};  // What SESSION_USER returns in the job. If empty, the job's user.
 };
+
+class Frame;
+
+// Returns SchemaJob::login for a job that the frame starts.
+std::string LoginForJob(const Frame& frame);
 
 }  // namespace sql
 

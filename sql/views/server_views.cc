@@ -33,7 +33,7 @@ void FillDatabase(const SessionFacts& session, ViewRows* rows) {
                {"datlocprovider", Datum(locale.provided_by_icu ? "i" : "c")},
                {"daticulocale", locale.provided_by_icu ? Text(locale.icu) : Datum()},
                {"datallowconn", Datum(true)},
-               {"datconnlimit", Number(-1)},
+               {"datconnlimit", Number(database.As<DatabaseDefinition>()->connection_limit)},
                {"dattablespace", Number(kDefaultTablespace)},
                {"datcollate", Text(locale.collate)},
                {"datctype", Text(locale.ctype)}});

@@ -15,6 +15,7 @@
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/database.h"
 #include "sql/types/error.h"
@@ -124,9 +125,13 @@ Task<absl::Status> ClientServer::Welcome(ClientChannel* channel, CancelScope* co
 absl::Status ClientServer::CheckRoom(const SessionOptions& session) const {
   const bool shell =
       session.application_name == "psql" || session.application_name == "isochron sql";
-  if (connections() < options_.connections_max + (shell ? kReservedConnections : 0)) {
-    return absl::OkStatus();
+  size_t reserved = shell ? kReservedConnections : 0;
+  const std::shared_ptr<const Catalog> catalog = session.defaults.value_or(nullptr);
+  if (catalog != nullptr && catalog->enforces_rights()) {
+    const bool superuser = Rights(*catalog, session.user).is_superuser();
+    reserved = superuser ? std::max(reserved, kReservedForAnyProgram) : 0;
   }
+  if (connections() < options_.connections_max + reserved) return absl::OkStatus();
   return SqlError(sqlstate::kTooManyConnections, "sorry, too many clients already");
 }
 

@@ -45,6 +45,8 @@ class Conversation;  // Defined in conversation.h.
 // Sessions beyond connections_max that only psql and `isochron sql` get, so that an operator can
 // reach a node that applications have filled.
 inline constexpr size_t kReservedConnections = 5;
+// Once rights are enforced, only superusers get them, and this many also with any other program.
+inline constexpr size_t kReservedForAnyProgram = 3;
 
 struct ClientServerOptions {
   AccessRules access = {};

@@ -13,6 +13,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
+#include "sql/expression/functions/job_login.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
@@ -120,6 +121,8 @@ absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session
 }
 
 std::string SessionUser(const SessionFacts& session) {
+  if (std::string login = session.Setting(kJobLoginSetting).value_or(""); !login.empty())
+    return login;
   return session.Setting("session_authorization").value_or(session.user());
 }
 

@@ -402,6 +402,7 @@ constexpr SettingDefinition kSettings[] = {
     {"isochron.isolation_levels", "off",
      "Whether a transaction gets the isolation level that it names, or always serializable",
      Boolean},
+    {"isochron.job_login", "", "In a job, the session user that has started it", nullptr},
     {"isochron.keep_timeline", "off",
      "Whether isochron.timeline says where the time of the last commit went", Boolean},
     {"isochron.learn_locks", "on",
