@@ -87,6 +87,7 @@ struct RealNodeOptions {
   int copy_rate = 60;
   // How long overwritten and deleted rows stay readable, in seconds.
   int keep_versions = 3600;
+  int keep_audit = 90;  // How long the audit trail keeps a record, in days.
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
   bool wound_wait = false;  // See txn::ParticipantOptions.

@@ -57,6 +57,10 @@ class Frame final : public SessionFacts {
   const BoundStatement& statement() const { return *statement_; }
   // The statement that the client has sent. It may be this frame's.
   const BoundStatement& ClientStatement() const;
+  // This frame's statement, or else that of the nearest frame below. Null if none has one.
+  const BoundStatement* NearestStatement() const {
+    return statement_ != nullptr || parent_ == nullptr ? statement_ : parent_->NearestStatement();
+  }
   // The statement's syntax, which must be of this kind.
   template <typename Node>
   const Node& node() const {

@@ -21,6 +21,7 @@ FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();
 FunctionEntries SessionFactFunctions();
 FunctionEntries PasswordFunctions();
+FunctionEntries AuditFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();
@@ -32,6 +33,7 @@ SystemViews ExpiryViews();
 SystemViews SessionViews();
 SystemViews ActivityViews();
 SystemViews ColumnStatisticsViews();
+SystemViews AuditViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

@@ -39,6 +39,8 @@ class Portal {
 
   const std::shared_ptr<const PreparedStatement>& statement() const { return statement_; }
   // Unlike that of the statement, it never changes.
+  // Running the portal may take them away.
+  const Row& parameters() const { return bound_.parameters; }
   const StatementDescriptionPtr& description() const { return bound_.described; }
   int64_t created_at() const { return created_at_; }  // As a timestamptz.
   bool hold() const { return hold_; }
