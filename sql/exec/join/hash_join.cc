@@ -11,6 +11,7 @@
 #include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/plan/optimize/term_order.h"
+#include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -93,6 +94,18 @@ void SendFilters(const KeyTable& keys, const std::vector<ExpressionPtr>& own_key
   }
 }
 
+// Whether the plan only computes values from the rows of a scan. It then shares nothing with other
+// steps, so the statement can go on if it fails.
+bool IsScanWithValues(const Plan& plan) {
+  if (const auto* const project = std::get_if<ProjectPlan>(&plan.node))
+    return !AnyWaits(project->expressions) && IsScanWithValues(*project->input);
+  if (const auto* const distinct = std::get_if<DistinctPlan>(&plan.node))
+    return !AnyWaits(distinct->keys) && IsScanWithValues(*distinct->input);
+  const auto* const scan = std::get_if<ScanPlan>(&plan.node);
+  return scan != nullptr && scan->keys.empty() && scan->hashed == nullptr &&
+         scan->partitions == nullptr && (scan->filter == nullptr || !Waits(*scan->filter));
+}
+
 class HashJoinCursor final : public Cursor {
  public:
   HashJoinCursor(HashJoinRules rules, ExecutionContext* context, CursorPtr left)
@@ -166,9 +179,14 @@ class HashJoinCursor final : public Cursor {
       for (Row& row : first) CO_RETURN_IF_ERROR(stored_left_->Add(std::move(row)));
     }
     for (;;) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await right_->Next());
-      if (batch.empty()) break;
-      for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return AddRight(std::move(row)); }));
+      absl::StatusOr<Batch> batch = co_await right_->Next();
+      if (!batch.ok() && !IsScanWithValues(*rules_.plan.right)) co_return batch.status();
+      if (!batch.ok()) co_return co_await FailUnlessLeftIsEmpty(batch.status());
+      if (batch->empty()) break;
+      for (Row& row : *batch) {
+        absl::Status added = Guarded([&] { return AddRight(std::move(row)); });
+        if (!added.ok()) co_return co_await FailUnlessLeftIsEmpty(std::move(added));
+      }
     }
     if (partitioned_ != nullptr) co_return co_await JoinOnDisk();
     if (kind == JoinKind::kRight) left_ended_ = table_->rows().empty();
@@ -176,6 +194,17 @@ class HashJoinCursor final : public Cursor {
     left_ended_ = table_->rows().empty();
     if (stored_left_ != nullptr) co_return absl::OkStatus();
     co_return Guarded([&] { SendFilters(table_->keys(), rules_.plan.left_keys, left_.get()); });
+  }
+
+  // A value of the right side that cannot be computed matters only if a left row could need it.
+  Task<absl::Status> FailUnlessLeftIsEmpty(absl::Status error) {
+    const JoinKind kind = rules_.plan.kind;
+    if (kind == JoinKind::kRight || kind == JoinKind::kFull || partitioned_ != nullptr ||
+        !ReportOf(error).sqlstate.starts_with("22")) {
+      co_return error;
+    }
+    CO_RETURN_IF_ERROR(co_await FetchLeft());
+    co_return left_ended_ ? absl::OkStatus() : error;
   }
 
   // Whether to look for a left row before the right keys are computed. They may fail, and an empty
