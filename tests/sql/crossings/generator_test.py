@@ -51,9 +51,19 @@ class OutcomesTest(unittest.TestCase):
         self.assertFalse(self.agree("several", Outcome(), Outcome("42501")))
         self.assertFalse(self.agree("guarded", Outcome("22012"), Outcome()))
 
-    def test_no_success_is_explained(self):
+    def test_no_other_success_is_explained(self):
         marks = frozenset(["conflict_condition", "rights", "inner_command", "partitioned"])
         self.assertIsNone(explanation(Pair("", marks, Outcome(), Outcome("42501"))))
+        self.assertIsNone(explanation(Pair("", marks, Outcome(), Outcome("42883", "no function"))))
+
+    def test_only_the_operators_of_mixed_arrays_are_explained(self):
+        def explained(operator):
+            theirs = Outcome("42883", f"operator does not exist: {operator}")
+            return explanation(Pair("", frozenset(), Outcome(), theirs)) is not None
+
+        self.assertTrue(explained("bigint[] && integer[]"))
+        self.assertFalse(explained("bigint[] && text[]"))
+        self.assertFalse(explained("numeric & integer"))
 
 
 class GeneratorTest(unittest.TestCase):

@@ -1,9 +1,11 @@
 """Decides whether two outcomes of a statement differ, and lists the differences that may be."""
 
+import re
 from collections import Counter
 from typing import Callable, NamedTuple
 
 SUCCESS = "00000"
+UNDEFINED_OPERATOR = "42883"
 
 
 class Outcome(NamedTuple):
@@ -54,8 +56,18 @@ class Explained(NamedTuple):
     applies: Callable[[Pair], bool]
 
 
-# In each of these Isochron reports an error, so none can hide a wrong row.
+_MIXED_ARRAYS = re.compile(r"operator does not exist: bigint\[\] (&&|@>) integer\[\]")
+
+# In the first of these PostgreSQL cannot bind the statement. In the others Isochron reports an
+# error. So none can hide a row that differs from PostgreSQL's.
 EXPLAINED = [
+    Explained(
+        "docs/types.md",
+        "The operators of arrays convert elements of different types to a common one.",
+        lambda pair: pair.theirs.state == UNDEFINED_OPERATOR
+        and pair.ours.state[:2] != "XX"
+        and _MIXED_ARRAYS.fullmatch(pair.theirs.tag) is not None,
+    ),
     Explained(
         "docs/rights.md",
         "ON CONFLICT DO UPDATE checks the existing row against the policies before its WHERE.",
@@ -82,6 +94,6 @@ EXPLAINED = [
 
 
 def explanation(pair: Pair) -> Explained | None:
-    if pair.ours.state == SUCCESS:
+    if pair.ours.state == SUCCESS and pair.theirs.state != UNDEFINED_OPERATOR:
         return None
     return next((one for one in EXPLAINED if one.applies(pair)), None)

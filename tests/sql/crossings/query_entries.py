@@ -24,7 +24,7 @@ VALUES: Entries = [
     "CASE WHEN {plain} THEN x.v ELSE {number} END",
     "twice(x.k)",
     Entry("v_of(x.k)", 0.5, unless="large"),
-    "(SELECT {max(y.v) | count(*) | sum(y.k + x.k)} FROM {other} y WHERE {link})",
+    "(SELECT {max(y.v) | count(*) | sum(y.k + x.k)::bigint} FROM {other} y WHERE {link})",
     Entry("(SELECT y.v FROM u y WHERE y.id = x.k)", 0.5),
     Entry("(SELECT y.v FROM {other} y WHERE {link} ORDER BY 1 {direction} LIMIT 1)", 0.5),
     Entry("cardinality(ARRAY(SELECT y.id FROM {other} y WHERE {link}))", 0.3),
@@ -48,7 +48,7 @@ PLAIN: Entries = [
     "x.s {LIKE 'Ab%' | LIKE '%b c%' | ILIKE 'ab1%'}",
     Entry("lower(x.s) {= | >} 'ab1'", 0.5),
     Entry("ARRAY[x.k, x.v::int] {&& | @>} ARRAY[{number}]", 0.5),
-    Entry("int4range(x.k, x.k + 2) @> {number}", 0.3),
+    Entry("int4range(x.k::int, x.k::int + 2) @> {number}", 0.3),
     Entry("to_tsvector('simple', x.s) @@ '{b | ab1 | !b}'", 0.3),
 ]
 

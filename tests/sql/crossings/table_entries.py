@@ -140,7 +140,7 @@ INDEXES = [
     _index("USING gin ((ARRAY[k, v::int]))", "ARRAY[k, v::int] && ARRAY[0, 1, 2, 3]"),
     _index("USING gin (s gin_trgm_ops)", "s LIKE '%b c%'"),
     _index("USING gin (to_tsvector('simple', s))", "to_tsvector('simple', s) @@ 'b'"),
-    _index("USING gist (int4range(k, k + 2))", "int4range(k, k + 2) && int4range(1, 4)"),
+    _index("USING gist (int8range(k, k + 2))", "int8range(k, k + 2) && int8range(1, 4)"),
     _index("(g)", f"g {_ANY_NUMBER}", needs="generated"),
     Entry(
         "CREATE INDEX ON member (id, w) /*isochron WITH (interleave_in = 't')*/",
@@ -175,6 +175,13 @@ CONSTRAINTS: Entries = [
     Entry(
         "ALTER TABLE child ADD FOREIGN KEY (t_id) REFERENCES t (id) {referential_actions}",
         3, needs="keyed", unless="child dropping", gives="child picky", probe="TABLE child",
+    ),
+    Entry(
+        "INSERT INTO child VALUES (1, 1); "
+        "ALTER TABLE child ADD FOREIGN KEY (t_id) REFERENCES t (id) "
+        "ON DELETE SET DEFAULT ON UPDATE {SET DEFAULT | RESTRICT} INITIALLY DEFERRED",
+        0.3, needs="keyed", unless="child dropping", gives="child picky deferred postponed",
+        probe="TABLE child",
     ),
     Entry(
         "ALTER TABLE t ADD FOREIGN KEY (k) REFERENCES kinds {referential_actions}",
@@ -313,8 +320,17 @@ TABLES: Tables = {
     "timing": ["BEFORE", "AFTER"],
     "events": ["INSERT", "UPDATE", "DELETE", Entry("INSERT OR UPDATE OR DELETE", 5)],
     "referential_actions": ["ON DELETE {reaction} ON UPDATE {reaction} {deferral}"],
-    "reaction": [Entry("CASCADE", 4), Entry("SET NULL", 2), "SET DEFAULT", "NO ACTION", "RESTRICT"],
-    "deferral": [Entry("", 2), Entry("INITIALLY DEFERRED", gives="deferred postponed")],
+    "reaction": [
+        Entry("CASCADE", 4),
+        Entry("SET NULL", 2),
+        Entry("SET DEFAULT", marks="defaulted"),
+        "NO ACTION",
+        "RESTRICT",
+    ],
+    "deferral": [
+        Entry("", 2),
+        Entry("INITIALLY DEFERRED", unless="defaulted", gives="deferred postponed"),
+    ],
     "visible": ["k > 1", "k < 3 OR k IS NULL", "v < 4", "k IN (SELECT y.k FROM u y)"],
 }
 

@@ -173,6 +173,11 @@ UTILITIES: Entries = [
         4, needs="block",
     ),
     Entry(
+        "DECLARE c{n} CURSOR FOR SELECT * FROM t x WHERE x.id < 20 ORDER BY x.id "
+        "FOR {UPDATE | SHARE}; FETCH c{n}; {change}; FETCH ALL c{n}; CLOSE c{n}",
+        1.5, needs="block",
+    ),
+    Entry(
         "DECLARE c{n} CURSOR FOR SELECT id FROM t WHERE id = {id} FOR UPDATE; FETCH c{n}; "
         "{UPDATE t x SET {assignment} | DELETE FROM t} WHERE CURRENT OF c{n}; CLOSE c{n}",
         2, needs="block", unless="partitioned",
@@ -278,8 +283,12 @@ TABLES: Tables = {
     # PostgreSQL cannot rebuild the indexes of a partitioned table in a block.
     "reindex": [Entry("REINDEX", unless="block"), Entry("REINDEX", unless="partitioned")],
     "inner_command": [
+        Entry("{inner_definition}", unless="block"),
+        Entry("{inner_definition}", unless="postponed"),
+        "DELETE FROM t WHERE id = 4",
+    ],
+    "inner_definition": [
         "CREATE INDEX IF NOT EXISTS inner{n} ON {leaf} (v)",
         "TRUNCATE {leaf} CASCADE",
-        "DELETE FROM t WHERE id = 4",
     ],
 }
