@@ -40,6 +40,8 @@ add_floor(
     search_records.cc
     record_level.cc
     index_records.cc
+    cluster_privileges.cc
+    snapshot_rights.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

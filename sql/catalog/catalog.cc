@@ -32,8 +32,12 @@ const ObjectSet& BuiltIns() {
 
 }  // namespace
 
-Catalog::Catalog(uint64_t version, ObjectSet objects, NameScope scope)
-    : version_(version), objects_(std::move(objects)), scope_(std::move(scope)) {
+Catalog::Catalog(uint64_t version, ObjectSet objects, NameScope scope,
+                 std::shared_ptr<const SnapshotRights> snapshot_rights)
+    : version_(version),
+      objects_(std::move(objects)),
+      scope_(std::move(scope)),
+      snapshot_rights_(std::move(snapshot_rights)) {
   ResolvePath();
 }
 
@@ -41,6 +45,7 @@ Catalog::Catalog(const Catalog& other, NameScope scope)
     : version_(other.version_),
       objects_(other.objects_),
       scope_(std::move(scope)),
+      snapshot_rights_(other.snapshot_rights_),
       uses_(other.uses_) {
   if (scope_ == other.scope_) {
     search_path_ = other.search_path_;
@@ -52,7 +57,7 @@ Catalog::Catalog(const Catalog& other, NameScope scope)
 
 std::shared_ptr<const Catalog> Catalog::With(uint64_t version,
                                              const CatalogChanges& changes) const {
-  return std::make_shared<const Catalog>(version, objects_.With(changes), scope_);
+  return std::make_shared<const Catalog>(version, objects_.With(changes), scope_, snapshot_rights_);
 }
 
 std::shared_ptr<const Catalog> Catalog::Recording(std::shared_ptr<const Catalog> original,

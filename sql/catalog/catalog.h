@@ -21,7 +21,8 @@
 
 namespace sql {
 
-struct Routine;  // Defined in routine.h.
+struct Routine;         // Defined in routine.h.
+struct SnapshotRights;  // Defined in snapshot_rights.h.
 
 // What the names and the dates in a session's statements refer to.
 struct NameScope {
@@ -51,7 +52,8 @@ class Catalog {
  public:
   // Every catalog also contains the system views (builtins.h), and the built-in databases and
   // schemas.
-  Catalog(uint64_t version, ObjectSet objects, NameScope scope = {});
+  Catalog(uint64_t version, ObjectSet objects, NameScope scope = {},
+          std::shared_ptr<const SnapshotRights> snapshot_rights = nullptr);
   // Shares the objects of `other`.
   Catalog(const Catalog& other, NameScope scope);
 
@@ -96,6 +98,8 @@ class Catalog {
   bool holds_roles() const { return Find(kBuiltInOwner) != nullptr; }
   // Whether a privilege statement has turned PostgreSQL's rules on. That is never undone.
   bool enforces_rights() const { return enforces_rights_; }
+  // Null unless this is a snapshot's catalog with the rights of the present.
+  const SnapshotRights* snapshot_rights() const { return snapshot_rights_.get(); }
   std::vector<const Role*> roles() const;  // Without the built-in owner.
   const Role* FindRole(std::string_view name) const;
   const Role* FindRole(const RoleReference& role) const;
@@ -177,6 +181,7 @@ class Catalog {
   const uint64_t version_;
   const ObjectSet objects_;
   const NameScope scope_;
+  const std::shared_ptr<const SnapshotRights> snapshot_rights_;
   const bool enforces_rights_ = objects_.Find(kDatabaseOwnerRole) != nullptr;
   std::vector<std::string> search_path_;
   std::vector<std::string> lookup_path_;

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/routine.h"
@@ -188,13 +189,21 @@ Securable SecurableOf(const Catalog& catalog, const Table& table, const Column& 
 
 Securable BuiltInSecurable(const Catalog& catalog, AclKind kind, std::string_view name,
                            std::string_view identity, bool open) {
-  return {.kind = kind,
-          .noun = NounOfBuiltIn(kind),
-          .name = name,
-          .owner = BuiltInOwner(catalog),
-          .holder = kind == AclKind::kParameter ? kInitialDatabase : catalog.scope().database,
-          .key = std::string{kBuiltInAcl, static_cast<char>(kind)}.append(name).append(identity),
-          .granted = open ? PublicPrivileges(kind) : PrivilegeSet()};
+  PrivilegeSet granted = open ? PublicPrivileges(kind) : PrivilegeSet();
+  std::string key_name(name);
+  if (kind == AclKind::kParameter && IsGuardedParameter(absl::AsciiStrToLower(key_name))) {
+    absl::AsciiStrToLower(&key_name);
+    const std::optional<ClusterPrivilege> which = FindClusterPrivilege(key_name);
+    if (which.has_value() && !IsWithheld(catalog, *which)) granted = privilege::kSet;
+  }
+  return {
+      .kind = kind,
+      .noun = NounOfBuiltIn(kind),
+      .name = name,
+      .owner = BuiltInOwner(catalog),
+      .holder = kind == AclKind::kParameter ? kInitialDatabase : catalog.scope().database,
+      .key = std::string{kBuiltInAcl, static_cast<char>(kind)}.append(key_name).append(identity),
+      .granted = granted};
 }
 
 const Acl* StoredAcl(const Catalog& catalog, const Securable& securable) {
@@ -218,7 +227,11 @@ Acl InitialAcl(const Securable& securable) {
 
 Acl AclOf(const Catalog& catalog, const Securable& securable) {
   const Acl* const stored = StoredAcl(catalog, securable);
-  return stored != nullptr ? *stored : InitialAcl(securable);
+  if (stored == nullptr) return InitialAcl(securable);
+  Acl acl = *stored;
+  if (securable.kind == AclKind::kParameter)
+    AddGrant({ObjectId(), securable.owner, securable.granted}, &acl);
+  return acl;
 }
 
 Acl::iterator FindGrantLike(const Grant& grant, Acl* acl) {

@@ -10,6 +10,7 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
 #include "sql/catalog/catalog.pb.h"
+#include "sql/catalog/cluster_privileges.h"
 
 namespace sql {
 namespace {
@@ -162,6 +163,11 @@ LevelNeed NeedOfRecord(absl::string_view record) {
     return {runtime::kNewestLevel, "a record that cannot be parsed"};
   LevelNeed need;
   AddNeedOfFields(message, &need);
+  for (const isochron::sql::Acl& acl : message.acls()) {
+    for (const ClusterPrivilege which : kAllClusterPrivileges) {
+      if (acl.key() == WithheldKey(which)) need.Add(runtime::feature::kClusterPrivileges);
+    }
+  }
   return need;
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/catalog/routine.h"
+#include "sql/catalog/snapshot_rights.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -26,6 +26,27 @@ Rights::Rights(const Catalog& catalog, const Role* role, bool unlimited)
   if (superuser_ || role == nullptr) return;
   inherited_.push_back(role->id);
   AddGroups(/*only_inherited=*/true, ObjectId(), &inherited_);
+}
+
+Rights Rights::InSnapshot() const {
+  const SnapshotRights* const snapshot = catalog_.snapshot_rights();
+  if (snapshot == nullptr || superuser_) return *this;
+  const bool existed = role_ != nullptr && snapshot->then->Find(role_->id) != nullptr;
+  return {*snapshot->then, existed ? role_->id : ObjectId()};
+}
+
+const Object* Rights::OldForm(ObjectId object) const {
+  const SnapshotRights* const snapshot = catalog_.snapshot_rights();
+  const bool matters = snapshot != nullptr && !superuser_ && snapshot->Decides(object);
+  return matters ? snapshot->then->Find(object) : nullptr;
+}
+
+bool Rights::IsOutOfReach(const Object& old) const {
+  const Catalog& today = *catalog_.snapshot_rights()->now;
+  const Object* const now = today.Find(old.id);
+  if (now == nullptr || !now->is_relation() || now->schema == old.schema) return false;
+  const Rights rights(today, role_ != nullptr ? role_->id : ObjectId());
+  return !rights.RequireOnSchema(now->schema, privilege::kUsage).ok();
 }
 
 bool Rights::AddGroups(bool only_inherited, ObjectId admin_of,
@@ -62,7 +83,7 @@ bool Rights::Owns(const Object& object) const {
          (object.kind == Object::Kind::kSchema && object.name == catalog_.scope().temporary_schema);
 }
 
-PrivilegeSet Rights::On(const Securable& securable) const {
+PrivilegeSet Rights::Held(const Securable& securable) const {
   const PrivilegeSet all = AllPrivileges(securable.kind);
   if (superuser_) return all;
   const auto is_for_me = [this](ObjectId grantee) {
@@ -75,7 +96,9 @@ PrivilegeSet Rights::On(const Securable& securable) const {
     if (Inherits(securable.owner)) held = all;
     if (is_for_me(securable.grantee)) held |= securable.granted;
   }
-  if (securable.kind == AclKind::kSchema) {
+  if (securable.kind == AclKind::kParameter) {
+    held |= securable.granted;  // The stored ACL leaves it out (cluster_privileges.h).
+  } else if (securable.kind == AclKind::kSchema) {
     if (Inherits(kReadAllDataRole) || Inherits(kWriteAllDataRole)) held |= privilege::kUsage;
     // The session's temporary schema serves each of its roles.
     if (securable.name == catalog_.scope().temporary_schema) held = all;
@@ -86,6 +109,23 @@ PrivilegeSet Rights::On(const Securable& securable) const {
     }
   }
   return held & all;
+}
+
+PrivilegeSet Rights::On(const Securable& securable) const {
+  const PrivilegeSet held = Held(securable);
+  const Object* const old = OldForm(securable.holder);
+  // Neither a setting nor the session's temporary schema has a past.
+  if (old == nullptr || securable.kind == AclKind::kParameter ||
+      (securable.kind == AclKind::kSchema && old->name == catalog_.scope().temporary_schema)) {
+    return held;
+  }
+  if (IsOutOfReach(*old)) return 0;
+  const Rights then = InSnapshot();
+  Securable as_it_was = securable;
+  // A database also holds the ACLs of built-in things, whose owners never change.
+  if (old->kind != Object::Kind::kDatabase || securable.kind == AclKind::kDatabase)
+    as_it_was.owner = OwnerOf(then.catalog_, *old);
+  return held & then.Held(as_it_was);
 }
 
 PrivilegeSet Rights::On(const Object& object) const { return On(SecurableOf(catalog_, object)); }
@@ -99,17 +139,33 @@ PrivilegeSet Rights::OptionsOn(const Securable& securable) const {
   return options;
 }
 
-bool Rights::HasOnColumn(const Table& table, const Column* column, PrivilegeSet any_of) const {
-  if (superuser_ || (On(table) & any_of)) return true;
+bool Rights::HoldsOnColumn(const Table& table, const Column* column, PrivilegeSet any_of) const {
+  if (superuser_ || (Held(SecurableOf(catalog_, table)) & any_of)) return true;
   const auto has = [&](const Column& one) {
-    return (On(SecurableOf(catalog_, table, one)) & any_of) != 0;
+    return (Held(SecurableOf(catalog_, table, one)) & any_of) != 0;
   };
   return column != nullptr ? has(*column) : std::ranges::any_of(table.columns, has);
 }
 
-bool Rights::IsSubjectToPolicies(const Table& table) const {
-  return table.row_security.enabled && !Has(&Role::Attributes::bypasses_row_security) &&
-         (table.row_security.forced || !Owns(table));
+bool Rights::HasOnColumn(const Table& table, const Column* column, PrivilegeSet any_of) const {
+  if (!HoldsOnColumn(table, column, any_of)) return false;
+  const Object* const old = OldForm(table.id);
+  if (old == nullptr) return true;
+  return !IsOutOfReach(*old) && InSnapshot().HoldsOnColumn(*old->As<Table>(), column, any_of);
+}
+
+absl::InlinedVector<Rights::Policies, 2> Rights::PoliciesOn(const Table& table) const {
+  absl::InlinedVector<Policies, 2> found;
+  const auto add = [&found](const Rights& rights, const Table& of) {
+    if (of.row_security.enabled && !rights.Has(&Role::Attributes::bypasses_row_security) &&
+        (of.row_security.forced || !rights.Owns(of))) {
+      found.push_back({&of.row_security, rights.inherited_});
+    }
+  };
+  add(*this, table);
+  const Table* const old = ObjectAs<Table>(OldForm(table.id));
+  if (old != nullptr && catalog_.snapshot_rights()->is_past) add(InSnapshot(), *old);
+  return found;
 }
 
 absl::Status Rights::RequireOwner(const Object& object) const {
@@ -142,41 +198,6 @@ absl::Status PermissionDenied(const Securable& securable) {
   return SqlError(sqlstate::kInsufficientPrivilege,
                   absl::StrCat("permission denied for ", std::string(securable.noun), " ",
                                std::string(securable.name)));
-}
-
-namespace {
-
-// Nobody can revoke a right on a dropped object, so a read of the past allows only its owner.
-// A routine without SECURITY DEFINER lends no rights, so its old callers may still call it.
-Acls AclsOfDropped(const Catalog& seen, const Object& object) {
-  const Routine* const routine = object.As<Routine>();
-  if (routine == nullptr) return {};
-  if (!routine->security_definer) return object.acls;
-  Securable securable = SecurableOf(seen, object);
-  securable.granted = 0;  // Without an ACL, PUBLIC could call it.
-  return {{securable.key, InitialAcl(securable)}};
-}
-
-}  // namespace
-
-CatalogChanges NewerRights(const Catalog& seen, const Catalog& committed, const Catalog& newest) {
-  CatalogChanges changes;
-  for (const auto& [id, now] : newest.objects().ChangesSince(committed.objects())) {
-    const Object* const then = seen.Find(id);
-    if (then != committed.Find(id)) continue;
-    if (id >= IdOfRole(0)) {
-      changes[id] = now;
-    } else if (then != nullptr) {
-      const std::shared_ptr<Object> object = CopyObject(*then);
-      object->acls = now != nullptr ? now->acls : AclsOfDropped(seen, *then);
-      if (now != nullptr) object->owner = now->owner;
-      if (const Table* const table = ObjectAs<Table>(now.get())) {
-        object->As<Table>()->row_security = table->row_security;
-      }
-      changes[id] = object;
-    }
-  }
-  return changes;
 }
 
 }  // namespace sql

@@ -5,6 +5,8 @@
 //   RETURN_IF_ERROR(rights.Require(table, privilege::kTrigger));
 //
 // Until the cluster enforces rights (Catalog::enforces_rights()), every role is a superuser.
+// With the catalog of an older snapshot, a privilege may have to be held both then and now
+// (snapshot_rights.h). Attributes, memberships and ownership are today's.
 //
 // Errors:      42501, with PostgreSQL's messages.
 // Lifetime:    the catalog must outlive it. It is cheap to make.
@@ -12,7 +14,6 @@
 #define SQL_CATALOG_RIGHTS_H_
 
 #include <cstdint>
-#include <memory>
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
@@ -38,6 +39,10 @@ class Rights {
     return superuser_ || (role_ != nullptr && role_->attributes.*attribute);
   }
 
+  // Returns the role's rights at the time of the catalog's snapshot, if it has one. A role that did
+  // not exist then gets those of PUBLIC. A superuser of today stays one.
+  Rights InSnapshot() const;
+
   // --- Roles. A superuser passes all three. ---
 
   // Whether it is that role or inherits from it.
@@ -61,7 +66,14 @@ class Rights {
   // Whether it has one of `any_of` on the table or on the column. Null means any column.
   bool HasOnColumn(const Table& table, const Column* column, PrivilegeSet any_of) const;
   // Whether the policies of the table apply to it.
-  bool IsSubjectToPolicies(const Table& table) const;
+  bool IsSubjectToPolicies(const Table& table) const { return !PoliciesOn(table).empty(); }
+  // A table's policies of one time, and the roles whose policies applied to this one then.
+  struct Policies {
+    const RowSecurity* security;
+    absl::InlinedVector<ObjectId, 8> roles;
+  };
+  // A row must pass each of these. A read of the past may have two: today's and those of its time.
+  absl::InlinedVector<Policies, 2> PoliciesOn(const Table& table) const;
 
   absl::Status RequireOwner(const Object& object) const;
   absl::Status Require(const Securable& securable, PrivilegeSet any_of) const;
@@ -74,6 +86,13 @@ class Rights {
  private:
   Rights(const Catalog& catalog, const Role* role, bool unlimited);
   bool Inherits(ObjectId role) const;
+  // Like On(), but it does not ask the snapshot's catalog.
+  PrivilegeSet Held(const Securable& securable) const;
+  bool HoldsOnColumn(const Table& table, const Column* column, PrivilegeSet any_of) const;
+  // Returns the object as it was at the snapshot's time, or null if its rights then do not matter.
+  const Object* OldForm(ObjectId object) const;
+  // Whether the object has moved since that time, into a schema that the role may not use.
+  bool IsOutOfReach(const Object& old) const;
   // Adds the roles that `roles` are members of. Returns whether `admin_of` is granted WITH ADMIN.
   bool AddGroups(bool only_inherited, ObjectId admin_of,
                  absl::InlinedVector<ObjectId, 8>* roles) const;
@@ -86,10 +105,6 @@ class Rights {
 
 // Returns 42501 with "permission denied for table t".
 absl::Status PermissionDenied(const Securable& securable);
-
-// Returns the changes that give `seen` the roles, owners, ACLs and policies of `newest`.
-// `seen` is `committed` with a transaction's own changes, which stay.
-CatalogChanges NewerRights(const Catalog& seen, const Catalog& committed, const Catalog& newest);
 
 }  // namespace sql
 

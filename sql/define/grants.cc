@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/comments.h"
 #include "sql/define/acl_changes.h"
 #include "sql/define/columns.h"
@@ -39,6 +41,31 @@ absl::Status CheckPrivileges(PrivilegeSet wanted, PrivilegeSet possible, const c
   return Error(sqlstate::kInvalidGrantOperation, "invalid privilege type ", word, " for ", noun);
 }
 
+// Returns the key of the mark that says that PUBLIC has lost SET, if the securable can have one.
+std::optional<std::string> WithheldKeyOf(const Securable& securable) {
+  if (securable.kind != AclKind::kParameter) return std::nullopt;
+  const std::optional<ClusterPrivilege> which =
+      FindClusterPrivilege(absl::AsciiStrToLower(std::string(securable.name)));
+  return which.has_value() ? std::optional(WithheldKey(*which)) : std::nullopt;
+}
+
+// The ACL of a parameter while none is stored, without a grant to PUBLIC.
+Acl OwnersAcl(Securable securable) {
+  securable.granted = 0;
+  return InitialAcl(securable);
+}
+
+void WarnOfIdleRevoke(const std::string& parameter, Editor* editor) {
+  const std::string name = absl::AsciiStrToLower(parameter);
+  if (IsGuardedParameter(name)) return;
+  editor->result().notices.push_back(
+      {.sqlstate = sqlstate::kWarning,
+       .message = absl::StrCat("REVOKE on parameter ", Quoted(parameter), " has no effect"),
+       .detail = name.ends_with("_staleness")
+                     ? "The privilege on isochron.read_timestamp covers all reads of the past."
+                     : "No role needs a privilege for it."});
+}
+
 // One GRANT or REVOKE.
 class Granter {
  public:
@@ -53,6 +80,7 @@ class Granter {
  private:
   // Returns the ACL with the changes that the statement has made so far.
   Acl Current(const Securable& securable) const;
+  void Store(const Securable& securable, Acl acl);
   absl::Status ChangeColumns(const Table& table, PrivilegeSet of_table);
   // `table` is set for a column. `all` says that ALL stands for `wanted`.
   absl::Status Change(const Securable& securable, const Table* table, PrivilegeSet wanted,
@@ -104,7 +132,30 @@ absl::Status Granter::Read() {
 Acl Granter::Current(const Securable& securable) const {
   const Acls& acls = editor_.FindObject(securable.holder)->acls;
   const auto stored = acls.find(securable.key);
-  return stored != acls.end() ? stored->second : InitialAcl(securable);
+  const std::optional<std::string> withheld = WithheldKeyOf(securable);
+  if (!withheld.has_value()) return stored != acls.end() ? stored->second : InitialAcl(securable);
+  Acl acl = stored != acls.end() ? stored->second : OwnersAcl(securable);
+  if (!acls.contains(*withheld)) AddGrant({ObjectId(), securable.owner, privilege::kSet}, &acl);
+  return acl;
+}
+
+void Granter::Store(const Securable& securable, Acl acl) {
+  Acls& acls = editor_.Edit<Object>(securable.holder)->acls;
+  if (const std::optional<std::string> withheld = WithheldKeyOf(securable)) {
+    const auto to_public = FindGrantLike({ObjectId(), securable.owner}, &acl);
+    if (to_public == acl.end() || (to_public->privileges & privilege::kSet) == 0) {
+      editor_.result().need.Add(runtime::feature::kClusterPrivileges);
+      acls.try_emplace(*withheld);
+    } else {
+      acls.erase(*withheld);
+      to_public->privileges ^= privilege::kSet;
+      if (to_public->privileges == 0) acl.erase(to_public);
+    }
+  }
+  acls.erase(securable.key);
+  const bool may_be_absent =
+      securable.kind == AclKind::kColumn || securable.kind == AclKind::kParameter;
+  if (!may_be_absent || acl != OwnersAcl(securable)) acls[securable.key] = std::move(acl);
 }
 
 absl::Status Granter::Merge(ObjectId owner, ObjectId grantor, PrivilegeSet privileges,
@@ -144,10 +195,7 @@ absl::Status Granter::Change(const Securable& securable, const Table* table, Pri
                       written_.grants ? "were granted" : "could be revoked", " for ", subject));
   }
   RETURN_IF_ERROR(Merge(securable.owner, best.grantor, best.options, &acl));
-  Acls& acls = editor_.Edit<Object>(securable.holder)->acls;
-  acls.erase(securable.key);
-  const bool may_be_absent = table != nullptr || securable.kind == AclKind::kParameter;
-  if (!may_be_absent || acl != InitialAcl(securable)) acls[securable.key] = std::move(acl);
+  Store(securable, std::move(acl));
   return absl::OkStatus();
 }
 
@@ -250,13 +298,7 @@ absl::Status Apply(const GrantPrivileges& written, Editor* editor) {
     RETURN_IF_ERROR(granter.ChangeObject(target));
   }
   if (written.grants || written.on != GrantPrivileges::On::kParameter) return absl::OkStatus();
-  for (const syntax::Name& name : written.names) {
-    if (name.back() == "session_replication_role") continue;
-    editor->result().notices.push_back(
-        {.sqlstate = sqlstate::kWarning,
-         .message = absl::StrCat("REVOKE on parameter ", Quoted(name.back()), " has no effect"),
-         .detail = "Only session_replication_role needs a privilege."});
-  }
+  for (const syntax::Name& name : written.names) WarnOfIdleRevoke(name.back(), editor);
   return absl::OkStatus();
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -98,6 +99,8 @@ Task<absl::StatusOr<Datum>> RecoverNamedTables(const Function*, Row arguments, F
 Task<absl::StatusOr<Datum>> ListTableHistory(const Function* self, Row arguments, Frame* frame) {
   CO_RETURN_IF_ERROR(co_await frame->session().database.world().level().Require(
       runtime::feature::kFlashback, "table_history()"));
+  CO_RETURN_IF_ERROR(RequireClusterPrivilege(Rights(frame->catalog()), frame->catalog(),
+                                             ClusterPrivilege::kReadPast));
   CO_ASSIGN_OR_RETURN(const flashback::TableName name,
                       ParseOldTableName(*frame, arguments[0].text()));
   std::optional<Timestamp> since;

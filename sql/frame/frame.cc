@@ -132,6 +132,17 @@ void Frame::NoteSchemaChange() const {
   }
 }
 
+bool Frame::ServesViewOrPolicy() const {
+  for (const Frame* frame = this; frame != nullptr; frame = frame->parent_) {
+    if (frame->plan_ == nullptr) continue;
+    for (const Need& need : frame->plan_->needs) {
+      const Object* const object = frame->plan_->catalog->Find(need.object);
+      if (need.filtered || (object != nullptr && object->kind == Object::Kind::kView)) return true;
+    }
+  }
+  return false;
+}
+
 void Frame::HideWritesFromCallers() {
   for (Frame* frame = parent_; frame != nullptr; frame = frame->parent_) {
     if (frame->plan_ != nullptr && frame->read_point_ == nullptr) {

@@ -91,6 +91,8 @@ class Frame final : public SessionFacts {
   bool IsOpenedByCaller(TableId table) const;
   // Tells those queries that this frame changes the schema.
   void NoteSchemaChange() const;
+  // Whether one of them, or the frame's own query, uses a view or a policy.
+  bool ServesViewOrPolicy() const;
   // Makes this the frame of a query, whose plan must outlive it.
   void set_plan(const PlannedStatement* plan) { plan_ = plan; }
   // Whether the frame runs a plan that changes the table.

@@ -10,7 +10,9 @@
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/snapshot_rights.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/transact.h"
@@ -48,7 +50,8 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> NewestForRights(Frame* fram
 // A superuser keeps the snapshot as it is, so that a dump is consistent.
 bool IsSuperuserIn(const Catalog& catalog, const Frame& frame) {
   return Rights(catalog, frame.login_user()).is_superuser() &&
-         Rights(catalog, frame.user()).is_superuser();
+         Rights(catalog, frame.user()).is_superuser() &&
+         Rights(catalog, frame.settings().effects().user).is_superuser();
 }
 
 // Returns the transaction that has supplied the frame's catalog, or null if that is the newest one.
@@ -75,7 +78,62 @@ absl::Status CheckUsers(const Catalog& catalog, const std::string& login,
   return CheckMayBecome(catalog, effects.session_user, effects.user, /*of_session=*/false);
 }
 
+// Ends the session if its role is gone, or if another role has taken its name.
+absl::Status CheckLoginRole(const Role* role, SessionState* session) {
+  if (role != nullptr && (session->login.role == ObjectId() || session->login.role == role->id))
+    return absl::OkStatus();
+  session->record.terminate();
+  return SqlError(
+      sqlstate::kAdminShutdown,
+      absl::StrCat("the session's role \"", session->record.user, "\" does not exist any more"));
+}
+
+// The session chooses the time, so its user needs the right, also while a routine acts as an owner.
+absl::Status CheckRightToPast(const Frame& frame, const ReadTime& time) {
+  const Catalog& catalog = frame.catalog();
+  const SettingEffects& effects = frame.settings().effects();
+  const Rights rights(catalog, effects.user);
+  if (time.needs_privilege())
+    RETURN_IF_ERROR(RequireClusterPrivilege(rights, catalog, ClusterPrivilege::kReadPast));
+  const SnapshotRights* const snapshot = catalog.snapshot_rights();
+  if (snapshot == nullptr || rights.is_superuser() || rights.role() == nullptr ||
+      effects.user == effects.session_user || snapshot->then->Find(rights.role()->id) == nullptr ||
+      Rights(catalog, effects.session_user).InSnapshot().IsMemberOf(rights.role()->id)) {
+    return absl::OkStatus();
+  }
+  return SqlError(
+      {.sqlstate = sqlstate::kInsufficientPrivilege,
+       .message = absl::StrCat("permission denied to read the past as role \"", effects.user, "\""),
+       .detail = absl::StrCat("Role \"", effects.session_user, "\" was not a member then.")});
+}
+
+// Whether the value of a setting for the read time needs the privilege to read the past.
+bool ReachesFarBack(const std::string& name, const std::string& value) {
+  Settings trial;
+  if (!trial.Set(name, {{value}}, /*local=*/true).ok()) return false;
+  const SettingEffects& effects = trial.effects();
+  const ReadTime time{
+      .at = effects.read_timestamp,
+      .staleness = effects.max_staleness ? effects.max_staleness : effects.read_staleness};
+  return time.needs_privilege();
+}
+
 }  // namespace
+
+absl::Status CheckOldCode(const Frame& frame, ObjectId object) {
+  const SnapshotRights* const snapshot = frame.stored_catalog()->snapshot_rights();
+  if (snapshot == nullptr || !snapshot->changes.contains(object)) return absl::OkStatus();
+  return CheckOldDefinition(frame.catalog(), frame.settings().effects().user, object,
+                            frame.acts_as_owner() || frame.ServesViewOrPolicy());
+}
+
+absl::Status CheckRightToReadAt(const Catalog& catalog, const std::string& name,
+                                const std::string& value) {
+  if (!IsReadTimeSetting(absl::AsciiStrToLower(name))) return absl::OkStatus();
+  const absl::Status allowed =
+      RequireClusterPrivilege(Rights(catalog), catalog, ClusterPrivilege::kReadPast);
+  return allowed.ok() || ReachesFarBack(name, value) ? allowed : absl::OkStatus();
+}
 
 absl::Status NoteLogin(const std::shared_ptr<const Catalog>& catalog, SessionState* session) {
   const std::string& user = session->record.user;
@@ -87,8 +145,10 @@ absl::Status NoteLogin(const std::shared_ptr<const Catalog>& catalog, SessionSta
   if (!session->login.limited) return absl::OkStatus();
   session->settings.Fix("is_superuser", "off");
   for (const Settings::Line& line : session->settings.All()) {
-    if (line.source == SettingSource::kClient)
-      RETURN_IF_ERROR(RequireRightToSet(as_user, std::string(line.name)));
+    if (line.source != SettingSource::kClient) continue;
+    const std::string name(line.name);
+    RETURN_IF_ERROR(RequireRightToSet(as_user, name));
+    RETURN_IF_ERROR(CheckRightToReadAt(as_user, name, session->settings.Get(name).value_or("")));
   }
   return absl::OkStatus();
 }
@@ -100,8 +160,11 @@ Task<absl::Status> SettleRights(Frame* frame) {
 }
 
 Task<absl::Status> UseRightsInForce(Frame* frame) {
-  if (MayHaveOldRights(*frame)) CO_RETURN_IF_ERROR(co_await UsePresentRights(frame));
-  co_return CheckIdentity(*frame);
+  if (!MayHaveOldRights(*frame)) co_return CheckIdentity(*frame);
+  CO_RETURN_IF_ERROR(co_await UsePresentRights(frame));
+  CO_RETURN_IF_ERROR(CheckIdentity(*frame));
+  const ReadTime time = TransactionOfCatalog(*frame)->read_time();
+  co_return time.is_past() ? CheckRightToPast(*frame, time) : absl::OkStatus();
 }
 
 Task<absl::Status> UsePresentRights(Frame* frame) {
@@ -109,15 +172,21 @@ Task<absl::Status> UsePresentRights(Frame* frame) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> newest, co_await NewestForRights(frame));
   const std::shared_ptr<const Catalog> seen = frame->stored_catalog();
   const Catalog& committed = TransactionOfCatalog(*frame)->committed_catalog();
-  if (newest == nullptr || !newest->enforces_rights() || newest->version() <= committed.version() ||
+  if (newest == nullptr || !newest->enforces_rights()) co_return absl::OkStatus();
+  if (const Role* const role = newest->FindRole(frame->session().record.user))
+    CO_RETURN_IF_ERROR(CheckLoginRole(role, &frame->session()));
+  if (newest->version() <= committed.version() ||
       (IsSuperuserIn(*newest, *frame) && IsSuperuserIn(*seen, *frame))) {
     co_return absl::OkStatus();
   }
   SessionState::PresentRights& last = frame->session().present_rights;
-  if (last.seen.lock() != seen || last.newest.lock() != newest) {
+  const bool is_past = TransactionOfCatalog(*frame)->read_time().is_past();
+  if (last.seen.lock() != seen || last.newest.lock() != newest ||
+      last.merged->snapshot_rights()->is_past != is_past) {
     VersionedCatalog& catalogs = frame->session().database.catalogs();
     last = {seen, newest,
-            seen->With(catalogs.NewDraftVersion(), NewerRights(*seen, committed, *newest))};
+            WithPresentRights(*seen, committed, *newest, frame->session().scope.database(), is_past,
+                              catalogs.NewDraftVersion())};
   }
   frame->UseCatalog(last.merged);
   co_return absl::OkStatus();
@@ -129,14 +198,11 @@ absl::Status CheckIdentity(const Frame& frame) {
   const std::string& login = session.record.user;
   if (!catalog.enforces_rights()) return absl::OkStatus();
   const Role* const role = catalog.FindRole(login);
-  const bool is_past = session.ReadOptions().time.is_past();
-  if (role == nullptr ||
-      (session.login.role != ObjectId() && session.login.role != role->id && !is_past)) {
-    session.record.terminate();
-    return SqlError(sqlstate::kAdminShutdown,
-                    absl::StrCat("the session's role \"", login, "\" does not exist any more"));
-  }
-  if (!catalog.is_draft() && !is_past) {
+  const SqlTransaction* const transaction = TransactionOfCatalog(frame);
+  const bool is_past = transaction != nullptr && transaction->read_time().is_past();
+  // An earlier role may have had the name. UsePresentRights() has checked today's.
+  if (role == nullptr || !is_past) RETURN_IF_ERROR(CheckLoginRole(role, &session));
+  if (role != nullptr && !catalog.is_draft() && !is_past) {
     session.login.role = role->id;
     session.login.limited = !role->attributes.superuser;
   }
@@ -149,6 +215,11 @@ bool SettingNeedsRoles(const Frame& frame, const std::string& name,
                        const std::optional<std::vector<std::string>>& values) {
   if (!values || values->empty()) return false;
   if (absl::EqualsIgnoreCase(name, "session_replication_role")) return true;
+  if (IsReadTimeSetting(absl::AsciiStrToLower(name))) {
+    // Each read checks the right again, so an allowed SET need not wait for the newest catalog.
+    const Catalog known(*frame.session().database.catalogs().LastKnown(), {.user = frame.user()});
+    return !CheckRightToReadAt(known, name, values->front()).ok();
+  }
   if (!IsIdentitySetting(name) || values->front() == "none") return false;
   const std::string& login = frame.login_user();
   // Another session user has no right to the role that logged in.
@@ -164,7 +235,10 @@ absl::Status CheckRightToSet(const Frame& frame, const std::string& name,
                                  "\" within security-definer function"));
   }
   if (!SettingNeedsRoles(frame, name, values)) return absl::OkStatus();
-  if (!IsIdentitySetting(name)) return RequireRightToSet(frame.catalog(), name);
+  if (!IsIdentitySetting(name)) {
+    RETURN_IF_ERROR(CheckRightToReadAt(frame.catalog(), name, values->front()));
+    return RequireRightToSet(frame.catalog(), name);
+  }
   // Until rights are enforced, the user that logged in needs no role.
   if (values->front() == frame.login_user() && !frame.stored_catalog()->enforces_rights())
     return absl::OkStatus();

@@ -26,12 +26,18 @@ absl::Status NoteLogin(const std::shared_ptr<const Catalog>& catalog, SessionSta
 
 // LoadCatalog(), and then the gate. A catalog from LoadCatalog() alone serves only to name things.
 runtime::Task<absl::Status> SettleRights(Frame* frame);
-// The gate: UsePresentRights(), and then CheckIdentity().
+// The gate: UsePresentRights(), CheckIdentity(), and the right to read the past if the frame does.
 runtime::Task<absl::Status> UseRightsInForce(Frame* frame);
 // If the frame's catalog is a snapshot's, gives it the rights of the present (SC-RIGHTS).
 runtime::Task<absl::Status> UsePresentRights(Frame* frame);
 // Ends the session if its role is gone. Fails with 42501 if it may no longer be its current user.
 absl::Status CheckIdentity(const Frame& frame);
+
+// Fails with 42501 if the frame reads the past, and must not use this old view or routine.
+absl::Status CheckOldCode(const Frame& frame, ObjectId object);
+// Fails with 42501 if the value is a read time that the user of the catalog's scope may not choose.
+absl::Status CheckRightToReadAt(const Catalog& catalog, const std::string& name,
+                                const std::string& value);
 
 // Whether SetAsUser() needs the frame to have the newest catalog, with its roles.
 bool SettingNeedsRoles(const Frame& frame, const std::string& name,

@@ -125,6 +125,10 @@ class PrimaryIndexesOnly final : public TableSizes {
 
 absl::Status CheckRightsOf(const PlannedStatement& plan, const Frame& frame) {
   if (!frame.stored_catalog()->enforces_rights()) return absl::OkStatus();
+  if (frame.stored_catalog()->snapshot_rights() != nullptr) {
+    for (const Need& need : plan.needs) RETURN_IF_ERROR(CheckOldCode(frame, need.object));
+    for (const ObjectId inlined : plan.routines) RETURN_IF_ERROR(CheckOldCode(frame, inlined));
+  }
   return CheckRights(plan, frame.catalog(), frame.settings().effects().row_security);
 }
 

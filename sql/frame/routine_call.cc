@@ -33,6 +33,7 @@ runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call)
   // The right to run a trigger's function was checked when the trigger was created.
   if (frame.stored_catalog()->enforces_rights() && frame.trigger() == nullptr)
     CO_RETURN_IF_ERROR(CheckExecute(frame.catalog(), routine));
+  CO_RETURN_IF_ERROR(CheckOldCode(frame, routine.id));
   if (frame.transaction() != nullptr) frame.transaction()->Use(routine.id);
   frame.EnterRoutine(routine);
   const Containment containment(&frame);

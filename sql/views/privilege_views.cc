@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/routine.h"
@@ -82,13 +83,21 @@ void FillDefaultAcls(const SessionFacts& session, ViewRows* rows) {
 }
 
 void FillParameterAcls(const SessionFacts& session, ViewRows* rows) {
-  const std::string prefix = BuiltInSecurable(session.catalog(), AclKind::kParameter, "").key;
+  const Catalog& catalog = session.catalog();
+  const std::string prefix = BuiltInSecurable(catalog, AclKind::kParameter, "").key;
+  Acls acls;  // By name.
+  for (const auto& [key, acl] : catalog.Find(kInitialDatabase)->acls) {
+    if (key.starts_with(prefix)) acls[key.substr(prefix.size())] = acl;
+  }
+  for (const ClusterPrivilege which : kAllClusterPrivileges) {
+    const std::string name(ParameterOf(which));
+    if (acls.contains(name) || IsWithheld(catalog, which))
+      acls[name] = AclOf(catalog, BuiltInSecurable(catalog, AclKind::kParameter, name));
+  }
   int64_t oid = kFirstTableId;
-  for (const auto& [key, acl] : session.catalog().Find(kInitialDatabase)->acls) {
-    if (!key.starts_with(prefix)) continue;
-    rows->Add({{"oid", Number(oid++)},
-               {"parname", Datum(key.substr(prefix.size()))},
-               {"paracl", AclItems(session, acl)}});
+  for (const auto& [name, acl] : acls) {
+    rows->Add(
+        {{"oid", Number(oid++)}, {"parname", Datum(name)}, {"paracl", AclItems(session, acl)}});
   }
 }
 

@@ -24,6 +24,7 @@
 #include "sql/commands/schema/table_lock.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/expression/routine_function.h"
+#include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/settings.h"
@@ -185,6 +186,7 @@ Task<absl::StatusOr<std::string>> HashPassword(runtime::World* world, std::strin
 absl::StatusOr<StoredSetting> CheckSettingToStore(Frame* frame,
                                                   const syntax::AlterDefaults& written) {
   ASSIGN_OR_RETURN(StoredSetting stored, CheckStoredDefault(frame, written));
+  RETURN_IF_ERROR(CheckRightToReadAt(frame->catalog(), stored.name, stored.value));
   if (!written.resets()) WarnOfSetting(stored.name, stored.value, &frame->notices());
   return stored;
 }

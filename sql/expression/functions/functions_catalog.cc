@@ -1,4 +1,5 @@
 // Catalog information functions, used by psql's \d and by the schema introspection of drivers.
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
@@ -71,9 +73,15 @@ absl::StatusOr<Array> DefaultPrivileges(const Evaluation& in, const std::string&
       {"F", "U", ""},  {"S", "U", ""},       {"T", "U", "U"},
   };
   const std::string owner = QuoteIdentifier(UserOfId(in, role));
+  const auto is_withheld = [&in](ClusterPrivilege which) {
+    return IsWithheld(in.session->catalog(), which);
+  };
   for (const Privileges& known : kDefaults) {
     if (known.kind != kind) continue;
     Array items;
+    // pg_dumpall writes only the differences from this result, so it would miss the REVOKE.
+    if (kind == "p" && std::ranges::any_of(kAllClusterPrivileges, is_withheld))
+      items.elements.emplace_back(absl::StrCat("=s/", owner));
     if (!known.of_public.empty())
       items.elements.emplace_back(absl::StrCat("=", known.of_public, "/", owner));
     if (!known.of_owner.empty())

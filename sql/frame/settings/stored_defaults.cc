@@ -96,7 +96,11 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
   }
   RETURN_IF_ERROR(RequireRightToSet(session->catalog(), stored.name));
   if (IsHistorySetting(stored.name) && !written.role && !written.database.empty()) {
-    RETURN_IF_ERROR(Rights(session->catalog()).RequireSuperuser("set " + stored.name));
+    const Rights rights(session->catalog());
+    const Securable parameter =
+        BuiltInSecurable(session->catalog(), AclKind::kParameter, stored.name);
+    if (!rights.Require(parameter, privilege::kSet).ok())
+      return rights.RequireSuperuser("set " + stored.name);
     if (written.resets()) return stored;
     ASSIGN_OR_RETURN(stored.value, CheckHistorySetting(stored.name, stored.value));
     return stored;

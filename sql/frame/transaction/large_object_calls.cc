@@ -35,9 +35,19 @@ runtime::Task<absl::Status> LargeObjectCalls::Authorize(const Call* call, Use us
   const LargeObject object = Object(call->integer(0));
   CO_ASSIGN_OR_RETURN(const sql::Object head, co_await object.Head());
   const Rights rights(call->session->catalog());
-  if (use == Use::kOwn) co_return rights.RequireOwner(head);
-  CO_RETURN_IF_ERROR(rights.Require(head, privilege::kSelect));
-  co_return use == Use::kWrite ? rights.Require(head, privilege::kUpdate) : absl::OkStatus();
+  const auto check = [use](const Rights& of_role, const sql::Object& on) {
+    if (use == Use::kOwn) return of_role.RequireOwner(on);
+    RETURN_IF_ERROR(of_role.Require(on, privilege::kSelect));
+    return use == Use::kWrite ? of_role.Require(on, privilege::kUpdate) : absl::OkStatus();
+  };
+  if (call->present == nullptr) co_return check(rights, head);
+  CO_RETURN_IF_ERROR(check(rights.InSnapshot(), head));
+  const LargeObject newest(call->present, database_, call->integer(0));
+  const absl::StatusOr<sql::Object> today = co_await newest.Head();
+  // Like a dropped table, one that is gone is left to its owner.
+  const Rights present(call->session->catalog());
+  if (HasState(today.status(), sqlstate::kUndefinedObject)) co_return present.RequireOwner(head);
+  co_return today.ok() ? check(present, *today) : today.status();
 }
 
 LargeObjectCalls::Result LargeObjectCalls::CreateAny(const Call* call) {

@@ -22,6 +22,7 @@ class LargeObjectCalls {
     const Function* function;
     Row arguments;  // None is null.
     const SessionFacts* session;
+    RowAccess* present = nullptr;  // In a read of the past, it reads today's owner and privileges.
 
     int64_t integer(size_t argument) const { return arguments[argument].integer(); }
   };

@@ -2,6 +2,7 @@
 #ifndef SQL_FRAME_TRANSACTION_READ_TIME_H_
 #define SQL_FRAME_TRANSACTION_READ_TIME_H_
 
+#include <chrono>
 #include <optional>
 #include <vector>
 
@@ -15,12 +16,18 @@
 namespace sql {
 
 struct ReadTime {
+  // Every role may read with a staleness up to this (SC-RIGHTS).
+  static constexpr runtime::Duration kShortStaleness = std::chrono::seconds(10);
+
   std::optional<runtime::Timestamp> at = {};
   std::optional<runtime::Duration> staleness = {};  // Takes precedence over `at`.
   bool bounded = false;  // `staleness` is only a limit, and NewestNearby() has the timestamp.
 
   bool operator==(const ReadTime&) const = default;
   bool is_past() const { return at.has_value() || staleness.has_value(); }
+  bool needs_privilege() const {
+    return staleness.has_value() ? *staleness > kShortStaleness : at.has_value();
+  }
 
   // Returns the timestamp for a snapshot that begins now. Requires is_past(). A staleness fails on
   // a disrupted clock, which may lag by any amount (TX-STALE). An unbounded one is only imprecise.

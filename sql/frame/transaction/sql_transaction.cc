@@ -307,6 +307,10 @@ txn::ReadPoint SqlTransaction::TakeReadPoint() {
 
 Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(LargeObjectCalls::Method method,
                                                               LargeObjectCalls::Call call) {
+  std::unique_ptr<SqlTransaction> present;
+  if (read_time().needs_privilege())
+    present = std::make_unique<SqlTransaction>(&schema_, SqlTransactionOptions{.read_only = true});
+  call.present = present.get();
   co_return co_await large_objects_.Run(method, &call);
 }
 

@@ -112,6 +112,10 @@ class SqlTransaction final : public RowAccess {
   // Whether a new attempt would lose something: locks, writes or the snapshot of all queries.
   bool begun() const { return rows_ != nullptr || block_snapshot_.has_value(); }
   bool queried() const { return queried_; }
+  // The time that the user has chosen for the reads, by a setting or by SET TRANSACTION SNAPSHOT.
+  ReadTime read_time() const {
+    return options_.time.is_past() ? options_.time : ReadTime{.at = options_.imported};
+  }
   // For a statement that touches no row, but whose effect a new attempt would lose.
   void Begin() { Rows(); }
   // For the system rows that commit with the statements. Requires a read-write transaction.

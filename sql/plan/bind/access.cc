@@ -1,11 +1,13 @@
 #include "sql/plan/bind/access.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/snapshot_rights.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/types/error.h"
 
@@ -25,14 +27,13 @@ struct PolicyConditions {
 };
 
 // With `of_new_row`, WITH CHECK takes the place of USING where there is one.
-PolicyConditions ConditionsFor(Binding* binding, const Table& table, PrivilegeSet command,
-                               bool of_new_row) {
-  const Rights rights = RightsOfActor(binding);
-  const auto is_mine = [&rights](ObjectId role) {
-    return role == ObjectId() || rights.HasRightsOf(role);
+PolicyConditions ConditionsAmong(const Rights::Policies& policies, PrivilegeSet command,
+                                 bool of_new_row) {
+  const auto is_mine = [&policies](ObjectId role) {
+    return role == ObjectId() || std::ranges::count(policies.roles, role) > 0;
   };
   PolicyConditions found;
-  for (const Policy& policy : table.row_security.policies) {
+  for (const Policy& policy : policies.security->policies) {
     const Definition& condition =
         of_new_row && !policy.check.empty() ? policy.check : policy.visible;
     if ((policy.command != 0 && policy.command != command) || condition.empty() ||
@@ -46,6 +47,48 @@ PolicyConditions ConditionsFor(Binding* binding, const Table& table, PrivilegeSe
     }
   }
   return found;
+}
+
+bool IsSameCondition(const Definition* one, const Definition* other) {
+  return one == other || (one->resolved() && one->tree == other->tree);
+}
+
+// A row must pass each of the results.
+std::vector<PolicyConditions> ConditionsFor(Binding* binding, const Table& table,
+                                            PrivilegeSet command, bool of_new_row) {
+  std::vector<PolicyConditions> lists;
+  const auto condition_of = &std::pair<const Policy*, const Definition*>::second;
+  for (const Rights::Policies& policies : RightsOfActor(binding).PoliciesOn(table)) {
+    PolicyConditions list = ConditionsAmong(policies, command, of_new_row);
+    // Most reads of the past find the same policies then and now.
+    if (lists.empty() ||
+        !std::ranges::equal(list.permissive, lists[0].permissive, IsSameCondition) ||
+        !std::ranges::equal(list.restrictive, lists[0].restrictive, IsSameCondition, condition_of,
+                            condition_of)) {
+      lists.push_back(std::move(list));
+    }
+  }
+  return lists;
+}
+
+// Today's policy may use a function, a table or a column that a snapshot does not have yet.
+absl::Status CheckFitsSnapshot(const Catalog& catalog, const Table& table,
+                               const Definition& condition) {
+  const auto exists = [&catalog](const Dependency& use) {
+    const Object* const object = catalog.Find(use.object);
+    const Table* const relation = ObjectAs<Table>(object);
+    if (relation == nullptr || relation->kind == Object::Kind::kSystemView)
+      return object != nullptr;
+    return std::ranges::all_of(use.columns, [relation](ColumnId column) {
+      return relation->FindColumn(column).has_value();
+    });
+  };
+  if (catalog.snapshot_rights() == nullptr || std::ranges::all_of(condition.uses, exists))
+    return absl::OkStatus();
+  return SqlError(
+      {.sqlstate = sqlstate::kInsufficientPrivilege,
+       .message = absl::StrCat("permission denied for table ", table.name),
+       .detail = "Its policy uses something that is newer than the statement's snapshot."});
 }
 
 // Binds the conditions of one table's policies on one of its rows.
@@ -88,6 +131,7 @@ class PolicyBinder {
           sqlstate::kInvalidObjectDefinition,
           absl::StrCat("infinite recursion detected in policy for relation \"", table_.name, "\""));
     }
+    RETURN_IF_ERROR(CheckFitsSnapshot(binding_.catalog(), table_, condition));
     ASSIGN_OR_RETURN(const syntax::Expression* const written, binding_.OpenCondition(condition));
     open.push_back(&condition);
     return written;
@@ -121,7 +165,10 @@ absl::Status UseSchemaOf(Binding* binding, const syntax::Name& name, int positio
 }
 
 bool HasPoliciesInForce(Binding* binding, const Table& table) {
-  if (!table.row_security.enabled || binding->is_resolving()) return false;
+  const SnapshotRights* const snapshot = binding->catalog().snapshot_rights();
+  const Table* const old = snapshot != nullptr ? snapshot->then->FindTable(table.id) : nullptr;
+  const bool enabled = table.row_security.enabled || (old != nullptr && old->row_security.enabled);
+  if (!enabled || binding->is_resolving()) return false;
   binding->access().for_one_user = true;
   binding->catalog().objects();  // Any change of the catalog may be one of a membership.
   return RightsOfActor(binding).IsSubjectToPolicies(table);
@@ -132,9 +179,12 @@ absl::StatusOr<logical::RelationPtr> KeepVisibleRows(Binding* binding, const Tab
                                                      logical::RelationPtr rows) {
   PolicyBinder binder(binding, &table, first);
   std::vector<const Definition*> kept;  // A policy for ALL applies once.
+  std::vector<PolicyConditions> lists;
   for (const PrivilegeName& command : NamesOfPrivileges(commands)) {
-    const PolicyConditions conditions =
-        ConditionsFor(binding, table, command.bit, /*of_new_row=*/false);
+    std::ranges::move(ConditionsFor(binding, table, command.bit, /*of_new_row=*/false),
+                      std::back_inserter(lists));
+  }
+  for (const PolicyConditions& conditions : lists) {
     std::vector<const Definition*> all;
     all.reserve(conditions.restrictive.size() + 1);
     for (const auto& [policy, condition] : conditions.restrictive) all.push_back(condition);
@@ -172,9 +222,11 @@ absl::StatusOr<std::vector<PolicyCheck>> BindPolicyChecks(Binding* binding, cons
   const PrivilegeSet command = row == CheckedRow::kInserted       ? privilege::kInsert
                                : row == CheckedRow::kMergeDeletes ? privilege::kDelete
                                                                   : privilege::kUpdate;
-  std::vector<PolicyConditions> lists = {ConditionsFor(binding, table, command, !exists)};
-  if (reads)
-    lists.push_back(ConditionsFor(binding, table, privilege::kSelect, /*of_new_row=*/false));
+  std::vector<PolicyConditions> lists = ConditionsFor(binding, table, command, !exists);
+  if (reads) {
+    std::ranges::move(ConditionsFor(binding, table, privilege::kSelect, /*of_new_row=*/false),
+                      std::back_inserter(lists));
+  }
   std::vector<PolicyCheck> checks;
   for (const PolicyConditions& conditions : lists) {
     ASSIGN_OR_RETURN(ExpressionPtr any, binder.AnyOf(conditions.permissive));

@@ -1,0 +1,156 @@
+#include "sql/catalog/snapshot_rights.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/rights.h"
+#include "sql/catalog/routine.h"
+#include "sql/types/error.h"
+
+namespace sql {
+namespace {
+
+// Nobody can revoke a right on a dropped object, so a read of the past allows only its owner.
+// A routine without SECURITY DEFINER lends no rights, so its old callers may still call it.
+Acls AclsOfDropped(const Catalog& seen, const Object& object) {
+  const Routine* const routine = object.As<Routine>();
+  if (routine == nullptr) return {};
+  if (!routine->security_definer) return object.acls;
+  Securable securable = SecurableOf(seen, object);
+  securable.granted = 0;  // Without an ACL, PUBLIC could call it.
+  return {{securable.key, InitialAcl(securable)}};
+}
+
+std::shared_ptr<const Object> WithRightsOf(const Catalog& seen, const Object& then,
+                                           const Object* now) {
+  const std::shared_ptr<Object> object = CopyObject(then);
+  object->acls = now != nullptr ? now->acls : AclsOfDropped(seen, then);
+  if (now != nullptr) object->owner = now->owner;
+  if (const Table* const table = ObjectAs<Table>(now)) {
+    object->As<Table>()->row_security = table->row_security;
+  }
+  return object;
+}
+
+bool LendsRights(const Object& object) {
+  if (const Routine* const routine = object.As<Routine>()) return routine->security_definer;
+  const Table* const table = object.As<Table>();
+  return object.kind == Object::Kind::kView && table->view.has_value() &&
+         !table->view->security_invoker.value_or(false);
+}
+
+// Returns the record of a routine, without what cannot change its results.
+std::string RecordOfCode(const Object& routine) {
+  const std::shared_ptr<Object> code = CopyObject(routine);
+  code->owner = {};
+  code->acls.clear();
+  code->comments.clear();
+  code->revision = 0;
+  return EncodeObject(*code);
+}
+
+bool IsSameView(const Table& then, const Table& now) {
+  if (!then.view.has_value() || !now.view.has_value()) return false;
+  const Definition& query = then.view->query;
+  return (query.resolved() ? query.tree == now.view->query.tree
+                           : query.text == now.view->query.text) &&
+         then.view->security_barrier == now.view->security_barrier &&
+         then.view->security_invoker == now.view->security_invoker && then.name == now.name &&
+         then.schema == now.schema;
+}
+
+// Routines find each other by name, so a new one can take the place of a dropped one.
+bool HasSuccessor(const Object& routine, const Catalog& newest) {
+  const ObjectName name{NameSpace::kRoutine, routine.database, routine.schema, routine.name};
+  return !newest.objects().FindAll(name).empty();
+}
+
+bool IsRedefined(const Object& then, const Object* now, const Catalog& newest) {
+  if (then.kind == Object::Kind::kStored) {
+    const Table* const table = ObjectAs<Table>(now);
+    const auto is_dropped = [table](const Column& column) {
+      return !column.is_index_expression() && !table->FindColumn(column.id).has_value();
+    };
+    return table != nullptr && std::ranges::any_of(then.As<Table>()->columns, is_dropped);
+  }
+  if (then.kind == Object::Kind::kView)
+    return now == nullptr || !IsSameView(*then.As<Table>(), *now->As<Table>());
+  if (then.kind != Object::Kind::kRoutine) return false;
+  if (now != nullptr) return RecordOfCode(then) != RecordOfCode(*now);
+  return LendsRights(then) || HasSuccessor(then, newest);
+}
+
+SnapshotRights::Change ChangeOf(const Catalog& committed, const Object& then,
+                                const Catalog& newest) {
+  const Object* const now = newest.Find(then.id);
+  SnapshotRights::Change change{.lends_rights = LendsRights(then),
+                                .definition = IsRedefined(then, now, newest)};
+  if (!change.lends_rights) return change;
+  // A dropped object passes to the built-in owner if its owner is dropped too.
+  const ObjectId owner = OwnerOf(newest, now != nullptr ? *now : then);
+  change.owner = owner != OwnerOf(committed.enforces_rights() ? committed : newest, then);
+  return change;
+}
+
+}  // namespace
+
+bool SnapshotRights::Decides(ObjectId object) const {
+  if (is_past) return true;
+  const auto change = changes.find(object);
+  return change != changes.end() && change->second.definition;
+}
+
+std::shared_ptr<const Catalog> WithPresentRights(const Catalog& seen, const Catalog& committed,
+                                                 const Catalog& newest, ObjectId database,
+                                                 bool is_past, uint64_t version) {
+  const NameScope scope{.database = database};
+  SnapshotRights rights{.then = std::make_shared<const Catalog>(committed, scope),
+                        .now = std::make_shared<const Catalog>(newest, scope),
+                        .is_past = is_past};
+  CatalogChanges changes;
+  for (const auto& [id, now] : newest.objects().ChangesSince(committed.objects())) {
+    const Object* const then = committed.Find(id);
+    const bool is_role = id >= IdOfRole(0);
+    if (then != nullptr && !is_role) {
+      const SnapshotRights::Change change = ChangeOf(committed, *then, newest);
+      if (change.definition || change.owner) rights.changes[id] = change;
+    }
+    if (seen.is_draft() && seen.Find(id) != then) continue;
+    if (is_role) {
+      changes[id] = now;
+    } else if (const Object* const object = seen.Find(id)) {
+      changes[id] = WithRightsOf(seen, *object, now.get());
+    }
+  }
+  return std::make_shared<const Catalog>(version, seen.objects().With(changes), seen.scope(),
+                                         std::make_shared<const SnapshotRights>(std::move(rights)));
+}
+
+absl::Status CheckOldDefinition(const Catalog& catalog, std::string_view user, ObjectId object,
+                                bool guards) {
+  const SnapshotRights* const snapshot = catalog.snapshot_rights();
+  if (snapshot == nullptr) return absl::OkStatus();
+  const auto found = snapshot->changes.find(object);
+  if (found == snapshot->changes.end()) return absl::OkStatus();
+  const SnapshotRights::Change& change = found->second;
+  const Object& then = *snapshot->then->Find(object);
+  if (then.kind == Object::Kind::kStored) return absl::OkStatus();
+  // Otherwise the old definition would act with the rights of an owner who never had it.
+  if (!change.definition || !change.owner) {
+    if (!snapshot->is_past || (!change.lends_rights && !guards)) return absl::OkStatus();
+    const Rights rights(catalog, user);
+    const Object* const now = snapshot->now->Find(object);
+    if (rights.Owns(now != nullptr ? *now : then) && rights.InSnapshot().Owns(then))
+      return absl::OkStatus();
+  }
+  ErrorReport report = ReportOf(PermissionDenied(SecurableOf(*snapshot->then, then)));
+  report.detail = absl::StrCat("Its ", change.definition ? "definition" : "owner",
+                               " has changed since the time that the statement reads.");
+  return SqlError(std::move(report));
+}
+
+}  // namespace sql
