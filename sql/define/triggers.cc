@@ -170,7 +170,9 @@ absl::StatusOr<Trigger> DefineTrigger(const Editor& editor, const Table& table,
   if (written.initially_deferred) trigger.deferral = Deferral::kInitiallyDeferred;
   const Rights rights(editor.original());
   RETURN_IF_ERROR(CheckTriggerKind(table, trigger, written));
-  RETURN_IF_ERROR(rights.Require(table, privilege::kTrigger));
+  // Each partition gets a copy of a row trigger, which also fires for the partition's own writers.
+  for (const Table* holder : trigger.for_each_row ? TreeOf(editor, table) : std::vector{&table})
+    RETURN_IF_ERROR(rights.Require(*holder, privilege::kTrigger));
   if (!written.from_table.empty()) {
     ASSIGN_OR_RETURN(const Table* const from, ResolveTriggerTable(editor, written.from_table));
     RETURN_IF_ERROR(rights.Require(*from, privilege::kTrigger));
