@@ -99,7 +99,8 @@ absl::Status RequireOwner(const Editor& editor, const CatalogObject& object) {
 
 absl::Status RequireRightToDrop(const Editor& editor, const Object& object, const Index* index) {
   const Object* const schema = editor.catalog().FindSchema(object.schema);
-  if (schema != nullptr && object.kind != Object::Kind::kExtension &&
+  // All roles of a session share its temporary schema, but each drops only its own objects.
+  if (schema != nullptr && object.kind != Object::Kind::kExtension && !object.temporary() &&
       editor.rights().Owns(*schema)) {
     return absl::OkStatus();
   }
