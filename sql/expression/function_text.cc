@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -73,7 +74,12 @@ absl::StatusOr<int64_t> FindFunctionOid(const Catalog& catalog, absl::string_vie
   if (open != text.npos) {
     ASSIGN_OR_RETURN(arguments, ParseArgumentTypes(catalog, text.substr(open + 1)));
   }
-  if (name.size() > 1) RETURN_IF_ERROR(RequireSchema(name[name.size() - 2], catalog));
+  if (name.size() > 1) {
+    const std::string& schema = name[name.size() - 2];
+    RETURN_IF_ERROR(RequireSchema(schema, catalog));
+    if (schema != "pg_catalog")
+      RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(schema, privilege::kUsage));
+  }
   ParameterTypes none;
   const Overloads overloads =
       Resolver(&none, &catalog).FindFunctions(name, -1).value_or(Overloads());

@@ -12,6 +12,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/collation.h"
@@ -210,6 +211,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DefaultVa
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Cast& node, int position) {
   ASSIGN_OR_RETURN(const Type type, BindType(binding_.catalog(), node.type));
+  RETURN_IF_ERROR(UseSchemaOf(&binding_, node.type.name, position));
   if (node.implicit) {
     ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
     return binding_.resolver().Cast(std::move(operand), type, CastContext::kAssignment, position);
@@ -249,6 +251,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAs(const syntax::Expression&
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& node,
                                                          int position) {
   ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.operand));
+  if (node.id == 0) RETURN_IF_ERROR(UseSchemaOf(&binding_, node.collation, position));
   const Catalog& catalog = binding_.catalog();
   const auto* const created =
       node.id == 0 ? nullptr : ObjectAs<CollationDefinition>(catalog.Find(ObjectId(node.id)));

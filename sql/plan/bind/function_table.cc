@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/routine_function.h"
+#include "sql/plan/bind/access.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/bind/type_name.h"
@@ -80,6 +81,7 @@ absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
   std::vector<RecordField> fields;
   for (size_t i = 0; i < node.column_types.size(); ++i) {
     ASSIGN_OR_RETURN(Type field, BindType(binding->catalog(), node.column_types[i]));
+    RETURN_IF_ERROR(UseSchemaOf(binding, node.column_types[i].name, node.column_types[i].position));
     fields.push_back({.name = node.column_aliases[i], .type = std::move(field)});
   }
   ExpressionPtr& call = function->arguments[0];
