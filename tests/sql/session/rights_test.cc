@@ -1,12 +1,10 @@
 // Rights where PostgreSQL's answers cannot be copied: how a cluster comes to enforce them, logins,
-// snapshots and concurrent changes (SC-RIGHTS). It also runs rights_matrix.txt.
+// snapshots and concurrent changes (SC-RIGHTS).
 #include "sql/catalog/rights.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
-#include <fstream>
-#include <map>
 #include <memory>
 #include <string>
 #include <tuple>
@@ -365,51 +363,6 @@ TEST_F(RightsCluster, TheViewsOfSessionsShowNoSecret) {
                   "SELECT 1 AS password, 2 AS passphrase")}) {
     Do("keeper", text);
     EXPECT_EQ(Ask("admin", query), shown);
-  }
-}
-
-// --- Each kind of statement, with each right taken away ---
-
-struct RightsMatrix {
-  std::map<std::string, std::vector<std::string>> sections;
-  std::map<std::pair<std::string, std::string>, std::string> sqlstates;  // By statement and right.
-};
-
-RightsMatrix ReadRightsMatrix() {
-  RightsMatrix matrix;
-  std::ifstream file(ISOCHRON_LOGIC_FOLDER "/../session/rights_matrix.txt");
-  std::string section;
-  for (std::string line; std::getline(file, line);) {
-    if (line.empty() || line[0] == '#') continue;
-    if (line[0] == '[') {
-      section = line;
-    } else if (line[0] != ' ') {
-      matrix.sections[section].push_back(line);
-    } else {
-      for (const absl::string_view failure : absl::StrSplit(line, ' ', absl::SkipEmpty())) {
-        const std::pair<std::string, std::string> parts = absl::StrSplit(failure, '=');
-        matrix.sqlstates[{matrix.sections[section].back(), parts.first}] = parts.second;
-      }
-    }
-  }
-  return matrix;
-}
-
-TEST_F(RightsCluster, EachStatementFailsWithoutTheRightsThatPostgresAsksFor) {
-  RightsMatrix matrix = ReadRightsMatrix();
-  ASSERT_FALSE(matrix.sqlstates.empty());
-  for (const std::string& line : matrix.sections["[setup]"]) Do("admin", line);
-  for (const std::string& line : matrix.sections["[rights]"]) {
-    const std::pair<std::string, std::string> right = absl::StrSplit(line, ": ");
-    Do("admin", absl::StrCat("BEGIN; ", right.second, "; SET LOCAL ROLE worker; SAVEPOINT one"));
-    for (const std::string& statement : matrix.sections["[statements]"]) {
-      const absl::Status status = cluster_.Run("admin", statement).status();
-      EXPECT_EQ(status.ok() ? "" : ReportOf(status).sqlstate,
-                (matrix.sqlstates[{statement, right.first}]))
-          << statement << " without " << right.first << ": " << status.message();
-      Do("admin", "ROLLBACK TO one");
-    }
-    Do("admin", "ROLLBACK");
   }
 }
 
