@@ -1,5 +1,6 @@
 #include "sql/jobs/job_runner.h"
 
+#include <map>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -29,6 +30,9 @@ constexpr runtime::Duration kRetryPause = std::chrono::seconds(1);
 // How long a node that stops tries to give its jobs up. Otherwise their leases run out.
 constexpr runtime::Duration kGiveUpMax = std::chrono::seconds(1);
 constexpr size_t kJobsPerNodeMax = 16;
+// A full node still runs this many jobs of each user, so that nobody can hold up all others.
+constexpr size_t kJobsForEveryUser = 4;
+constexpr size_t kJobsOfAllUsersMax = 64;
 // From this run on, every error is final.
 constexpr int64_t kRunsMax = 100;
 
@@ -151,14 +155,19 @@ Task<absl::Status> JobRunner::Poll() {
   const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> unfinished,
                       co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobs, DecodeJob));
+  std::map<std::string, size_t> running_by_user;
+  for (const JobRecord& job : unfinished) running_by_user[job.spec.user] += running_.count(job.id);
   for (const JobRecord& job : unfinished) {
-    if (scope_.closed() || running_.size() >= kJobsPerNodeMax) break;
+    if (scope_.closed() || running_.size() >= kJobsOfAllUsersMax) break;
+    size_t& of_user = running_by_user[job.spec.user];
+    if (running_.size() >= kJobsPerNodeMax && of_user >= kJobsForEveryUser) continue;
     // The node that started a job has the first turn.
     const bool offered =
         job.run == 0 && job.schedule.empty() && jobs_.Now() < job.created + kJobLease;
     if (offered && job.node != jobs_.world().node()) continue;
     const bool known = job.attached || kinds_.contains(job.spec.kind);
     if (known && NeedsRunner(job, jobs_.Now()) && running_.insert(job.id).second) {
+      ++of_user;
       scope_.Spawn(Adopt(job.id));
     }
   }
