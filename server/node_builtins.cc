@@ -14,6 +14,7 @@
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "server/placement_builtins.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/homes.h"
 #include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
@@ -88,22 +89,31 @@ Task<absl::StatusOr<Datum>> OnShards(const sql::Function* self, sql::Row argumen
   return CallShardFunction(kMethod, self->returns_set, std::move(arguments), frame);
 }
 
+// For the functions that split or place shards. EXECUTE alone is not enough for them.
+template <ShardFunctions::Method kMethod>
+Task<absl::StatusOr<Datum>> Placing(const sql::Function* self, sql::Row arguments,
+                                    sql::Frame* frame) {
+  CO_RETURN_IF_ERROR(sql::RequireClusterPrivilege(sql::Rights(frame->catalog()), frame->catalog(),
+                                                  sql::ClusterPrivilege::kPlace));
+  co_return co_await OnShards<kMethod>(self, std::move(arguments), frame);
+}
+
 constexpr unsigned kOnCluster = sql::kUnrepeatable;
 constexpr sql::FunctionEntry kClusterFunctions[] = {
-    {"split_at(table any, key any) text", OnShards<&ShardFunctions::SplitAt>, kOnCluster},
-    {"merge_at(table any, key any) text", OnShards<&ShardFunctions::MergeAt>, kOnCluster},
-    {"move_replica(shard any, from any, to any) text", OnShards<&ShardFunctions::MoveReplica>,
+    {"split_at(table any, key any) text", Placing<&ShardFunctions::SplitAt>, kOnCluster},
+    {"merge_at(table any, key any) text", Placing<&ShardFunctions::MergeAt>, kOnCluster},
+    {"move_replica(shard any, from any, to any) text", Placing<&ShardFunctions::MoveReplica>,
      kOnCluster},
-    {"transfer_leader(shard any, node any) text", OnShards<&ShardFunctions::TransferLeader>,
+    {"transfer_leader(shard any, node any) text", Placing<&ShardFunctions::TransferLeader>,
      kOnCluster},
-    {"change_loop(shard any, loop any) text", OnShards<&ShardFunctions::ChangeLoop>, kOnCluster,
+    {"change_loop(shard any, loop any) text", Placing<&ShardFunctions::ChangeLoop>, kOnCluster,
      runtime::Level::k2},
     {"drain(node any) text", OnShards<&ShardFunctions::Drain>, kOnCluster},
     {"undrain(node any) text", OnShards<&ShardFunctions::Undrain>, kOnCluster},
     {"remove_node(node any) text", OnShards<&ShardFunctions::RemoveNode>, kOnCluster},
     {"give_up_region(region any) text", GiveUpRegion, kOnCluster, runtime::Level::k2},
     {"replace_after(interval any) text", OnShards<&ShardFunctions::ReplaceAfter>, kOnCluster},
-    {"set_replicas(count any) text", OnShards<&ShardFunctions::SetReplicas>, kOnCluster},
+    {"set_replicas(count any) text", Placing<&ShardFunctions::SetReplicas>, kOnCluster},
     {"plan_rebalance() setof text", OnShards<&ShardFunctions::PlanRebalance>, kOnCluster},
     {"finalize() text", FinalizeUpgrade, kOnCluster, runtime::Level::k2},
     {"set_epsilon(node any, interval any) text", InjectFault<Faults::Kind::kEpsilon>, kOnCluster},

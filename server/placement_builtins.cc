@@ -11,6 +11,7 @@
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "server/node_services.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/define/placement_request.h"
 #include "sql/define/placements.h"
 #include "sql/frame/frame.h"
@@ -33,6 +34,8 @@ Task<absl::Status> EditPlacements(sql::Frame* caller, PlacementEdit edit) {
   frame.transaction()->Begin();
   CO_RETURN_IF_ERROR(co_await frame.UseCatalogOfTransaction());
   CO_RETURN_IF_ERROR(co_await frame.UseCatalogWithRoles());
+  CO_RETURN_IF_ERROR(sql::RequireClusterPrivilege(sql::Rights(frame.catalog()), frame.catalog(),
+                                                  sql::ClusterPrivilege::kPlace));
   CO_ASSIGN_OR_RETURN(sql::CatalogChanges changes, edit(frame.catalog()));
   sql::Migration& migration = frame.transaction()->migration();
   migration.Apply(migration.StepOf(std::move(changes)));

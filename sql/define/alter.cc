@@ -153,6 +153,7 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
                                    hint->kind != AlterTable::Hint::Kind::kNothing)) {
       return NotSupported("this form of ALTER INDEX");
     } else if (ResetsPlacement(hint->parameters)) {
+      RETURN_IF_ERROR(RequireRightToPlace(*editor));
       index.placement.clear();
     }
   }

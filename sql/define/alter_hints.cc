@@ -1,6 +1,8 @@
 // The actions of ALTER TABLE that tune PostgreSQL's planner or its heap. They are checked as
 // PostgreSQL checks them, and a notice says that they have no effect.
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
@@ -54,6 +56,16 @@ absl::Status CheckResettable(const syntax::StorageParameter& parameter) {
   return NotSupported(absl::StrCat("RESET of ", parameter.name), parameter.position);
 }
 
+absl::Status ResetPlacing(const std::vector<syntax::StorageParameter>& written,
+                          const Editor& editor, Table* table) {
+  const bool placement = ResetsPlacement(written);
+  const bool local_reads =
+      std::ranges::count(written, kLocalReads, &syntax::StorageParameter::name) > 0;
+  if (placement) table->placement.clear();
+  if (local_reads) table->local_reads = false;
+  return placement || local_reads ? RequireRightToPlace(editor) : absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor) {
@@ -92,11 +104,10 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       editor->Notice("UNLOGGED has no effect: every table is replicated");
       break;
     case Kind::kResetParameters:
-      if (ResetsPlacement(action.parameters)) table->placement.clear();
+      RETURN_IF_ERROR(ResetPlacing(action.parameters, *editor, table));
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
         ResetExpiry(parameter, table);
-        if (parameter.name == kLocalReads) table->local_reads = false;
         if (table->kind != Table::Kind::kView) continue;
         if (parameter.name == "security_barrier") table->view->security_barrier.reset();
         if (parameter.name == "security_invoker") table->view->security_invoker.reset();

@@ -61,6 +61,8 @@ absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StoragePara
       editor->Notice(absl::StrCat("storage parameter ", Quoted(parameter.name), " has no effect"));
     }
   }
+  if (!options.placement.empty() || !options.split_at.empty())
+    RETURN_IF_ERROR(RequireRightToPlace(*editor));
   return options;
 }
 

@@ -1,7 +1,9 @@
 #include "sql/define/local_reads.h"
 
 #include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
 #include "sql/define/errors.h"
+#include "sql/define/placements.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 
@@ -24,6 +26,7 @@ absl::Status SetLocalReads(const std::vector<syntax::StorageParameter>& written,
                    Quoted(editor->Find(*table->interleave_in)->name));
     }
     if (table->temporary()) return NotSupported("local_reads on a temporary table");
+    if (on->boolean() != table->local_reads) RETURN_IF_ERROR(RequireRightToPlace(*editor));
     table->local_reads = on->boolean();
   }
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/define/editor.h"
 #include "sql/define/errors.h"
@@ -62,7 +63,12 @@ absl::StatusOr<CatalogChanges> DropPlacement(const Catalog& catalog, const std::
 
 namespace define {
 
+absl::Status RequireRightToPlace(const Editor& editor) {
+  return RequireClusterPrivilege(editor.rights(), editor.catalog(), ClusterPrivilege::kPlace);
+}
+
 absl::Status UsePlacement(const std::string& name, Editor* editor) {
+  RETURN_IF_ERROR(RequireRightToPlace(*editor));
   if (name.empty()) return absl::OkStatus();
   RETURN_IF_ERROR(RequirePlacement(editor->original(), name));
   editor->Edit<DatabaseDefinition>(kInitialDatabase);

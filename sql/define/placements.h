@@ -30,6 +30,8 @@ class Editor;
 // The storage parameter of a table or index.
 inline constexpr char kPlacementParameter[] = "placement";
 
+// Fails with 42501 if placing and splitting are withheld from the user.
+absl::Status RequireRightToPlace(const Editor& editor);
 // Checks that an object may be given this name. An empty one means no placement.
 absl::Status UsePlacement(const std::string& name, Editor* editor);
 // These apply the parameter `placement`, if it is among `written`.

@@ -340,6 +340,10 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
            (setting.name.empty() || other.name == setting.name);
   };
   if (written.resets()) {
+    for (const StoredSetting& old : keeper->As<DatabaseDefinition>()->settings) {
+      if (is_named(old) && old.name == kPlacementSetting)
+        RETURN_IF_ERROR(RequireRightToPlace(*editor));
+    }
     if (std::ranges::any_of(keeper->As<DatabaseDefinition>()->settings, is_named)) {
       std::erase_if(editor->Edit<DatabaseDefinition>(keeper->id)->settings, is_named);
     }
