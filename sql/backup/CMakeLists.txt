@@ -3,7 +3,8 @@ add_floor(
   SOURCES archive.cc backup_job.cc backup_service.cc catalog_history.cc chain.cc
           dispatcher.cc file_format.cc new_ids.cc pieces.cc renumbering.cc restore_job.cc
           restore_plan.cc row_translator.cc selection.cc system_rows.cc worker.cc rebuild.cc
-          stale_tables.cc
+          stale_tables.cc rights/acls.cc rights/entrances.cc rights/merging.cc rights/narrowing.cc
+          rights/policies.cc rights/roles.cc rights/timeline.cc
   PROTOS backup.proto
   FLOORS runtime truetime storage paxos txn sql/types sql/syntax sql/catalog sql/history sql/jobs
          sql/rows sql/expression sql/plan sql/define sql/migration sql/check sql/frame sql/session

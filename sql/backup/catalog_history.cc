@@ -1,5 +1,6 @@
 #include "sql/backup/catalog_history.h"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -57,6 +58,26 @@ Task<absl::StatusOr<ChangesByTime>> ReadCatalogChanges(txn::Gateway* gateway, Ti
     rest = std::move(page.rest);
   }
   co_return changes;
+}
+
+Task<absl::StatusOr<CatalogChanges>> ScanDrops(txn::Gateway* gateway, const Catalog* then,
+                                               Timestamp since, Timestamp through) {
+  const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(through));
+  std::optional rest =
+      storage::VersionQuery{.ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))},
+                            .after = since,
+                            .with_previous = true};
+  CatalogChanges dropped;
+  while (rest) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*rest));
+    for (const storage::KeyVersion& version : page.versions) {
+      if (version.value || !version.previous) continue;
+      CO_ASSIGN_OR_RETURN(const std::shared_ptr<Object> last, DecodeObject(*version.previous));
+      if (then->Find(last->id) != nullptr) dropped[last->id] = last;
+    }
+    rest = std::move(page.rest);
+  }
+  co_return dropped;
 }
 
 // Returns `before` with the changes, whose definitions are resolved if they were stored as text.
@@ -120,6 +141,17 @@ absl::StatusOr<std::shared_ptr<const Catalog>> CatalogAt(absl::string_view versi
   ASSIGN_OR_RETURN(ObjectSet objects,
                    WithResolved(ObjectSet().WithBuiltins(builtins), std::move(changes)));
   return std::make_shared<const Catalog>(0, std::move(objects));
+}
+
+Task<absl::StatusOr<CatalogChanges>> ReadDroppedRecords(txn::Gateway* gateway, const Catalog* then,
+                                                        Timestamp since, Timestamp through) {
+  for (runtime::Duration age = through - since; age > runtime::Duration(0); age -= age / 4) {
+    absl::StatusOr<CatalogChanges> dropped =
+        co_await ScanDrops(gateway, then, through - age, through);
+    if (!absl::IsOutOfRange(dropped.status())) co_return dropped;
+    if (age < std::chrono::seconds(1)) break;
+  }
+  co_return CatalogChanges();
 }
 
 }  // namespace sql::backup

@@ -30,6 +30,13 @@ absl::StatusOr<std::shared_ptr<const Catalog>> CatalogAt(absl::string_view versi
                                                          runtime::Timestamp at,
                                                          const Builtins* builtins);
 
+// Returns the last records of those objects of `then` that were dropped after `since` and up to
+// `through`. It looks back only as far as the cluster keeps history.
+runtime::Task<absl::StatusOr<CatalogChanges>> ReadDroppedRecords(txn::Gateway* gateway,
+                                                                 const Catalog* then,
+                                                                 runtime::Timestamp since,
+                                                                 runtime::Timestamp through);
+
 }  // namespace sql::backup
 
 #endif  // SQL_BACKUP_CATALOG_HISTORY_H_

@@ -25,6 +25,7 @@
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/migration/commits.h"
@@ -70,6 +71,9 @@ class RestoreJob {
   Task<absl::StatusOr<std::string>> Restore();
 
  private:
+  Task<absl::Status> ReadDrops();
+  // Fails if the job's user is no longer a superuser.
+  absl::StatusOr<RestorePlan> MakePlan(const Catalog* cluster) const;
   Task<absl::Status> Prepare();
   Task<absl::Status> SavePlan(const CatalogChanges* changes, txn::Transaction* transaction);
   // Returns the pieces of a span, which write the rows of `objects`.
@@ -87,6 +91,7 @@ class RestoreJob {
   Task<absl::Status> SaveRebuild(txn::Transaction* transaction);
   Task<absl::Status> Publish(TransactionCatalog* catalog, txn::Transaction* transaction);
   Task<absl::Status> LoadLargeObjects(const Object* database, txn::Transaction* transaction);
+  void DescribeResult(const RestorePlan& plan, const CatalogChanges& changes, Notes notes);
   Timestamp at() const { return Timestamp(state_.as_of()); }
 
   const JobBase& base_;
@@ -98,6 +103,7 @@ class RestoreJob {
   pb::RestoreProgress state_;  // The job's checkpoint.
   pb::Manifest chain_;
   std::shared_ptr<const Catalog> backup_;
+  CatalogChanges dropped_;  // See Timeline.
   Renumbering ids_;
   bool resumes_rebuild_ = false;
   StaleTables rebuilt_;
@@ -142,6 +148,7 @@ Task<absl::StatusOr<std::string>> RestoreJob::Verify() {
 
 Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   CO_RETURN_IF_ERROR(ResolveScope(chain_.scope(), *backup_, at(), &request_));
+  CO_RETURN_IF_ERROR(co_await ReadDrops());
   if (!state_.has_ids()) CO_RETURN_IF_ERROR(co_await Prepare());
   ids_ = Renumbering(state_.ids());
   std::map<ObjectId, std::vector<const Object*>> spans;
@@ -169,12 +176,26 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   co_return result_;
 }
 
+Task<absl::Status> RestoreJob::ReadDrops() {
+  if (chain_.cluster() != base_.cluster) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await base_.schema->catalogs().Newest());
+  if (!newest.catalog->enforces_rights()) co_return absl::OkStatus();
+  const Timestamp now = base_.schema->catalogs().truetime().Now().latest;
+  CO_ASSIGN_OR_RETURN(dropped_, co_await ReadDroppedRecords(&gateway_, backup_.get(), at(), now));
+  co_return absl::OkStatus();
+}
+
+absl::StatusOr<RestorePlan> RestoreJob::MakePlan(const Catalog* cluster) const {
+  RETURN_IF_ERROR(Rights(*cluster, run_.spec().user).RequireSuperuser("finish a restore"));
+  return RestorePlan::Make(backup_.get(), cluster,
+                           chain_.cluster() == base_.cluster ? &dropped_ : nullptr, request_);
+}
+
 Task<absl::Status> RestoreJob::Prepare() {
   TransactionCatalog catalog(&base_.schema->catalogs());
   CO_RETURN_IF_ERROR(co_await catalog.Refresh());
   CO_RETURN_IF_ERROR(co_await catalog.LoadLegacyRows());
-  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
-                      RestorePlan::Make(backup_.get(), catalog.current().get(), request_));
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan, MakePlan(catalog.current().get()));
   CO_ASSIGN_OR_RETURN(const Renumbering ids, co_await TakeNewIds(&plan.created(), plan.reused(),
                                                                  catalog.current(), base_.schema));
   CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids));
@@ -306,8 +327,7 @@ Task<absl::Status> RestoreJob::Rebuild() {
   CO_RETURN_IF_ERROR(co_await catalog.Refresh());
   CO_RETURN_IF_ERROR(co_await catalog.LoadLegacyRows());
   const std::shared_ptr<const Catalog> cluster = catalog.current();
-  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
-                      RestorePlan::Make(backup_.get(), cluster.get(), request_));
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan, MakePlan(cluster.get()));
   CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_));
   const std::shared_ptr<const Catalog> restored =
       cluster->With(base_.schema->catalogs().NewDraftVersion(), changes);
@@ -333,9 +353,9 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
   CO_RETURN_IF_ERROR(co_await catalog->Refresh());
   CO_RETURN_IF_ERROR(co_await catalog->LoadLegacyRows());
   const std::shared_ptr<const Catalog> cluster = catalog->current();
-  CO_ASSIGN_OR_RETURN(const RestorePlan plan,
-                      RestorePlan::Make(backup_.get(), cluster.get(), request_));
-  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_));
+  CO_ASSIGN_OR_RETURN(const RestorePlan plan, MakePlan(cluster.get()));
+  Notes notes;
+  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_, &notes));
   const std::set<uint64_t> loaded(state_.loaded().begin(), state_.loaded().end());
   for (const auto& [id, object] : plan.created()) {
     if (object->kind != Object::Kind::kStored || loaded.contains(id.value())) continue;
@@ -351,11 +371,31 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
     if (!plan.reused().Has(database->id) || !request_.scope().tables().empty()) continue;
     CO_RETURN_IF_ERROR(co_await LoadLargeObjects(database, transaction));
   }
+  DescribeResult(plan, changes, std::move(notes));
+  CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
+  CO_RETURN_IF_ERROR(co_await run_.Succeed(result_, transaction));
+  catalog->Change(changes);
+  co_return (co_await catalog->PrepareCommit(transaction)).status();
+}
+
+void RestoreJob::DescribeResult(const RestorePlan& plan, const CatalogChanges& changes,
+                                Notes notes) {
   result_ = absl::StrCat("restored ", DescribeScope(request_.scope()), " as of ", ExactText(at()),
                          ": the checksum of ", state_.written().rows(), " rows matches");
   if (!plan.dropped_keys().empty())
     absl::StrAppend(&result_, "; left out the foreign keys to other tables: ",
                     absl::StrJoin(plan.dropped_keys(), ", "));
+  for (const Object* database : backup_->databases()) {
+    const pb::Span* const span = FindSpan(chain_, database->id.value());
+    const bool returns = ids_.Has(database->id) && request_.scope().tables().empty();
+    // Their owners and privileges are in their rows, where no plan sees them.
+    if (!returns || span == nullptr || span->files().empty() || !backup_->enforces_rights() ||
+        (request_.scope().database().empty() && chain_.cluster() != base_.cluster))
+      continue;
+    notes.push_back(absl::StrCat("the large objects of database \"", database->name,
+                                 "\" have the privileges of that time, except for missing roles"));
+  }
+  for (const std::string& note : notes) absl::StrAppend(&result_, "; ", note);
   if (!rebuilt_.tables.empty()) {
     const auto name = [&changes](std::string* text, const auto& table) {
       text->append(changes.at(table.first)->name);
@@ -363,10 +403,6 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
     absl::StrAppend(&result_, "; rebuilt or validated with the present functions and types: ",
                     absl::StrJoin(rebuilt_.tables, ", ", name));
   }
-  CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
-  CO_RETURN_IF_ERROR(co_await run_.Succeed(result_, transaction));
-  catalog->Change(changes);
-  co_return (co_await catalog->PrepareCommit(transaction)).status();
 }
 
 // The large objects of an existing database would be visible at once, so they come last.

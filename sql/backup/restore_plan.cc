@@ -7,6 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/rights/acls.h"
+#include "sql/backup/rights/merging.h"
+#include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
@@ -74,8 +77,14 @@ bool RestrictsAccess(const Object& object) {
 
 }  // namespace
 
-RestorePlan::RestorePlan(const Catalog* backup, const Catalog* cluster, pb::RestoreRequest request)
-    : backup_(backup), cluster_(cluster), request_(std::move(request)) {
+RestorePlan::RestorePlan(const Catalog* backup, const Catalog* cluster,
+                         const CatalogChanges* dropped, pb::RestoreRequest request)
+    : backup_(backup),
+      cluster_(cluster),
+      request_(std::move(request)),
+      time_{backup, cluster, Timeline::Scope::kCluster, dropped} {
+  if (!request_.scope().database().empty())
+    time_.scope = only_tables() ? Timeline::Scope::kTables : Timeline::Scope::kDatabase;
   selected_ = SelectObjects(*backup, request_.scope(), [this](const Table& relation) {
     if (FindRelation(relation) != nullptr) read_.insert(relation.id);
     return read_.contains(relation.id);
@@ -84,8 +93,9 @@ RestorePlan::RestorePlan(const Catalog* backup, const Catalog* cluster, pb::Rest
 }
 
 absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catalog* cluster,
+                                              const CatalogChanges* dropped,
                                               pb::RestoreRequest request) {
-  RestorePlan plan(backup, cluster, std::move(request));
+  RestorePlan plan(backup, cluster, dropped, std::move(request));
   std::vector<const Object*> objects;
   for (const ObjectId id : plan.selected_) {
     if (const DatabaseDefinition* const database = backup->FindDatabase(id)) {
@@ -111,7 +121,8 @@ absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catal
                                                .kind = Object::Kind::kSchema,
                                                .database = database})));
   }
-  RETURN_IF_ERROR(plan.AddRoles());
+  RETURN_IF_ERROR(plan.CheckEnforcement());
+  PlanRoles(plan.time_, &plan.objects_, &plan.notes_);
   return plan;
 }
 
@@ -119,17 +130,14 @@ absl::Status RestorePlan::AddDatabase(const DatabaseDefinition& database) {
   const auto copy = std::make_shared<DatabaseDefinition>(database);
   if (!request_.into_database().empty()) copy->name = request_.into_database();
   const DatabaseDefinition* const existing = cluster_->FindDatabase(copy->name);
-  if (!request_.scope().database().empty())
+  if (time_.scope != Timeline::Scope::kCluster) {
+    // The initial database keeps these for the whole cluster.
     std::erase_if(copy->settings, std::mem_fn(&StoredSetting::every_database));
-  // Placements belong to the cluster. Only one without any takes those of a whole backup.
-  if (existing != nullptr && !existing->placements.empty()) {
-    copy->placements = existing->placements;
-  } else if (existing == nullptr || existing->id != kInitialDatabase ||
-             !request_.scope().database().empty()) {
+    std::erase_if(copy->acls, [](const auto& entry) { return IsClusterAcl(entry.first); });
     copy->placements.clear();
   }
   if (existing == nullptr) {
-    created_[database.id] = copy;
+    objects_.created[database.id] = copy;
     return absl::OkStatus();
   }
   if (existing->id == kTemplateDatabase || existing->locale() != database.locale()) {
@@ -137,23 +145,36 @@ absl::Status RestorePlan::AddDatabase(const DatabaseDefinition& database) {
                     absl::StrCat("database \"", copy->name,
                                  "\" already exists, as a template or with another locale"));
   }
-  reused_.Add(database.id, existing->id);
-  const auto inside = [&](const Object& object) {
-    return object.database == existing->id && !object.schema.empty() && !object.temporary();
-  };
-  if (!only_tables() && existing->settings.empty() && existing->acls.empty() &&
-      cluster_->objects().FindIn(ObjectSet::List::All(), inside) == nullptr) {
-    adopted_[database.id] = copy;
-  }
+  objects_.reused.Add(database.id, existing->id);
+  if (only_tables()) time_.tables_database = existing->id;
+  AddExisting(copy, existing->id);
   return absl::OkStatus();
 }
 
+void RestorePlan::AddExisting(const std::shared_ptr<Object>& object, ObjectId database) {
+  if (only_tables()) return;
+  const bool is_built_in = object->kind == Object::Kind::kSchema &&
+                           objects_.reused.Map(object->id).value() < kFirstTableId;
+  if (!is_built_in &&
+      (time_.scope == Timeline::Scope::kCluster || IsEmptyDatabase(*cluster_, database))) {
+    objects_.merged[object->id] = object;
+    return;
+  }
+  const auto* const saved = object->As<DatabaseDefinition>();
+  const bool has_settings =
+      saved != nullptr && (!saved->settings.empty() || saved->connection_limit >= 0);
+  if (!has_settings && !time_.enforces()) return;
+  notes_.push_back(absl::StrCat("the existing ", Mention(*backup_, *object), " keeps its own ",
+                                saved != nullptr ? "settings, limit, " : "",
+                                "owner and privileges"));
+}
+
 std::pair<const Object*, std::string> RestorePlan::FindNamesake(const Object& object) const {
-  if (!reused_.Has(object.database)) return {};
+  if (!objects_.reused.Has(object.database)) return {};
   const Routine* const routine = object.As<Routine>();
-  const auto here = [this](uint32_t type) { return reused_.Map(type); };
+  const auto here = [this](uint32_t type) { return objects_.reused.Map(type); };
   for (ObjectName name : NamesOf(object)) {
-    name.database = reused_.Map(name.database);
+    name.database = objects_.reused.Map(name.database);
     std::vector<NameSpace> spaces = {name.space};
     if (name.space == NameSpace::kIndex) spaces.push_back(NameSpace::kRelation);
     if (name.space == NameSpace::kRelation) spaces.push_back(NameSpace::kIndex);
@@ -180,13 +201,24 @@ absl::Status RestorePlan::AddObject(const Object& original) {
   const bool only_used =
       table == nullptr || table->is_type() || (table->sequence && !table->sequence->owner_table);
   if (!only_used && !request_.into_schema().empty()) object->schema = request_.into_schema();
-  const auto [existing, name] = FindNamesake(*object);
+  auto [existing, name] = FindNamesake(*object);
+  // The backup may have replaced the initial schema public, while that is in use here.
+  if (existing == nullptr && object->kind == Object::Kind::kSchema &&
+      objects_.reused.Has(object->database)) {
+    const ObjectId database = objects_.reused.Map(object->database);
+    if (only_tables() || !IsEmptyDatabase(*cluster_, database))
+      existing = Catalog(*cluster_, {.database = database}).FindSchema(object->name);
+  }
   if (existing == nullptr) {
-    created_[object->id] = object;
+    objects_.created[object->id] = object;
     return absl::OkStatus();
   }
-  if (object->kind == Object::Kind::kSchema || object->kind == Object::Kind::kExtension ||
-      (only_tables() && only_used))
+  if (object->kind == Object::Kind::kSchema) {
+    objects_.reused.Add(object->id, existing->id);
+    AddExisting(object, objects_.reused.Map(object->database));
+    return absl::OkStatus();
+  }
+  if (object->kind == Object::Kind::kExtension || (only_tables() && only_used))
     return Reuse(*object, *existing);
   return SqlError(object->is_relation() ? sqlstate::kDuplicateTable : sqlstate::kDuplicateObject,
                   absl::StrCat("\"", object->schema, ".", name, "\" already exists in database \"",
@@ -211,32 +243,41 @@ absl::Status RestorePlan::ShareRelation(const Table& relation) {
     if (selected_.contains(user->id) && !Serves(existing, relation, *user))
       return OtherDefinition(relation);
   }
-  reused_.Add(relation.id, existing.id);
-  reused_.Add(ObjectId(OidOfArrayType(relation)), ObjectId(OidOfArrayType(existing)));
+  objects_.reused.Add(relation.id, existing.id);
+  objects_.reused.Add(ObjectId(OidOfArrayType(relation)), ObjectId(OidOfArrayType(existing)));
   reused_types_.push_back(TypeDefinedBy(existing));
   return absl::OkStatus();
 }
 
 absl::Status RestorePlan::Reuse(const Object& object, const Object& existing) {
-  if (!CanStandFor(existing, object, reused_)) return OtherDefinition(object);
-  reused_.Add(object.id, existing.id);
+  if (!CanStandFor(existing, object, objects_.reused)) return OtherDefinition(object);
+  objects_.reused.Add(object.id, existing.id);
+  if (object.kind == Object::Kind::kRoutine && time_.enforces() &&
+      OwnerNameOf(*backup_, object) != OwnerNameOf(*cluster_, existing)) {
+    notes_.push_back(absl::StrCat("the shared ", Mention(*cluster_, existing), " now belongs to ",
+                                  MentionRole(*cluster_, OwnerOf(*cluster_, existing))));
+  }
   if (!object.is_type()) return absl::OkStatus();
-  reused_.Add(ObjectId(OidOfArrayType(*object.As<Table>())),
-              ObjectId(OidOfArrayType(*existing.As<Table>())));
+  objects_.reused.Add(ObjectId(OidOfArrayType(*object.As<Table>())),
+                      ObjectId(OidOfArrayType(*existing.As<Table>())));
   reused_types_.push_back(existing.As<Table>()->type);
   return absl::OkStatus();
 }
 
-absl::Status RestorePlan::AddRoles() {
-  const bool all = request_.scope().database().empty();
-  std::set<ObjectId> named;
-  for (const CatalogChanges* objects : {&created_, &adopted_}) {
+absl::Status RestorePlan::CheckEnforcement() {
+  if (backup_->enforces_rights() == cluster_->enforces_rights()) return absl::OkStatus();
+  if (cluster_->enforces_rights()) {
+    notes_.emplace_back(
+        "rights were not enforced at that time, so the objects have the initial privileges");
+    return absl::OkStatus();
+  }
+  if (time_.enforces()) {
+    notes_.emplace_back("this cluster enforces rights from now on");
+    return absl::OkStatus();
+  }
+  for (const CatalogChanges* objects : {&objects_.created, &objects_.merged}) {
     for (const auto& [id, object] : *objects) {
-      named.insert(object->owner.id);
-      for (const ObjectId role : RolesNamedBy(*object)) named.insert(role);
-      if (all || cluster_->enforces_rights() || !backup_->enforces_rights() ||
-          !RestrictsAccess(*object))
-        continue;
+      if (!RestrictsAccess(*object)) continue;
       return SqlError(
           sqlstate::kNotInPrerequisiteState,
           absl::StrCat(
@@ -244,28 +285,16 @@ absl::Status RestorePlan::AddRoles() {
               "\" has privileges, but this cluster does not enforce rights: run a GRANT first"));
     }
   }
-  for (const Role* role : backup_->roles()) {
-    if (const Role* const existing = cluster_->FindRole(role->name)) {
-      reused_.Add(role->id, existing->id);
-    } else if (all) {
-      created_[role->id] = CopyObject(*role);
-    } else if (named.contains(role->id) && OidOf(*role) >= kFirstTableId) {
-      // The role keeps its objects and privileges, but nobody can use it yet.
-      const auto bare =
-          NewObject({.id = role->id, .schema = "", .name = role->name, .kind = role->kind});
-      if (cluster_->enforces_rights()) bare->As<Role>()->attributes = Role::Attributes::None();
-      created_[role->id] = bare;
-    }
-  }
+  notes_.emplace_back("this cluster does not enforce rights, so every role may use the objects");
   return absl::OkStatus();
 }
 
-absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids) const {
+absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids, Notes* notes) const {
   const auto changed = [](const std::string& name) {
     return SqlError(sqlstate::kObjectInUse,
                     absl::StrCat("\"", name, "\" was created or dropped during the restore"));
   };
-  const pb::Ids reused = reused_.Encode();
+  const pb::Ids reused = objects_.reused.Encode();
   for (int i = 0; i < reused.from_size(); ++i) {
     const Object* const existing = cluster_->Find(ObjectId(reused.to(i)));
     const ObjectId old(reused.from(i));
@@ -274,17 +303,17 @@ absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids) const {
   }
   for (const Type& type : reused_types_) ids.UseExisting(type);
   CatalogChanges changes;
-  for (const CatalogChanges* objects : {&created_, &adopted_}) {
+  for (const CatalogChanges* objects : {&objects_.created, &objects_.merged}) {
     for (const auto& [id, original] : *objects) {
       const std::shared_ptr<Object> object = CopyObject(*original);
       ids.Apply(object.get());
-      if (!ids.Has(id) || (objects == &created_ && cluster_->Find(object->id) != nullptr))
+      if (!ids.Has(id) || (objects == &objects_.created && cluster_->Find(object->id) != nullptr))
         return changed(object->name);
       changes[object->id] = object;
     }
   }
   const std::shared_ptr<const Catalog> draft = cluster_->With(Catalog::kFirstDraft, changes);
-  for (const auto& [id, original] : created_) {
+  for (const auto& [id, original] : objects_.created) {
     const std::shared_ptr<Object> object = CopyObject(*changes[ids.Map(id)]);
     const Catalog to(*draft, {.database = object->database});
     if (!object->schema.empty() && !to.HasSchema(object->schema))
@@ -301,6 +330,9 @@ absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids) const {
         ids.ApplyToTrees(Catalog(*backup_, {.database = original->database}), to, object.get()));
     changes[object->id] = object;
   }
+  Notes all = notes_;
+  SettleRights(time_, objects_, ids, &changes, &all);
+  if (notes != nullptr) *notes = std::move(all);
   return changes;
 }
 

@@ -1,10 +1,10 @@
-// RestorePlan: what a restore adds to the catalog. It never changes an existing table or role.
+// RestorePlan: what a restore adds to the catalog. It never changes an existing table.
 //
-// A database, schema, extension or role whose name is taken stands for the existing one. When
-// tables are restored, so does any other thing that they only use, also a table that a policy
-// reads. Other taken names are errors.
+// A database, schema or extension whose name is taken stands for the existing one. When tables are
+// restored, so does any other thing that they only use, also a table that a policy reads. Other
+// taken names are errors. rights/ decides about roles, owners and privileges.
 //
-// Nothing here waits. The two catalogs outlive the plan.
+// Nothing here waits. The catalogs and `dropped` outlive the plan.
 #ifndef SQL_BACKUP_RESTORE_PLAN_H_
 #define SQL_BACKUP_RESTORE_PLAN_H_
 
@@ -16,31 +16,36 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/backup/renumbering.h"
+#include "sql/backup/rights/roles.h"
 
 namespace sql::backup {
 
 class RestorePlan {
  public:
-  // `request` has the scope to restore, which exists in `backup`.
+  // `request` has the scope to restore, which exists in `backup`. `dropped` is that of Timeline.
   static absl::StatusOr<RestorePlan> Make(const Catalog* backup, const Catalog* cluster,
+                                          const CatalogChanges* dropped,
                                           pb::RestoreRequest request);
 
   // The objects to create, with their new names and the backup's ids.
-  const CatalogChanges& created() const { return created_; }
+  const CatalogChanges& created() const { return objects_.created; }
   // The objects that existing ones stand for.
-  const Renumbering& reused() const { return reused_; }
+  const Renumbering& reused() const { return objects_.reused; }
   const std::vector<std::string>& dropped_keys() const { return dropped_keys_; }
 
   // Returns the changes of the catalog. `ids` extends reused() by the created objects. It fails if
-  // they come from an earlier plan that no longer holds.
-  absl::StatusOr<CatalogChanges> Changes(Renumbering ids) const;
+  // they come from an earlier plan that no longer holds. `notes` gets all that returns changed.
+  absl::StatusOr<CatalogChanges> Changes(Renumbering ids, Notes* notes = nullptr) const;
 
  private:
-  RestorePlan(const Catalog* backup, const Catalog* cluster, pb::RestoreRequest request);
+  RestorePlan(const Catalog* backup, const Catalog* cluster, const CatalogChanges* dropped,
+              pb::RestoreRequest request);
 
   absl::Status AddDatabase(const DatabaseDefinition& database);
   absl::Status AddObject(const Object& original);
-  absl::Status AddRoles();
+  // An existing database or schema takes the backup's record, or the notes say that it does not.
+  void AddExisting(const std::shared_ptr<Object>& object, ObjectId database);
+  absl::Status CheckEnforcement();
   // Returns the existing object that has the name under which the relation would be restored.
   const Object* FindRelation(const Table& relation) const;
   absl::Status ShareRelation(const Table& relation);
@@ -54,9 +59,9 @@ class RestorePlan {
   pb::RestoreRequest request_;
   std::set<ObjectId> selected_;
   std::set<ObjectId> read_;  // The tables and views that are only read, and that exist.
-  CatalogChanges created_;
-  CatalogChanges adopted_;  // Empty databases, which take the backup's settings and privileges.
-  Renumbering reused_;
+  Timeline time_;
+  Returning objects_;
+  Notes notes_;
   std::vector<Type> reused_types_;
   std::vector<std::string> dropped_keys_;
 };

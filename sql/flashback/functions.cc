@@ -76,6 +76,8 @@ Task<absl::StatusOr<Timestamp>> ChooseRecoveryTime(Frame* frame,
 
 Task<absl::StatusOr<Datum>> RecoverNamedTables(const Function*, Row arguments, Frame* frame) {
   LoopShared& node = frame->session().database;
+  CO_RETURN_IF_ERROR(RequireClusterPrivilege(Rights(frame->catalog()), frame->catalog(),
+                                             ClusterPrivilege::kReadPast));
   // It brings back objects of any owner, so a grant of EXECUTE is not enough.
   CO_RETURN_IF_ERROR(Rights(frame->catalog()).RequireSuperuser("recover a table"));
   CO_RETURN_IF_ERROR(co_await node.world().level().Require(runtime::feature::kFlashback));

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/catalog_history.h"
 #include "sql/backup/new_ids.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/flashback/recovery_plan.h"
@@ -43,6 +44,23 @@ absl::Status CheckTargetSchema(const Catalog& catalog, const std::string& name) 
     return absl::OkStatus();
   return SqlError(sqlstate::kInsufficientPrivilege,
                   absl::StrCat("cannot recover into the system schema \"", name, "\""));
+}
+
+// Returns the last records of the objects that were dropped since `at`, also by this transaction.
+Task<absl::StatusOr<CatalogChanges>> FindDropped(Frame* frame, const Catalog* then,
+                                                 runtime::Timestamp at) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must last through the waits.
+  const std::shared_ptr<const Catalog> now = frame->visible_catalog();
+  if (!now->enforces_rights()) co_return CatalogChanges();
+  LoopShared& node = frame->session().database;
+  CO_ASSIGN_OR_RETURN(CatalogChanges dropped,
+                      co_await backup::ReadDroppedRecords(&node.gateway(), then, at,
+                                                          node.catalogs().truetime().Now().latest));
+  const Catalog& committed = *frame->transaction()->migration().catalog().committed();
+  for (const auto& [id, object] : now->objects().ChangesSince(committed.objects())) {
+    if (object == nullptr) dropped[id] = committed.Share(id);
+  }
+  co_return dropped;
 }
 
 Task<absl::Status> ChangeDefinitions(Frame* frame, CatalogChanges changes) {
@@ -99,7 +117,9 @@ Task<absl::StatusOr<int64_t>> RecoverTables(Frame* frame, RecoveryRequest reques
   if (!request.into_schema.empty())
     CO_RETURN_IF_ERROR(CheckTargetSchema(*now, request.into_schema));
 
-  RecoveryPlan plan(then.get(), now.get(), request.into_schema);
+  CO_ASSIGN_OR_RETURN(const CatalogChanges dropped,
+                      co_await FindDropped(frame, then.get(), request.at));
+  RecoveryPlan plan(then.get(), now.get(), &dropped, request.into_schema);
   CO_RETURN_IF_ERROR(plan.Make(named));
   CO_ASSIGN_OR_RETURN(
       const backup::Renumbering ids,

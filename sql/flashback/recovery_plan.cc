@@ -4,9 +4,13 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
+#include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/define/dependencies.h"
 #include "sql/expression/library_versions.h"
 #include "sql/types/error.h"
@@ -47,7 +51,7 @@ absl::Status CheckStillFollows(const Catalog& then, const Catalog& now, const Ta
 }  // namespace
 
 absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
-  for (const Role* const role : now_.roles()) kept_.Add(role->id, role->id);
+  for (const Role* const role : now_.roles()) objects_.reused.Add(role->id, role->id);
   for (const Table* const root : named) {
     for (const Table* const table : then_.TreeOf(*root)) tables_.insert(table->id);
   }
@@ -64,6 +68,7 @@ absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
       if (present == nullptr) RETURN_IF_ERROR(Need(sequence->id));
     }
   }
+  if (time_.enforces()) backup::PlanRoles(time_, &objects_, &omissions_);
   if (!into_schema_.empty()) return absl::OkStatus();
   for (const TableId id : tables_) NoteLostDependents(*then_.FindTable(id));
   return absl::OkStatus();
@@ -72,16 +77,9 @@ absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
 // --- Dropped objects ---
 
 absl::Status RecoveryPlan::Create(const Object& old) {
-  if (created_.contains(old.id)) return absl::OkStatus();
+  if (objects_.created.contains(old.id)) return absl::OkStatus();
   const std::shared_ptr<Object> object = CopyObject(old);
-  created_[old.id] = object;
-  const auto names_dropped_role = [this](const Grant& grant) {
-    const auto dropped = [this](ObjectId role) {
-      return then_.Find(role) != nullptr && now_.Find(role) == nullptr;
-    };
-    return dropped(grant.grantee) || dropped(grant.grantor);
-  };
-  for (auto& [part, acl] : object->acls) std::erase_if(acl, names_dropped_role);
+  objects_.created[old.id] = object;
   if (Table* const table = object->As<Table>()) {
     CutTies(table);
     // This node makes all its entries anew.
@@ -123,7 +121,7 @@ absl::Status RecoveryPlan::Need(ObjectId id) {
   }
   if (!old->is_type()) return absl::OkStatus();
   const Type& present = now_.FindTable(id)->type;
-  kept_.UseExisting(present);
+  objects_.reused.UseExisting(present);
   if (backup::ReadsAlike(table->type, present)) return absl::OkStatus();
   return SqlError(sqlstate::kNotInPrerequisiteState,
                   absl::StrCat("type \"", old->name, "\" has changed since that time"));
@@ -192,7 +190,7 @@ void RecoveryPlan::NoteLostDependents(const Table& old) {
   }
   if (present != nullptr) return;
   for (const Object* const user : then_.objects().Listed(ObjectSet::List::UsersOf(old.id))) {
-    if (created_.contains(user->id)) continue;
+    if (objects_.created.contains(user->id)) continue;
     omissions_.push_back(absl::StrCat("\"", user->name, "\" depended on \"", old.name,
                                       "\", and that part of the schema is not recovered"));
   }
@@ -213,10 +211,43 @@ absl::Status RecoveryPlan::Keep(const Table& old, const Table& present) {
       return NotInPlace(old, absl::StrCat("the type of column \"", column.name, "\" has changed"));
     }
     if (column.hidden) continue;
+    if (const std::vector<std::string> readers = NewReaders(old, present, &column);
+        !readers.empty()) {
+      return NotInPlace(old, absl::StrCat("the dropped column \"", column.name,
+                                          "\" would be new to ", absl::StrJoin(readers, ", ")));
+    }
     RETURN_IF_ERROR(RegainColumn(column, table.get()));
     altered_[old.id] = table;
+    if (!old.acls.contains(CommentKey(column.id))) continue;
+    omissions_.push_back(
+        absl::StrCat("left out the privileges on the dropped column \"", column.name, "\""));
+  }
+  if (const std::vector<std::string> readers = NewReaders(old, present, nullptr);
+      !readers.empty()) {
+    omissions_.push_back(absl::StrCat("the recovered rows of \"", old.name, "\" are new to ",
+                                      absl::StrJoin(readers, ", ")));
+  }
+  if (old.row_security.enabled && !present.row_security.enabled) {
+    omissions_.push_back(absl::StrCat("the recovered rows of \"", old.name,
+                                      "\" are no longer under row level security"));
   }
   return absl::OkStatus();
+}
+
+std::vector<std::string> RecoveryPlan::NewReaders(const Table& old, const Table& present,
+                                                  const Column* column) const {
+  if (!then_.enforces_rights()) return {};
+  std::set<ObjectId> roles = {ObjectId(), OwnerOf(now_, present)};
+  for (const ObjectId role : RolesNamedBy(present)) roles.insert(role);
+  std::vector<std::string> readers;
+  for (const ObjectId role : roles) {
+    const Rights rights(now_, role);
+    if (rights.is_superuser() || !rights.HasOnColumn(present, column, privilege::kSelect) ||
+        Rights(then_, role).HasOnColumn(old, column, privilege::kSelect))
+      continue;
+    readers.push_back(backup::MentionRole(now_, role));
+  }
+  return readers;
 }
 
 // A row that was not written since the drop still holds its value under the column's id.
@@ -249,19 +280,20 @@ absl::Status RecoveryPlan::RegainColumn(const Column& column, Table* table) cons
   return absl::OkStatus();
 }
 
-absl::StatusOr<CatalogChanges> RecoveryPlan::Changes(const backup::Renumbering& ids) const {
+absl::StatusOr<CatalogChanges> RecoveryPlan::Changes(const backup::Renumbering& ids) {
   CatalogChanges changes = altered_;
-  for (const auto& [id, old] : created_) {
+  for (const auto& [id, old] : objects_.created) {
     const std::shared_ptr<Object> object = CopyObject(*old);
     ids.Apply(object.get());
     changes[object->id] = object;
   }
   const std::shared_ptr<const Catalog> draft = now_.With(Catalog::kFirstDraft, changes);
-  for (const auto& [id, old] : created_) {
+  for (const auto& [id, old] : objects_.created) {
     const std::shared_ptr<Object> object = CopyObject(*changes[ids.Map(id)]);
     RETURN_IF_ERROR(ids.ApplyToTrees(then_, *draft, object.get()));
     changes[object->id] = object;
   }
+  backup::SettleRights(time_, objects_, ids, &changes, &omissions_);
   return changes;
 }
 
