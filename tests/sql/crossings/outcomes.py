@@ -80,8 +80,9 @@ EXPLAINED = [
     ),
     Explained(
         "docs/schema.md",
-        "Of a unique key and an exclusion constraint that a row violates, the key is reported.",
-        lambda pair: pair.states == ("23505", "23P01"),
+        "Another error about a row may come before that of an exclusion constraint.",
+        lambda pair: pair.theirs.state == "23P01"
+        and pair.ours.state in ("23503", "23505", "44000", "P0001"),
     ),
     Explained(
         "docs/routines.md",

@@ -6,6 +6,7 @@ Every shape has the columns id, k, v and s. No two rows have the same id. The fa
     partitioned  t has the leaves t1 and t2, and perhaps others
     large        t has more rows than a batch; `small` is a dozen
     unique       s has a unique index or an exclusion constraint
+    rival        s has a unique index that is deferrable, or has another collation
     picky        a write may skip or refuse some rows, so it matters which rows it meets
     sequential   the order in which rows are inserted shows in the table
     deferred     checks or triggers may be pending until the commit
@@ -163,13 +164,16 @@ CONSTRAINTS: Entries = [
         2, unless="partitioned", gives="unique arbiter picky", probe=_ALL_TEXTS,
     ),
     Entry(
-        "{CREATE UNIQUE INDEX ON t ({lower(s) | s COLLATE blind})"
-        " | ALTER TABLE t ADD EXCLUDE (s WITH =)}",
-        unless="partitioned", gives="unique picky", probe=_ALL_TEXTS,
+        "{CREATE UNIQUE INDEX ON t (lower(s)) | ALTER TABLE t ADD EXCLUDE (s WITH =)}",
+        0.75, unless="partitioned", gives="unique picky", probe=_ALL_TEXTS,
+    ),
+    Entry(
+        "CREATE UNIQUE INDEX ON t (s COLLATE blind)",
+        0.25, unless="partitioned", gives="unique picky rival", probe=_ALL_TEXTS,
     ),
     Entry(
         "ALTER TABLE t ADD UNIQUE (s) DEFERRABLE { | INITIALLY DEFERRED}",
-        unless="partitioned", gives="unique picky deferred postponed", probe=_ALL_TEXTS,
+        unless="partitioned", gives="unique picky deferred postponed rival", probe=_ALL_TEXTS,
     ),
     Entry("CREATE UNIQUE INDEX ON t2 (s)", needs="partitioned", gives="unique picky"),
     Entry(

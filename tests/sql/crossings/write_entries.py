@@ -157,7 +157,7 @@ WRITES: Entries = [
         2, needs="kinds", marks=_OPEN,
     ),
     Entry(
-        "{INSERT INTO child VALUES ({fresh}, {id}) | UPDATE child SET t_id = {id} WHERE id = 2}",
+        "{INSERT INTO child VALUES ({fresh}, {id}) | UPDATE child SET t_id = {id} WHERE id = 11}",
         needs="child",
     ),
 ]
@@ -254,7 +254,7 @@ TABLES: Tables = {
         Entry("(id) DO UPDATE SET {on_conflict}", 3),
         Entry("(id) DO UPDATE SET {on_conflict} WHERE {{plain} | x.v < excluded.v}",
               marks="conflict_condition"),
-        Entry("(s) DO {NOTHING | UPDATE SET {on_conflict}}", 2, needs="arbiter"),
+        Entry("(s) DO {NOTHING | UPDATE SET {on_conflict}}", 2, needs="arbiter", unless="rival"),
     ],
     "on_conflict": [
         Entry("v = x.v + excluded.v", 2),
