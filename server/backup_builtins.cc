@@ -22,6 +22,7 @@
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -63,6 +64,12 @@ class BackupCall {
   // Adds the place and the scope to the request.
   sql::JobSpec MakeBackupJob(backup::pb::BackupRequest request);
   Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
+  // Records the request. The job records its own end.
+  Task<absl::Status> Audit(sql::JobSpec spec) const {
+    return sql::AuditRequest(&frame_, {.event = spec.kind == "restore" ? "restore" : "backup",
+                                       .command = function_.name + "()",
+                                       .detail = std::move(spec.description)});
+  }
   std::string place() const { return backup::NameOfPlace(archive_->place()); }
 
   const sql::Function& function_;
@@ -119,6 +126,7 @@ absl::StatusOr<int64_t> BackupCall::LengthOf(absl::string_view name, int32_t def
 
 Task<absl::StatusOr<Datum>> BackupCall::RunJob(sql::JobSpec spec) {
   sql::Jobs& jobs = shared_.jobs();
+  CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_ASSIGN_OR_RETURN(const sql::JobId id, co_await jobs.Start(std::move(spec)));
   if (Is("detached")) co_return Datum(absl::StrCat(id));
   absl::StatusOr<std::string> result = co_await jobs.Await(id);
@@ -160,6 +168,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
   CO_RETURN_IF_ERROR(
       (co_await backup::ReadPredecessor(&*archive_, service_.cluster(), scope_)).status());
   CO_RETURN_IF_ERROR(co_await archive_->CheckWritable());
+  CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_RETURN_IF_ERROR(
       co_await shared_.jobs().SetSchedule({place(), spec, runtime::Duration(every)}));
   co_return Datum("scheduled backups of " + spec.description);

@@ -1,5 +1,6 @@
 #include "server/front.h"
 
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -14,7 +15,9 @@ using runtime::Task;
 
 namespace {
 
-sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options) {
+sql::DatabaseOptions RecordingIn(NodeViews* views, sql::AuditTrail* audit,
+                                 sql::DatabaseOptions options) {
+  options.audit = audit;
   options.on_slow_statement = views->slow_statements().Recorder();
   return options;
 }
@@ -44,8 +47,11 @@ Front::Front(FrontBase base, FrontOptions options)
       faults_(base_.network_switch, base_.truetime, base_.directory, &regions_,
               options_.database.experiments),
       services_(base_.world, base_.directory, base_.gateway, base_.master, &own_views_, &faults_),
+      audit_(options_.audit ? std::make_unique<sql::AuditTrail>(base_.world, base_.truetime,
+                                                                base_.gateway, *options_.audit)
+                            : nullptr),
       database_(base_.world, base_.truetime, base_.gateway, &services_,
-                RecordingIn(&own_views_, options_.database)),
+                RecordingIn(&own_views_, audit_.get(), options_.database)),
       loops_({.world = base_.world,
               .truetime = base_.truetime,
               .directory = base_.directory,
@@ -67,6 +73,7 @@ Front::Front(FrontBase base, FrontOptions options)
 
 Task<void> Front::Open() {
   regions_.Start();
+  if (audit_ != nullptr) audit_->Start();
   co_await loops_.Open();
   co_await backups_.Open(loops_.databases().back()->loop(), &loops_.databases().back()->core());
   co_await forwarding_.Open(loops_.databases());
@@ -99,6 +106,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   co_await forwarding_.Close();
   co_await loops_.Close();
   co_await database_.Close();
+  if (audit_ != nullptr) co_await audit_->Close();
   services_.views.Close();
   faults_.Close();
   co_await regions_.Close();

@@ -5,6 +5,7 @@
 #define SERVER_FRONT_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "server/node_views.h"
 #include "server/regions.h"
 #include "server/session_loops.h"
+#include "sql/audit/audit_trail.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
 #include "txn/gateway/gateway.h"
@@ -33,6 +35,7 @@ struct FrontOptions {
   HttpServerOptions http;
   MonitorOptions monitor;
   sql::backup::BackupOptions backup;
+  std::optional<sql::AuditOptions> audit;  // Without them, the node records nothing.
   bool console = true;
   runtime::RoundTrips round_trips;  // The delays that an experiment adds between regions.
 };
@@ -78,6 +81,7 @@ class Front {
   Regions regions_;
   Faults faults_;
   NodeServices services_;
+  const std::unique_ptr<sql::AuditTrail> audit_;  // Null without FrontOptions::audit.
   sql::Database database_;
   SessionLoops loops_;
   ForwardService forwarding_{base_.world, &regions_};

@@ -14,6 +14,7 @@
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/define/placement_request.h"
 #include "sql/define/placements.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
 #include "sql/migration/migration.h"
 
@@ -39,7 +40,7 @@ Task<absl::Status> EditPlacements(sql::Frame* caller, PlacementEdit edit) {
   CO_ASSIGN_OR_RETURN(sql::CatalogChanges changes, edit(frame.catalog()));
   sql::Migration& migration = frame.transaction()->migration();
   migration.Apply(migration.StepOf(std::move(changes)));
-  co_return absl::OkStatus();
+  co_return sql::AuditChange(frame, {.event = "schema", .command = "PLACEMENT"});
 }
 
 std::string DescribePlacement(const sql::NamedPlacement& placement) {

@@ -10,6 +10,7 @@
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"
 #include "runtime/format.h"
+#include "runtime/real/files/private_folder.h"
 #include "runtime/real/objects/object_stores.h"
 #include "runtime/real/process/resource_use.h"
 #include "runtime/real/sockets/connection_limit.h"
@@ -106,6 +107,10 @@ absl::Status CheckSizes(const RealNodeOptions& options) {
   if (options.max_connections < 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("--max-connections must be at least 1, not ", options.max_connections));
+  }
+  if (options.keep_audit < 1 || options.keep_audit > 36'500) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--keep-audit must be from 1 to 36500 days, not ", options.keep_audit));
   }
   if (options.keep_versions < 1) {
     return absl::InvalidArgumentError(
@@ -475,6 +480,9 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.backup.open_store = real::OpenObjectStore;
   options.front.backup.cores = world->ReadProcessorTime().cores;
+  options.front.audit = {.folder = node->options_.data + "/audit",
+                         .make_folder = real::MakePrivateFolder,
+                         .retention = std::chrono::days(node->options_.keep_audit)};
   options.front.console = node->options_.console;
   options.front.monitor = {std::bind_front(&ReadMachineUse, node->options_.data),
                            node->options_.data};

@@ -149,8 +149,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   start_->add_option("--join", options_.join,
                      "HOST:PORT of members of the cluster to join; needed at the first start only");
   add("--listen", &options_.listen, "HOST:PORT to listen on for other nodes");
-  add("--advertise", &options_.advertise,
-      "HOST:PORT that other nodes connect to (default: --listen)");
+  add("--advertise", &options_.advertise, "HOST:PORT that other nodes call (default: --listen)");
   add("--sql", &options_.sql_listen, "HOST:PORT to listen on for SQL clients");
   add("--http", &options_.http_listen, "HOST:PORT for /metrics, /healthz, /readyz and /status");
   add("--zone", &options_.zone,
@@ -165,6 +164,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Limit on copying shards to this node, in MB/s; 0: no limit");
   add("--keep-versions", &options_.keep_versions,
       "Seconds for which old row versions stay readable, unless SQL sets the retention");
+  add("--keep-audit", &options_.keep_audit, "Days for which the audit trail keeps a record");
   add("--shard-loops", &options_.sizes.shard_loops,
       "Number of event loops for shards, each with a log and a store; 0: one per two cores");
   add("--sql-loops", &options_.sizes.sql_loops,

@@ -18,6 +18,7 @@
 #include "server/console/page_files.h"
 #include "server/experiments/supervisor.h"
 #include "server/node_builtins.h"
+#include "sql/audit/audit_trail.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/database.h"
 #include "sql/session/session.h"
@@ -197,7 +198,20 @@ Task<absl::StatusOr<std::optional<sql::Role>>> Console::ReadRole(std::string use
 // --- Logins and SQL ---
 
 Console::Reply Console::LogIn(Call call) {
-  const std::string user = call.fields["user"].empty() ? "isochron" : call.fields["user"];
+  std::string& user = call.fields["user"];
+  if (user.empty()) user = "isochron";
+  sql::AuditRecord record{
+      .event = {}, .command = "CONSOLE", .user = user, .client_address = call.client_address};
+  // The page asks without a password first, to learn whether it needs one.
+  const bool asks = call.access == ConsoleAccess::kWithPassword && call.fields["password"].empty();
+  absl::StatusOr<json> reply = co_await TryLogIn(std::move(call));
+  if (sql::AuditTrail* const trail = base_.database->options().audit; trail != nullptr && !asks)
+    trail->NoteLogin(std::move(record), reply.status());
+  co_return reply;
+}
+
+Console::Reply Console::TryLogIn(Call call) {
+  const std::string user = call.fields["user"];
   const bool needs_password = call.access == ConsoleAccess::kWithPassword;
   std::optional<sql::Role> role;
   if (needs_password) {

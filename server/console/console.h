@@ -60,6 +60,7 @@ class Console {
   runtime::Task<absl::StatusOr<std::optional<sql::Role>>> ReadRole(std::string user);
 
   Reply LogIn(Call call);
+  Reply TryLogIn(Call call);
   Reply LogOut(Call call);
   Reply Describe(Call call);
   Reply ReadViews(Call call);

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/catalog_history.h"
 #include "sql/backup/chain.h"
+#include "sql/backup/job_audit.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/versioned_catalog.h"
@@ -236,6 +237,7 @@ Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
   CO_RETURN_IF_ERROR(DeleteHold(HoldOfJob(run_), transaction));
   if (request_.incremental())
     CO_RETURN_IF_ERROR(PutHold({summary.place(), "backup", as_of}, transaction));
+  CO_RETURN_IF_ERROR(AuditJob(base_, run_, result_, transaction));
   co_return co_await run_.Succeed(result_, transaction);
 }
 

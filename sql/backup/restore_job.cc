@@ -17,6 +17,7 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/catalog_history.h"
 #include "sql/backup/chain.h"
+#include "sql/backup/job_audit.h"
 #include "sql/backup/new_ids.h"
 #include "sql/backup/pieces.h"
 #include "sql/backup/rebuild.h"
@@ -373,6 +374,7 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
   }
   DescribeResult(plan, changes, std::move(notes));
   CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
+  CO_RETURN_IF_ERROR(AuditJob(base_, run_, result_, transaction));
   CO_RETURN_IF_ERROR(co_await run_.Succeed(result_, transaction));
   catalog->Change(changes);
   co_return (co_await catalog->PrepareCommit(transaction)).status();

@@ -49,5 +49,6 @@ add_floor(
     views.cc
     search_objects.cc
     rebuilds.cc
+    audited_tables.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

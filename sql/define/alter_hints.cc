@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/define/audited_tables.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
@@ -108,6 +109,8 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
       for (const syntax::StorageParameter& parameter : action.parameters) {
         RETURN_IF_ERROR(CheckResettable(parameter));
         ResetExpiry(parameter, table);
+        if (parameter.name == kAuditParameter)
+          RETURN_IF_ERROR(ChangeAudit(Table::Audit::kNone, table, editor));
         if (table->kind != Table::Kind::kView) continue;
         if (parameter.name == "security_barrier") table->view->security_barrier.reset();
         if (parameter.name == "security_invoker") table->view->security_invoker.reset();

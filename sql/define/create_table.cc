@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/define/audited_tables.h"
 #include "sql/define/collations.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -46,6 +47,7 @@ absl::StatusOr<StorageOptions> ReadStorage(const std::vector<syntax::StoragePara
   StorageOptions options;
   for (const syntax::StorageParameter& parameter : written) {
     if (parameter.name == kPlacementParameter) continue;  // PlaceTable() reads it.
+    if (parameter.name == kAuditParameter) continue;      // SetAudit() reads it.
     if (table.partitioning) {
       return SqlError({.sqlstate = sqlstate::kInvalidParameter,
                        .message = "unrecognized parameter " + Quoted(parameter.name),
@@ -107,6 +109,7 @@ absl::Status FinishTable(const syntax::CreateTable& written, Table* table, Edito
   }
   if (table->interleave_in) RETURN_IF_ERROR(FinishInterleaved(options, table, editor));
   RETURN_IF_ERROR(SetLocalReads(written.storage, table, editor));
+  RETURN_IF_ERROR(SetAudit(written.storage, table, editor));
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) PlaceCounter(owned->id, editor);
   RETURN_IF_ERROR(PlaceTable(written.storage, table, editor));
   table->split_at = options.split_at;
@@ -332,6 +335,7 @@ absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* e
   }
   RETURN_IF_ERROR(PlaceTable(action.storage, table, editor));
   RETURN_IF_ERROR(SetLocalReads(action.storage, table, editor));
+  RETURN_IF_ERROR(SetAudit(action.storage, table, editor));
   if (options.placement.empty()) return absl::OkStatus();
   if (table->interleave_in) {
     return Error(sqlstate::kWrongObjectType, "cannot set the placement of interleaved table ",

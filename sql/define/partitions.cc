@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/partition_map.h"
 #include "sql/catalog/rights.h"
+#include "sql/define/audited_tables.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
@@ -282,6 +283,7 @@ absl::Status CheckMayBeAttached(const Editor& editor, const Table& parent, const
   if (table.interleave_in || !InterleavedIn(editor, table.id).empty())
     return NotSupported("attaching an interleaved table or its parent");
   RETURN_IF_ERROR(CheckSamePersistence("attach", parent, table));
+  RETURN_IF_ERROR(CheckAuditOfAttached(parent, table));
   return CheckFitsParent(editor, parent, table);
 }
 
@@ -452,6 +454,7 @@ void JoinPartitions(const Table& parent, PartitionBound bound, Table* table, Edi
   }
   bound.parent = parent.id;
   table->partition = std::move(bound);
+  SpreadAudit(parent.audit, table, editor);
 }
 
 void LeavePartitions(const Table& parent, Table* partition, Editor* editor) {

@@ -14,6 +14,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/flashback/recover_tables.h"
+#include "sql/frame/auditing.h"
 #include "sql/system/time_values.h"
 #include "sql/views/view_rows.h"
 
@@ -91,10 +92,14 @@ Task<absl::StatusOr<Datum>> RecoverNamedTables(const Function*, Row arguments, F
     co_return SqlError(sqlstate::kInvalidParameter,
                        "cannot recover a table as of a time in the future");
   }
+  AuditRecord record{.event = "restore",
+                     .command = "recover_table()",
+                     .detail = absl::StrCat(arguments[0].text(), " as of ", ExactText(request.at))};
   // The calling query goes on with the catalog that it was planned with.
   Frame inner(frame, nullptr, frame->transaction());
   CO_ASSIGN_OR_RETURN(const int64_t rows,
                       co_await flashback::RecoverTables(&inner, std::move(request)));
+  CO_RETURN_IF_ERROR(AuditChange(*frame, std::move(record)));
   co_return Datum(rows);
 }
 

@@ -54,8 +54,9 @@ add_floor(
     transaction/altered_tables.cc
     transaction/sql_transaction_snapshots.cc
     transaction/kept_values.cc
+    auditing.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
-         sql/history sql/jobs
+         sql/history sql/jobs sql/audit sql/print
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -10,6 +10,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/trigger_call.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/loop_access.h"
@@ -194,6 +195,7 @@ runtime::Task<absl::StatusOr<Datum>> Frame::Fire(const TriggerCall* call) const 
 
 absl::Status Frame::BeginAction(const Table& child) const {
   const runtime::OnLoop on_loop;
+  RETURN_IF_ERROR(AuditReferentialAction(*this, child));
   auto* const frame = const_cast<Frame*>(this);
   frame->ActAsOwnerOf(child);
   ++frame->trigger_depth_;

@@ -17,6 +17,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/routine_call.h"
 #include "sql/migration/build_keys.h"
@@ -209,6 +210,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     run->frame_.HideWritesFromCallers();
     if (plan.needs_read_point) run->frame_.read_point_ = transaction.TakeReadPoint();
   }
+  if (UsesAuditedTable(run->frame_, plan))
+    CO_RETURN_IF_ERROR(co_await AuditQuery(&run->frame_, &plan));
   if (NeedsRoles(plan, run->frame_)) {
     CO_RETURN_IF_ERROR(co_await run->frame_.UseCatalogWithRoles());
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/trigger_calls.h"
@@ -52,6 +53,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   if (timestamp.has_value()) {
     session.last_commit = timestamp;
     session.request.lasting = true;
+    AuditAfterCommit(&session);
     session.database.sizes().NoteCommit(changes);
   }
   co_return absl::OkStatus();

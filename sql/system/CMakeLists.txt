@@ -20,6 +20,7 @@ add_floor(
     trigger_functions.cc
     search_functions.cc
     check_functions.cc
+    audit_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

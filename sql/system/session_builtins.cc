@@ -19,6 +19,7 @@ const Builtins& SessionBuiltins() {
        {"History and jobs", BulkFunctions(), "isochron", {}, 0, runtime::Level::k2},
        {"History and jobs", CheckFunctions(), "isochron", {}, 0, runtime::Level::k3},
        {"History and jobs", CommitTimestampFunctions(), "isochron", {}, 0, runtime::Level::k2},
+       {"History and jobs", AuditFunctions(), "isochron", {}, 0, runtime::Level::k3},
        {"Text search", SearchFunctions()},
        {.subject = "Change streams",
         .entries = ReplicationFunctions(),
@@ -30,7 +31,8 @@ const Builtins& SessionBuiltins() {
         .since = runtime::Level::k2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
-       ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews()}));
+       ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
+       AuditViews()}));
   return *builtins;
 }
 

@@ -57,6 +57,10 @@ Datum RelationOptions(const Table& table) {
   using CheckOption = ViewDefinition::CheckOption;
   Array options = table.expiry ? ExpiryOptions(table) : Array();
   if (table.local_reads) options.elements.emplace_back(std::string("local_reads=on"));
+  if (table.audit != Table::Audit::kNone) {
+    options.elements.push_back(
+        Text(table.audit == Table::Audit::kAll ? "audit=all" : "audit=writes"));
+  }
   if (!table.view) return options.elements.empty() ? Datum() : Datum(std::move(options));
   const ViewDefinition& view = *table.view;
   for (const auto& [name, on] : {std::pair("security_barrier=", view.security_barrier),

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/audit/audit_trail.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -43,6 +44,20 @@ Task<absl::Status> Wait(runtime::Event* event) { co_return co_await event->Wait(
 absl::Status InTime(absl::Status status) {
   if (!absl::IsDeadlineExceeded(status)) return status;
   return SqlError(sqlstate::kQueryCancelled, "canceling authentication due to timeout");
+}
+
+void AuditLogin(const Database& database, const SessionOptions& client, int32_t process_id,
+                const absl::Status& outcome) {
+  AuditTrail* const trail = database.options().audit;
+  if (trail == nullptr) return;
+  trail->NoteLogin({.event = {},
+                    .command = client.replication ? "REPLICATION" : "SQL",
+                    .user = client.user,
+                    .database = client.database,
+                    .client_address = client.client_address,
+                    .application_name = client.application_name,
+                    .process_id = process_id},
+                   outcome);
 }
 
 }  // namespace
@@ -199,6 +214,9 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
     admitted = found;
   }
   if (!admitted.ok()) refused_.Add();
+  options.client_address = channel->stream().peer();
+  // Many clients leave when they are asked for a password, and come back with one.
+  if (!admitted.ok() && !channel->gone()) AuditLogin(database_, options, 0, InTime(admitted));
   CO_RETURN_IF_ERROR(InTime(admitted));
   channel->MarkAuthenticated(options_.message_bytes_max);
   // Check for shutdown here, because a login that never waited has not noticed the cancellation.
@@ -229,10 +247,10 @@ Task<absl::Status> ClientServer::Converse(SessionLoop* loop, ClientChannel* chan
     if (!runtime::Executor::Current().crashing()) channel->LeaveLoop();
   };
   CO_RETURN_IF_ERROR(channel->JoinLoop(&connection));
-  options.client_address = channel->stream().peer();
-  Session session(loop->database, std::move(options));
-  CO_RETURN_IF_ERROR(session.opened());
+  Session session(loop->database, options);
   const int32_t process_id = session.process_id();
+  AuditLogin(*loop->database, options, process_id, session.opened());
+  CO_RETURN_IF_ERROR(session.opened());
   for (const auto& [name, value] : session.TakeParameterStatus()) {
     channel->out().ParameterStatus(name, value);
   }

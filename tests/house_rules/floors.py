@@ -46,7 +46,10 @@ LIBRARY_HOMES = [
 ]
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.
-HEADER_HOMES = {"leveldb/env.h": {"runtime", "truetime"}, "leveldb/status.h": {"truetime"}}
+HEADER_HOMES = {
+    "leveldb/env.h": {"runtime", "truetime", "sql/audit"},
+    "leveldb/status.h": {"truetime"},
+}
 
 
 def floors_from_cmake(text: str) -> List[str]:

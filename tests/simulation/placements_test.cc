@@ -83,7 +83,7 @@ TEST_F(NamedPlacements, WrongUsesAreRefused) {
       "CREATE TABLE t (id int PRIMARY KEY) WITH (placement = 'eu');"
       "CREATE TABLE c (id int PRIMARY KEY) WITH (interleave_in = 't')");
   EXPECT_THAT(sql::ReportOf(cluster_.Run(1, {"SELECT isochron.add_placement('p')"}).status).hint,
-              testing::HasSubstr("has the functions alter_placement, await_job, "));
+              testing::HasSubstr("has the functions alter_placement, audit_between, await_job, "));
   EXPECT_EQ(Ask("ALTER TABLE c SET (placement = 'us')"), "42809");
   EXPECT_EQ(Ask("ALTER INDEX t_pkey SET (placement = 'us')"), "42809");
   EXPECT_EQ(Ask("ALTER TABLE t SET (leader_zone = 'us')"), "22023");

@@ -24,6 +24,7 @@
 #include "sql/commands/schema/table_lock.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/expression/routine_function.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
@@ -386,6 +387,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_RETURN_IF_ERROR(
         co_await FireTruncateTriggers(frame, step.edit.truncated, Trigger::Timing::kAfter));
   }
+  CO_RETURN_IF_ERROR(AuditSchemaChange(*frame, step));
   co_return co_await sink->Complete(std::move(tag));
 }
 

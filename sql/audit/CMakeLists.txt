@@ -1,0 +1,5 @@
+add_floor(
+  sql/audit
+  SOURCES audit_files.cc audit_record.cc audit_rows.cc audit_trail.cc
+  FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog
+  PACKAGES absl::status absl::statusor absl::strings absl::time nlohmann_json::nlohmann_json)

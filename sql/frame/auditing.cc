@@ -1,0 +1,203 @@
+#include "sql/frame/auditing.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/audit/audit_rows.h"
+#include "sql/audit/audit_trail.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/privileges.h"
+#include "sql/print/names.h"
+#include "sql/roles/scram.h"
+#include "sql/syntax/schema_statement.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Beyond this, a retry may record a read again.
+constexpr size_t kRememberedReadsMax = 1000;
+
+AuditTrail* TrailOf(const Frame& frame) { return frame.session().database.options().audit; }
+
+bool KeepsTrail(const Frame& frame) { return TrailOf(frame) != nullptr && TrailOf(frame)->is_on(); }
+
+// Only the statement itself is recorded. Its caller may have a password among its arguments.
+void AddClientAndStatement(const Frame& frame, AuditRecord* record) {
+  const SessionState& session = frame.session();
+  record->user = frame.Setting("isochron.job_login").value_or("");
+  if (record->user.empty()) record->user = session.record.user;
+  record->role = frame.user();
+  record->database = session.record.database;
+  record->client_address = session.record.client_address;
+  record->application_name = session.record.application_name;
+  record->node = session.database.world().node().value();
+  record->process_id = session.record.process_id;
+  const BoundStatement* const statement = frame.NearestStatement();
+  if (statement == nullptr) {
+    record->statement = session.record.query;
+  } else {
+    // A statement that a command has made has no text of its own.
+    record->statement = statement->statement->text.empty() ? statement->parsed->statement().text
+                                                           : std::string(statement->Text());
+  }
+}
+
+// It is the same for the records that one request of the client would repeat.
+std::string KindOfRecord(const Frame& frame, const AuditRecord& record) {
+  std::string kind = absl::StrCat(frame.session().request.statement_start, " ", record.command);
+  for (const std::string& object : record.objects) absl::StrAppend(&kind, " ", object);
+  for (const std::string* text : {&record.role, &record.detail, &record.statement})
+    kind.append(1, '\0').append(*text);
+  return Sha256(kind);
+}
+
+absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once_per_request) {
+  SessionState& session = frame.session();
+  RETURN_IF_ERROR(session.StayHome());
+  RETURN_IF_ERROR(frame.transaction()->CheckConnected());
+  AddClientAndStatement(frame, &record);
+  record.of_change = true;
+  record.number = ++session.audited.changes;
+  const std::string kind = once_per_request ? KindOfRecord(frame, record) : "";
+  return PutAuditRecord(std::move(record), &frame.transaction()->underlying(), kind);
+}
+
+Task<absl::Status> PutRequestRecord(const AuditRecord* record, txn::Transaction* transaction) {
+  co_return PutAuditRecord(*record, transaction);
+}
+
+Task<absl::Status> CommitRequestRecord(const Frame* frame, AuditRecord record) {
+  const absl::StatusOr<runtime::Timestamp> committed =
+      co_await frame->session().database.gateway().Run(std::bind_front(PutRequestRecord, &record));
+  TrailOf(*frame)->Wake();
+  // The statement has done nothing, so its own outcome is known.
+  if (!absl::IsUnknown(committed.status())) co_return committed.status();
+  co_return absl::UnavailableError("the audit trail is out of reach");
+}
+
+// A read of the past is recorded if the table was audited then, or is now.
+Table::Audit AuditOfTable(const Frame& frame, TableId id) {
+  const auto audit_in = [id](const Catalog& catalog) {
+    const Table* const table = catalog.FindTable(id);
+    return table != nullptr ? table->audit : Table::Audit::kNone;
+  };
+  const Table::Audit seen = audit_in(*frame.stored_catalog());
+  if (!frame.transaction()->has_old_catalog()) return seen;
+  return std::max(seen, audit_in(*frame.session().database.catalogs().LastKnown()));
+}
+
+// The check of a foreign key is no read, and neither is a write that needs no SELECT privilege.
+bool ReadsRowsOf(const PlannedStatement& plan, TableId id) {
+  return !plan.changes_rows || std::ranges::any_of(plan.needs, [id](const Need& need) {
+    return need.object == id && (need.privilege & privilege::kSelect) != 0;
+  });
+}
+
+const char* CommandOfPlan(const PlannedStatement& plan) {
+  constexpr const char* kCommands[] = {"SELECT", "INSERT", "UPDATE", "DELETE", "MERGE"};
+  return kCommands[static_cast<size_t>(plan.kind)];
+}
+
+const char* EventOfSchemaChange(const Frame& frame) {
+  const std::string& tag = frame.node<syntax::SchemaChange>().tag;
+  if (tag == syntax::kCreateRole || tag == syntax::kAlterRole || tag == syntax::kDropRole)
+    return "role";
+  return syntax::CommandAs<syntax::PrivilegeStatement>(*frame.statement().statement) != nullptr
+             ? "rights"
+             : "schema";
+}
+
+}  // namespace
+
+std::string AuditedName(const Object& object) {
+  if (object.kind == Object::Kind::kLargeObject)
+    return absl::StrCat("large object ", static_cast<uint32_t>(object.id.value()));
+  return object.schema.empty() ? QuoteIdentifier(object.name)
+                               : QuoteQualified(object.schema, object.name);
+}
+
+absl::Status AuditChange(const Frame& frame, AuditRecord record) {
+  if (!KeepsTrail(frame)) return absl::OkStatus();
+  return WriteChangeRecord(frame, std::move(record), /*once_per_request=*/false);
+}
+
+Task<absl::Status> AuditRequest(const Frame* frame, AuditRecord record) {
+  if (!KeepsTrail(*frame)) co_return absl::OkStatus();
+  AddClientAndStatement(*frame, &record);
+  co_return co_await CommitRequestRecord(frame, std::move(record));
+}
+
+absl::Status AuditSchemaChange(const Frame& frame, const SchemaStep& step) {
+  if (!KeepsTrail(frame)) return absl::OkStatus();
+  std::set<std::string> names;
+  for (const CatalogChanges* changes :
+       {&step.changes, &step.edit.annotations, &step.edit.large_objects}) {
+    for (const auto& [id, object] : *changes) {
+      for (const Object* version : {step.before->Find(id), object.get()}) {
+        if (version != nullptr && !version->temporary()) names.insert(AuditedName(*version));
+      }
+    }
+  }
+  if (names.empty() && !step.edit.placement && step.edit.large_objects.empty())
+    return absl::OkStatus();
+  return AuditChange(frame, {.event = EventOfSchemaChange(frame),
+                             .command = frame.node<syntax::SchemaChange>().tag,
+                             .objects = {names.begin(), names.end()}});
+}
+
+// An audited table proves the cluster's level, even if this node has not learned of it yet.
+bool UsesAuditedTable(const Frame& frame, const PlannedStatement& plan) {
+  return TrailOf(frame) != nullptr && std::ranges::any_of(plan.relations, [&frame](TableId id) {
+           return AuditOfTable(frame, id) != Table::Audit::kNone;
+         });
+}
+
+Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) {
+  SessionState& session = frame->session();
+  AuditRecord read{.event = "read", .command = CommandOfPlan(*plan)};
+  AuditRecord write{.event = "write", .command = read.command};
+  for (const TableId id : plan->relations) {
+    const Table::Audit audit = AuditOfTable(*frame, id);
+    if (audit == Table::Audit::kNone) continue;
+    const std::string name = AuditedName(*plan->catalog->FindTable(id));
+    if (audit == Table::Audit::kAll && ReadsRowsOf(*plan, id)) read.objects.push_back(name);
+    if (std::ranges::count(plan->targets, id) > 0) write.objects.push_back(name);
+  }
+  if (!read.objects.empty()) {
+    CO_RETURN_IF_ERROR(session.StayHome());
+    CO_RETURN_IF_ERROR(frame->transaction()->CheckConnected());
+    AddClientAndStatement(*frame, &read);
+    std::string kind = KindOfRecord(*frame, read);
+    std::set<std::string>& recorded = session.audited.reads;
+    if (!recorded.contains(kind)) {
+      CO_RETURN_IF_ERROR(co_await CommitRequestRecord(frame, std::move(read)));
+      if (recorded.size() == kRememberedReadsMax) recorded.clear();
+      recorded.insert(std::move(kind));
+    }
+  }
+  if (write.objects.empty()) co_return absl::OkStatus();
+  // A trigger or a loop may run a statement for each of a million rows.
+  co_return WriteChangeRecord(*frame, std::move(write), /*once_per_request=*/frame->depth() > 1);
+}
+
+absl::Status AuditReferentialAction(const Frame& frame, const Table& child) {
+  if (child.audit == Table::Audit::kNone || TrailOf(frame) == nullptr) return absl::OkStatus();
+  return WriteChangeRecord(
+      frame, {.event = "write", .command = "FOREIGN KEY", .objects = {AuditedName(child)}},
+      /*once_per_request=*/true);
+}
+
+void AuditAfterCommit(SessionState* session) {
+  if (std::exchange(session->audited.changes, 0) > 0) session->database.options().audit->Wake();
+}
+
+}  // namespace sql
