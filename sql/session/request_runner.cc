@@ -61,7 +61,8 @@ absl::Status WithProgress(absl::Status error, bool lasting) {
 
 }  // namespace
 
-RequestRunner::RequestRunner(SessionState* session) : session_(*session), base_(session) {
+RequestRunner::RequestRunner(SessionState* session, SessionCommands* commands)
+    : session_(*session), commands_(commands), base_(session) {
   session_.format.names = &names_;
   session_.record.cancel = session_.record.terminate = [this] { Cancel(); };
   ShowState("idle");
@@ -105,7 +106,9 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
 
 Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   BeginStatement(text);
-  const absl::Status status = co_await RunText(std::move(text), sink);
+  StatementLog log(&session_, commands_, text);
+  const absl::Status status = co_await RunText(std::move(text), &log, sink);
+  if (status.ok()) log.Complete();
   if (!status.ok()) Fail();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (!session_.block.open()) session_.commands->ClosePortals();
@@ -139,13 +142,15 @@ Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> RequestRunner::Parse(std
   co_return parsed;
 }
 
-Task<absl::Status> RequestRunner::RunText(std::string text, ResultSink* sink) {
+Task<absl::Status> RequestRunner::RunText(std::string text, StatementLog* log, ResultSink* sink) {
   StatementCache& cache = session_.database.statements();
   if (const auto one = lacks_defaults_ ? std::nullopt : BoundStatement::OfTemplate(text, &cache)) {
+    log->Announce(*one->statement);
     CO_RETURN_IF_ERROR(co_await RunOne(&*one, sink));
   } else {
     CO_ASSIGN_OR_RETURN(const auto parsed, co_await Parse(std::move(text)));
     if (parsed->empty()) co_return co_await sink->Complete("");
+    for (const ParsedStatementPtr& each : *parsed) log->Announce(each->statement());
     session_.request.atomic = parsed->size() > 1;
     const absl::Status status = co_await RunAll(parsed.get(), sink);
     session_.request.atomic = false;
@@ -280,6 +285,7 @@ void RequestRunner::BeginStatement(absl::string_view text) {
     session_.record.began = session_.record.since;
     session_.tally.in_transaction.clear();
     session_.tally.wants_timeline = false;
+    session_.audited.reads.clear();
   }
   session_.ApplySettings();
 }

@@ -16,12 +16,13 @@
 #include "runtime/task.h"
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/frame.h"
+#include "sql/session/statement_log.h"
 
 namespace sql {
 
 class RequestRunner {
  public:
-  explicit RequestRunner(SessionState* session);
+  RequestRunner(SessionState* session, SessionCommands* commands);
   RequestRunner(const RequestRunner&) = delete;
   RequestRunner& operator=(const RequestRunner&) = delete;
 
@@ -46,7 +47,7 @@ class RequestRunner {
   void EndStatement();
 
  private:
-  runtime::Task<absl::Status> RunText(std::string text, ResultSink* sink);
+  runtime::Task<absl::Status> RunText(std::string text, StatementLog* log, ResultSink* sink);
   runtime::Task<absl::Status> RunOne(const BoundStatement* statement, ResultSink* sink);
   runtime::Task<absl::Status> RunAll(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> RunAsOneStep(const ParsedText* statements, ResultSink* sink);
@@ -55,6 +56,7 @@ class RequestRunner {
   void ShowState(absl::string_view state);
 
   SessionState& session_;
+  SessionCommands* const commands_;
   Frame base_;
   const CatalogNames names_{&base_};
   bool lacks_defaults_ = false;

@@ -16,6 +16,7 @@
 #include "sql/session/counted_statement.h"
 #include "sql/session/database.h"
 #include "sql/session/request_runner.h"
+#include "sql/session/statement_log.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -40,7 +41,7 @@ struct Session::Parts {
   }
 
   SessionState state;
-  RequestRunner requests{&state};
+  RequestRunner requests{&state, &commands};
   SessionCommands commands;
   absl::Status opened;
   bool replicates = false;
@@ -142,12 +143,16 @@ Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_ma
     co_return false;
   }
   requests.BeginStatement(statement.text);
+  StatementLog log(&parts_->state, &parts_->commands, statement.text);
+  log.SetParameters(found->description()->parameters, found->parameters());
+  log.Announce(*statement.bound.statement);
   CO_RETURN_IF_ERROR(CheckAccepted(parts_->state.block, *statement.bound.statement));
   CO_RETURN_IF_ERROR(found->CheckRunnable(portal));
   bool suspended = false;
   CountedStatement counted(&parts_->state, statement.bound.parsed, sink);
   const absl::Status status = counted.End(co_await requests.Bounded(
       found->Execute(requests.frame(), rows_max, last, &suspended, &counted)));
+  if (status.ok()) log.Complete();
   if (!status.ok()) requests.Fail();
   requests.EndStatement();
   CO_RETURN_IF_ERROR(status);

@@ -306,7 +306,7 @@ Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {
   return values == Values{"-1"} ? Checked("-1") : Time(setting, values);
 }
 
-constexpr absl::string_view kForLog = "No effect, with a warning: statements are not logged";
+constexpr absl::string_view kForLog = "No effect, with a warning: the log has no such lines";
 constexpr absl::string_view kForStorage = "No effect; tunes PostgreSQL's storage";
 constexpr absl::string_view kForSnapshots = "No effect: conflicts never abort a snapshot";
 constexpr absl::string_view kLogLevels =
@@ -438,10 +438,12 @@ constexpr SettingDefinition kSettings[] = {
     {"lock_timeout", "0", "How long a statement may wait for a lock; 0 turns the limit off", Time},
     {"log_duration", "off", kForLog, Boolean},
     {"log_lock_waits", "off", kForLog, Boolean},
-    {"log_min_duration_statement", "-1", kForLog, TimeOrOff},
+    {"log_min_duration_statement", "-1",
+     "Statements that take this long go to the node's log; -1 turns that off", TimeOrOff},
     {"log_min_error_statement", "error", kForLog, Choice, false, kLogLevels},
     {"log_min_messages", "warning", kForLog, Choice, false, kLogLevels},
-    {"log_statement", "none", kForLog, Choice, false, "none, ddl, mod, all"},
+    {"log_statement", "none", "Which kinds of statements go to the node's log", Choice, false,
+     "none, ddl, mod, all"},
     {"maintenance_io_concurrency", "10", kForPlanner, Integer<0, 1000>},
     {"maintenance_work_mem", "64MB", "No effect; accepted for migrations", Memory},
     {"max_connections", "1000", "The most sessions of this node, from --max-connections", nullptr},

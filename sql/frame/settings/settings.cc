@@ -49,6 +49,12 @@ DateOrder DateOrderOf(absl::string_view style) {
   return style == "ISO, YMD" ? DateOrder::kYmd : DateOrder::kMdy;
 }
 
+LoggedStatements LoggedStatementsOf(absl::string_view name) {
+  if (name == "none") return LoggedStatements::kNone;
+  if (name == "ddl") return LoggedStatements::kDdl;
+  return name == "mod" ? LoggedStatements::kMod : LoggedStatements::kAll;
+}
+
 runtime::Keepalive KeepaliveOf(const std::vector<std::string>& values) {
   // A bare number is read as milliseconds, and so comes back as it is.
   const auto number = [&values](absl::string_view name) {
@@ -90,6 +96,9 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   // PostgreSQL's minimum of 64 kB applies to smaller values.
   effects.work_mem = std::max<size_t>(MemoryBytesOf(Known(values, "work_mem")), 64 << 10);
   effects.keepalive = KeepaliveOf(values);
+  effects.log_statement = LoggedStatementsOf(Known(values, "log_statement"));
+  if (const std::string& least = Known(values, "log_min_duration_statement"); least != "-1")
+    effects.log_min_duration = ParseDuration(least);
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.replay = Known(values, "isochron.replay") == "on";
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
@@ -146,7 +155,10 @@ void WarnOfSetting(absl::string_view name, absl::string_view value,
                       absl::StartsWithIgnoreCase(name, "pgaudit.");
   if (const std::optional<size_t> index = FindSetting(name)) {
     const SettingDefinition& setting = SettingDefinitions()[*index];
-    if (!absl::StartsWith(setting.name, "log_")) return;
+    if (!absl::StartsWith(setting.name, "log_") ||
+        !absl::StartsWith(setting.description, "No effect")) {
+      return;
+    }
     const std::string usual = setting.check(setting, {std::string(value)}).value_or("");
     // The levels of messages are listed from the most to the least verbose.
     const absl::string_view levels = setting.choices;
@@ -157,8 +169,9 @@ void WarnOfSetting(absl::string_view name, absl::string_view value,
   if (!asks_for_log) return;
   notices->push_back({.sqlstate = sqlstate::kWarning,
                       .message = absl::StrCat("parameter \"", name, "\" has no effect"),
-                      .detail = "The node does not write statements to its log.",
-                      .hint = "See the views isochron.statements and isochron.slow_statements."});
+                      .detail = "The node does not write such lines to its log.",
+                      .hint = "See the settings log_statement and log_min_duration_statement, "
+                              "and the views isochron.statements and isochron.audit_trail."});
 }
 
 bool IsReadTimeSetting(absl::string_view name) {
