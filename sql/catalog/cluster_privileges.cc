@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/types/error.h"
 
@@ -25,7 +26,6 @@ constexpr auto kClusterPrivilegeNames = std::to_array<ClusterPrivilegeName>({
 constexpr auto kGuardedParameters = std::to_array<std::string_view>({
     "isochron.history_hold_limit",
     "isochron.history_retention",
-    "session_replication_role",
 });
 
 }  // namespace
@@ -42,7 +42,7 @@ std::optional<ClusterPrivilege> FindClusterPrivilege(std::string_view parameter)
 }
 
 bool IsGuardedParameter(std::string_view parameter) {
-  return FindClusterPrivilege(parameter).has_value() ||
+  return FindClusterPrivilege(parameter).has_value() || IsGuardedSetting(std::string(parameter)) ||
          std::ranges::count(kGuardedParameters, parameter) > 0;
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/define/commands.h"
@@ -335,9 +336,11 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
     RETURN_IF_ERROR(EditRoleOfDefault(setting.role, written.resets(), editor));
   }
   setting.every_database = written.database.empty();
-  const auto is_named = [&setting](const StoredSetting& other) {
+  // As in PostgreSQL, RESET ALL leaves the settings that the user may not change.
+  const auto is_named = [&setting, editor](const StoredSetting& other) {
     return other.role == setting.role && other.every_database == setting.every_database &&
-           (setting.name.empty() || other.name == setting.name);
+           (setting.name.empty() ? MayChangeSetting(editor->original(), other.name)
+                                 : other.name == setting.name);
   };
   if (written.resets()) {
     for (const StoredSetting& old : keeper->As<DatabaseDefinition>()->settings) {

@@ -11,6 +11,7 @@
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/cluster_privileges.h"
+#include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot_rights.h"
 #include "sql/frame/settings/settings.h"
@@ -213,8 +214,8 @@ absl::Status CheckIdentity(const Frame& frame) {
 
 bool SettingNeedsRoles(const Frame& frame, const std::string& name,
                        const std::optional<std::vector<std::string>>& values) {
-  if (!values || values->empty()) return false;
-  if (absl::EqualsIgnoreCase(name, "session_replication_role")) return true;
+  if (!values || values->empty()) return IsStatementLogSetting(name);
+  if (IsGuardedSetting(name)) return true;
   if (IsReadTimeSetting(absl::AsciiStrToLower(name))) {
     // Each read checks the right again, so an allowed SET need not wait for the newest catalog.
     const Catalog known(*frame.session().database.catalogs().LastKnown(), {.user = frame.user()});
@@ -236,7 +237,8 @@ absl::Status CheckRightToSet(const Frame& frame, const std::string& name,
   }
   if (!SettingNeedsRoles(frame, name, values)) return absl::OkStatus();
   if (!IsIdentitySetting(name)) {
-    RETURN_IF_ERROR(CheckRightToReadAt(frame.catalog(), name, values->front()));
+    if (values && !values->empty())
+      RETURN_IF_ERROR(CheckRightToReadAt(frame.catalog(), name, values->front()));
     return RequireRightToSet(frame.catalog(), name);
   }
   // Until rights are enforced, the user that logged in needs no role.

@@ -4,10 +4,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
@@ -70,15 +72,10 @@ absl::Status CheckMayBecome(const Catalog& catalog, const std::string& from, con
 }
 
 absl::Status RequireRightToSet(const Catalog& catalog, const std::string& name) {
-  // It turns off foreign keys and triggers.
-  constexpr char kGuarded[] = "session_replication_role";
-  if (!absl::EqualsIgnoreCase(name, kGuarded) ||
-      Rights(catalog).On(BuiltInSecurable(catalog, AclKind::kParameter, kGuarded)) &
-          privilege::kSet) {
-    return absl::OkStatus();
-  }
-  return SqlError(sqlstate::kInsufficientPrivilege,
-                  absl::StrCat("permission denied to set parameter \"", kGuarded, "\""));
+  if (MayChangeSetting(catalog, name)) return absl::OkStatus();
+  return SqlError(
+      sqlstate::kInsufficientPrivilege,
+      absl::StrCat("permission denied to set parameter \"", absl::AsciiStrToLower(name), "\""));
 }
 
 absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
