@@ -17,6 +17,7 @@ add_cluster_test(admission admission_test.py OneMachine TwoMachines)
 add_cluster_test(replaced_keys admission_test.py Replacements)
 set_property(TEST cluster.replaced_keys APPEND PROPERTY LABELS long)
 add_cluster_test(connections connections_test.py)
+add_cluster_test(tenants tenants_test.py)
 if(NOT ISOCHRON_SANITIZE)
   # pgbench first loads 100,000 rows, which is too slow under a sanitizer.
   add_cluster_test(clients clients_test.py)
