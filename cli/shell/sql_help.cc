@@ -23,7 +23,7 @@ constexpr StatementHelp kStatementHelp[] = {
     {"ALTER DATABASE", "renames a database, or sets a default for its new sessions",
      R"(ALTER DATABASE name
     SET setting TO value | SET setting FROM CURRENT | RESET setting | RESET ALL
-  | RENAME TO new_name)"},
+  | RENAME TO new_name | CONNECTION LIMIT n)"},
     {"ALTER DOMAIN", "changes a domain", R"(ALTER DOMAIN name
     SET DEFAULT expression | DROP DEFAULT | SET NOT NULL | DROP NOT NULL
   | ADD [CONSTRAINT name] CHECK (condition) | DROP CONSTRAINT name | RENAME TO new_name)"},
@@ -74,7 +74,8 @@ COPY {table [(column, ...)] | (query)} TO STDOUT [(option, ...)]
 option:
   FORMAT {text | csv | binary}, HEADER [MATCH], DELIMITER 'c', NULL 'text', QUOTE 'c', ESCAPE 'c',
   FORCE_QUOTE (column, ...), FORCE_NULL (column, ...), FORCE_NOT_NULL (column, ...))"},
-    {"CREATE DATABASE", "creates an empty database", "CREATE DATABASE name [OWNER role]"},
+    {"CREATE DATABASE", "creates an empty database",
+     "CREATE DATABASE name [OWNER role] [CONNECTION LIMIT n]"},
     {"CREATE DOMAIN", "creates a type with constraints",
      "CREATE DOMAIN name AS type [DEFAULT expression] [NOT NULL] [CHECK (condition on VALUE)]"},
     {"CREATE EXTENSION", "records a built-in extension",
