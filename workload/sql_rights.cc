@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
@@ -41,13 +42,19 @@ constexpr std::pair<const char*, const char*> kRightsChanges[] = {
      "ALTER POLICY shown ON vault.secrets USING (true)"},
 };
 
-// What a session does some time before it uses the right, and whether it may then write.
-constexpr std::pair<const char*, bool> kRightsPreludes[] = {
+// What a session does some time before it uses the right.
+struct RightsPrelude {
+  const char* text;
+  bool may_write;
+  // How much earlier than its beginning a statement may read, with a second for the clocks.
+  runtime::Duration lag = {};
+};
+constexpr RightsPrelude kRightsPreludes[] = {
     {"SELECT", true},
     {"BEGIN; TABLE notices", true},
     {"SET isochron.isolation_levels = on; BEGIN; TABLE notices", true},
     {"BEGIN READ ONLY; TABLE notices", false},
-    {"SET isochron.read_staleness = '2s'", false},
+    {"SET isochron.read_staleness = '2s'", false, 3s},
 };
 
 }  // namespace
@@ -65,6 +72,7 @@ Task<absl::Status> SqlRights::Change(PatientClient* client, std::string change, 
                                 .status();
   if (!sql::HasState(done, sql::sqlstate::kUniqueViolation)) CO_RETURN_IF_ERROR(done);
   granted_ = grants;
+  changed_ = runtime::Now();
   co_return co_await runtime::SleepFor(random_.Exponential(2s));
 }
 
@@ -78,7 +86,7 @@ Task<void> SqlRights::RunAdministrator() {
 }
 
 Task<void> SqlRights::UseRight(PatientClient* client) {
-  const auto [prelude, may_write] =
+  const auto [prelude, may_write, lag] =
       kRightsPreludes[random_.Uniform(0, std::ssize(kRightsPreludes) - 1)];
   const char* const level = random_.Chance(0.5) ? "read committed" : "repeatable read";
   if (!(co_await client->RunOnce(absl::StrCat(
@@ -90,6 +98,7 @@ Task<void> SqlRights::UseRight(PatientClient* client) {
   }
   const std::optional<bool> granted = granted_;
   const int64_t changes = changes_;
+  const bool may_precede_change = runtime::Now() < changed_ + lag;
   const absl::StatusOr<std::vector<SqlResult>> used = co_await client->RunOnce(
       may_write && random_.Chance(0.3) ? "UPDATE vault.secrets SET uses = uses + 1 RETURNING id"
                                        : "SELECT id FROM vault.secrets");
@@ -97,6 +106,7 @@ Task<void> SqlRights::UseRight(PatientClient* client) {
                            ? used->front().rows.empty()
                            : sql::HasState(used.status(), sql::sqlstate::kInsufficientPrivilege);
   if (!granted || changes != changes_ || (!used.ok() && !refused)) co_return;
+  if (*granted && may_precede_change) co_return;  // It needs the right at both times.
   ++judged_;
   if (refused != *granted) co_return;
   failure_.Update(absl::DataLossError(absl::StrCat(
@@ -113,6 +123,7 @@ Task<void> SqlRights::RunClerk() {
 }
 
 Task<absl::Status> SqlRights::Work() {
+  changed_ = runtime::Now();
   runtime::TaskScope scope(runtime::Executor::Current(), co_await runtime::CurrentCancelScope());
   for (int i = 0; i < 4; ++i) scope.Spawn(RunClerk());
   scope.Spawn(RunAdministrator());

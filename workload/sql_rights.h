@@ -5,7 +5,8 @@
 // single statements, by blocks that began earlier, and by reads of the past.
 //
 // - No statement that begins after a REVOKE has returned, and ends before the next GRANT, succeeds.
-// - No statement between a GRANT and the next REVOKE is refused.
+// - No statement between a GRANT and the next REVOKE is refused, unless it reads a time that may
+//   be before that GRANT.
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_RIGHTS_H_
@@ -52,7 +53,8 @@ class SqlRights {
   bool stopped_ = false;
   absl::Status failure_;
   int64_t changes_ = 0;
-  std::optional<bool> granted_ = true;  // Unset while a change is under way.
+  std::optional<bool> granted_ = true;   // Unset while a change is under way.
+  runtime::MonotonicTime changed_ = {};  // When the last change returned.
   uint64_t judged_ = 0;
 };
 

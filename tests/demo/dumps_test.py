@@ -72,6 +72,18 @@ class Backup(unittest.TestCase):
         self.run_on(new, "pg_restore", *flags, "--dbname", "interleaved", "shop.dump")
         self.assertEqual(["a|", "b|7"], self.sql(new, "interleaved", JOINED))
 
+    def test_a_new_cluster_withholds_the_past_too(self):
+        self.node.sql("CREATE ROLE bob;"
+                      "REVOKE SET ON PARAMETER isochron.read_timestamp FROM PUBLIC;"
+                      "GRANT SET ON PARAMETER isochron.read_timestamp TO bob")
+        self.run_on(self.node, "pg_dumpall", "--roles-only", "--file", "roles.sql")
+        new = self.start(2)
+        self.run_on(new, "psql", "--file", "roles.sql", "isochron")
+        self.assertEqual(["ada|f", "bob|t"], self.sql(
+            new, "isochron",
+            "SELECT name, has_parameter_privilege(name, 'isochron.read_timestamp', 'SET') "
+            "FROM unnest('{ada,bob}'::name[]) AS name"))
+
     def test_restored_rows_still_move_with_their_parent(self):
         tables = re.search(r"(?s)```sql\n(.*?)```", INTERLEAVING.partition("## Rows by region")[2])
         self.sql(self.node, "shop", "DROP TABLE lines, orders;" + tables[1])

@@ -42,6 +42,7 @@ add_isochron_test(
     coordination_test.cc
     rewrites_test.cc
     replay_inputs_test.cc
+    past_rights_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test

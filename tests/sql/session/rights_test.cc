@@ -122,7 +122,6 @@ TEST_F(RightsCluster, ALoginNeedsItsAttributesAndConnect) {
 
 TEST_F(RightsCluster, ASnapshotHasTheRightsOfThePresent) {
   LetAnnRead();
-  cluster_.cluster().RunFor(std::chrono::seconds(3));
   for (const char* const snapshot :
        {"BEGIN READ ONLY", "SET isochron.read_staleness = '1s'",
         "SET isochron.isolation_levels = on; BEGIN ISOLATION LEVEL REPEATABLE READ"}) {
@@ -130,6 +129,7 @@ TEST_F(RightsCluster, ASnapshotHasTheRightsOfThePresent) {
          {std::tuple("REVOKE SELECT ON t FROM ann", "GRANT SELECT ON t TO ann", "42501"),
           std::tuple("ALTER TABLE t ENABLE ROW LEVEL SECURITY",
                      "ALTER TABLE t DISABLE ROW LEVEL SECURITY", "")}) {
+      cluster_.cluster().RunFor(std::chrono::seconds(3));  // The past needs the right too.
       for (const absl::string_view step : absl::StrSplit(snapshot, "; "))
         Do("ann", std::string(step));
       EXPECT_EQ(Ask("ann", "TABLE t"), "1") << snapshot;
