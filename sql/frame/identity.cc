@@ -97,8 +97,13 @@ absl::Status CheckRightToPast(const Frame& frame, const ReadTime& time) {
   if (time.needs_privilege())
     RETURN_IF_ERROR(RequireClusterPrivilege(rights, catalog, ClusterPrivilege::kReadPast));
   const SnapshotRights* const snapshot = catalog.snapshot_rights();
-  if (snapshot == nullptr || rights.is_superuser() || rights.role() == nullptr ||
-      effects.user == effects.session_user || snapshot->then->Find(rights.role()->id) == nullptr ||
+  if (snapshot == nullptr || rights.is_superuser()) return absl::OkStatus();
+  if (const Object* const database = snapshot->then->Find(catalog.scope().database)) {
+    const Rights login(catalog, frame.login_user());
+    RETURN_IF_ERROR(login.InSnapshot().Require(*database, privilege::kConnect));
+  }
+  if (rights.role() == nullptr || effects.user == effects.session_user ||
+      snapshot->then->Find(rights.role()->id) == nullptr ||
       Rights(catalog, effects.session_user).InSnapshot().IsMemberOf(rights.role()->id)) {
     return absl::OkStatus();
   }

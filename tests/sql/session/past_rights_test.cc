@@ -149,6 +149,12 @@ TEST_F(PastRights, SchemasAndPartitionsCountAtBothTimes) {
   ExpectInPast("ann", "TABLE whole", "7");
 }
 
+TEST_F(PastRights, ARoleThatCouldNotConnectReadsNothing) {
+  Earlier("GRANT SELECT ON people TO PUBLIC; REVOKE CONNECT ON DATABASE isochron FROM PUBLIC");
+  Do("admin", "GRANT CONNECT ON DATABASE isochron TO ann");
+  ExpectInPast("ann", "TABLE people", "42501");
+}
+
 TEST_F(PastRights, ALargeObjectHasTheRightsOfBothTimes) {
   Earlier(R"(SELECT lo_from_bytea(n, 'x') FROM generate_series(1, 3) AS n;
       GRANT SELECT ON LARGE OBJECT 1, 2 TO ann)");
