@@ -42,7 +42,8 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       trigger_depth_(parent->trigger_depth_),
       suppresses_triggers_(parent->suppresses_triggers_),
       restricted_(parent->restricted_),
-      contained_(parent->contained_) {}
+      contained_(parent->contained_),
+      own_(parent->own_) {}
 
 absl::Status Frame::CheckWritable(absl::string_view command) const {
   const bool read_only = transaction_ != nullptr ? transaction_->read_only() : session_.read_only();
@@ -81,9 +82,10 @@ const std::shared_ptr<const Catalog>& Frame::stored_catalog() const {
 
 const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
   const runtime::OnLoop on_loop;  // The sessions of a loop share the catalog's cache.
-  session_.scope.set_date_order(settings().effects().date_order);
+  const SettingEffects& effects = (has_own_settings() ? *own_->values : settings()).effects();
+  session_.scope.set_date_order(effects.date_order);
   const std::shared_ptr<const Catalog>& visible =
-      session_.scope.Apply(stored_catalog(), settings().effects().search_path, user());
+      session_.scope.Apply(stored_catalog(), effects.search_path, user());
   if (trigger_ == nullptr || !trigger_->trigger->has_transition_table()) return visible;
   NameScope scope = visible->scope();
   scope.transition = {trigger_->table->id, trigger_->trigger->old_table,
@@ -100,6 +102,8 @@ void Frame::RestrictToOwnerOf(const Object& object) {
   if (!stored_catalog()->enforces_rights()) return;
   ActAsOwnerOf(object);
   restricted_ = true;
+  contained_ = false;
+  own_ = std::make_shared<OwnSettings>();
 }
 
 bool Frame::IsUsedByCaller(TableId table) const {
@@ -225,6 +229,13 @@ absl::StatusOr<Datum> Frame::KeyOfCurrentRow(const Table& table, size_t position
                                "\" is not a simply updatable scan of table \"", table.name, "\""));
 }
 
+std::optional<std::string> Frame::Setting(absl::string_view name) const {
+  if (!has_own_settings()) return session_.Setting(name);
+  const runtime::OnLoop on_loop;
+  const Containment containment(const_cast<Frame*>(this));
+  return session_.Setting(name);
+}
+
 absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::string>& value,
                               bool local) const {
   const runtime::OnLoop on_loop;
@@ -234,8 +245,7 @@ absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::
   std::optional<std::vector<std::string>> values;
   if (value.has_value()) values.emplace(1, *value);
   session_.inputs.NoteEffect({Datum(name), value ? Datum(*value) : Datum(), Datum(local)});
-  // Outside a routine, the value would be undone before the expression could use it.
-  if (restricted_ && !contained_) return RestrictedViolation("call set_config() outside a routine");
+  const Containment containment(const_cast<Frame*>(this));
   RETURN_IF_ERROR(SetAsUser(*this, name, values, local));
   session_.ApplySettings();
   return absl::OkStatus();
@@ -264,13 +274,21 @@ int64_t Frame::NewRowId() const {
 }
 
 Containment::Containment(Frame* frame) : frame_(*frame) {
-  if (frame_.restricted_ && !std::exchange(frame_.contained_, true))
-    before_ = frame_.settings().Save();
+  if (!frame_.restricted_ || std::exchange(frame_.contained_, true)) return;
+  before_ = frame_.settings().Save();
+  if (!frame_.own_->values.has_value()) return;
+  frame_.settings().RollBackTo(frame_.own_->values->Save());
+  frame_.session().ApplySettings();
 }
 
 Containment::~Containment() {
   if (!before_.has_value()) return;
   frame_.contained_ = false;
+  if (Frame::OwnSettings& own = *frame_.own_; own.values || !frame_.settings().AreAsAt(*before_)) {
+    own.values = frame_.settings();
+    own.format = frame_.session().format;
+    own.format.time_zone = &own.values->effects().time_zone;
+  }
   frame_.settings().RollBackTo(*before_);
   frame_.session().ApplySettings();
 }

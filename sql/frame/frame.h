@@ -121,6 +121,7 @@ class Frame final : public SessionFacts {
   // Does the same for maintenance that runs the owner's code, if the cluster enforces rights. As in
   // PostgreSQL's security-restricted operations, that code can leave nothing in the session that
   // its user would run later: no setting, temporary object, prepared statement or deferred trigger.
+  // Its changes of settings last as long as this frame, and only its own code sees them.
   void RestrictToOwnerOf(const Object& object);
   bool is_restricted() const { return restricted_; }
 
@@ -139,7 +140,9 @@ class Frame final : public SessionFacts {
 
   // --- The SessionFacts interface ---
 
-  const FormatOptions& format() const override { return session_.format; }
+  const FormatOptions& format() const override {
+    return has_own_settings() ? own_->format : session_.format;
+  }
   int64_t transaction_start() const override { return session_.format.now; }
   int64_t statement_start() const override;
   int64_t clock() const override;
@@ -151,9 +154,7 @@ class Frame final : public SessionFacts {
   const std::string& database() const override { return session_.record.database; }
   int32_t process_id() const override { return session_.record.process_id; }
   int64_t NewRowId() const override;
-  std::optional<std::string> Setting(absl::string_view name) const override {
-    return session_.Setting(name);
-  }
+  std::optional<std::string> Setting(absl::string_view name) const override;
   const Catalog& catalog() const override { return *visible_catalog(); }
   runtime::Task<absl::StatusOr<Datum>> Call(const Function* function, Row arguments) const override;
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
@@ -174,6 +175,14 @@ class Frame final : public SessionFacts {
   friend class Containment;
   friend class QueryRun;  // A cursor's frame moves from one FETCH to the next.
 
+  // The settings that restricted code has left, for its next call.
+  struct OwnSettings {
+    std::optional<Settings> values;  // Nullopt until the code has changed one.
+    FormatOptions format;
+  };
+
+  // Whether the settings in effect for this frame are those of `own_`, and not the session's.
+  bool has_own_settings() const { return restricted_ && !contained_ && own_->values.has_value(); }
   // Gives each query that this frame runs inside a read point, unless it has one.
   void HideWritesFromCallers();
   // Returns the frame of the query whose view of the rows this one shares, or null.
@@ -201,9 +210,11 @@ class Frame final : public SessionFacts {
   bool suppresses_triggers_ = false;
   bool restricted_ = false;
   bool contained_ = false;  // A Containment of this frame or of one below it restores the settings.
+  std::shared_ptr<OwnSettings> own_;  // Set with `restricted_`.
 };
 
-// Undoes all changes of settings at its end, if it is the outermost one in a restricted frame.
+// Gives the session the settings of a restricted frame, and takes them back at its end. Only the
+// outermost one of such a frame does anything.
 class Containment {
  public:
   explicit Containment(Frame* frame);

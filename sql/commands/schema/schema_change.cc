@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -259,9 +260,13 @@ const Object& SourceOfCode(const SchemaStep& step, const Catalog& catalog, const
   return !rights.Owns(table) && rights.Owns(root) ? root : table;
 }
 
+// The restricted frames of one statement, by their user. They keep their settings from one
+// partition to the next.
+using OwnerFrames = std::map<std::string, std::shared_ptr<Frame>>;
+
 // The job outlives the statement's frame, so it gets one that depends only on the transaction.
 std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const SchemaStep* step,
-                                                    const Table& table) {
+                                                    OwnerFrames* owners, const Table& table) {
   auto job_frame = std::make_shared<Frame>(&frame->base(), nullptr, frame->transaction());
   job_frame->UseCatalog(frame->stored_catalog());
   if (!frame->catalog().enforces_rights()) return job_frame;
@@ -271,21 +276,23 @@ std::shared_ptr<const SessionFacts> FrameForRowWork(Frame* frame, const SchemaSt
   const bool builds_index = std::ranges::any_of(step->edit.row_work, [](const RowWork& work) {
     return !work.fill.empty() || work.keeps_values;
   });
-  if (builds_index || frame->is_restricted() || job_frame->user() != frame->user())
-    job_frame->RestrictToOwnerOf(source);
-  return job_frame;
+  if (!builds_index && !frame->is_restricted() && job_frame->user() == frame->user())
+    return job_frame;
+  job_frame->RestrictToOwnerOf(source);
+  return owners->try_emplace(job_frame->user(), job_frame).first->second;
 }
 
 // Makes the step a part of the transaction's catalog, and checks or converts the rows.
 Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   SessionState& session = frame->session();
   Migration& migration = frame->transaction()->migration();
+  OwnerFrames owners;
   RowJobContext context{.before = frame->visible_catalog(),
                         .after = nullptr,
                         .memory = frame->memory_limits(),
                         .progress = &session.record.index,
                         .lock_tables = std::bind_front(LockTablesForBuild, frame, step),
-                        .session_for = std::bind_front(FrameForRowWork, frame, step)};
+                        .session_for = std::bind_front(FrameForRowWork, frame, step, &owners)};
   migration.Apply(*step);
   frame->NoteSchemaChange();
   frame->UseCatalog(migration.catalog().current());
