@@ -220,6 +220,10 @@ struct Function {
   const Routine* routine = nullptr;  // Set for a user's routine (routine_function.h).
 
   bool Has(FunctionTrait trait) const { return (traits & trait) != 0; }
+  // Whether a call's effect stays when its attempt is aborted. That of an advisory lock is undone.
+  bool outlasts_attempt() const {
+    return Has(kLastingEffect) && name.find("_advisory_") == std::string::npos;
+  }
   bool waits() const { return std::holds_alternative<WaitingBody>(body); }
   bool is_aggregate() const { return std::holds_alternative<AggregateBody>(body); }
   bool is_window() const { return std::holds_alternative<WindowBody>(body); }

@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/function_rights.h"
@@ -14,15 +13,6 @@
 namespace sql {
 
 using runtime::Task;
-
-namespace {
-
-// HeldLocks::UndoAttempt() takes back what the functions for advisory locks have done.
-bool OutlastsAttempt(const Function& function) {
-  return function.Has(kLastingEffect) && !absl::StrContains(function.name, "_advisory_");
-}
-
-}  // namespace
 
 Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, Row arguments) {
   SessionState& session = frame->session();
@@ -49,7 +39,7 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
   const WaitingBody body = std::get<WaitingBody>(function->body);
   if (!function->Has(kRecorded)) co_return co_await body(function, std::move(arguments), frame);
 
-  StepInputs::Call call{.text = function->name, .lasting = OutlastsAttempt(*function)};
+  StepInputs::Call call{.text = function->name, .lasting = function->outlasts_attempt()};
   for (const Datum& argument : arguments) AppendDatum(argument, &call.text);
   if (auto old = session.inputs.Recall(call)) co_return *std::move(old);
   call.result = co_await body(function, std::move(arguments), frame);

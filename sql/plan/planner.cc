@@ -89,6 +89,13 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                         binding->inline_subqueries().empty();
   planned.needs = std::move(binding->access().needs);
   planned.called = binding->resolver().called();
+  // Even a stable routine may call one that writes. The statement could not then start again in a
+  // read-write transaction, if it has made a call that cannot be undone.
+  const auto is_routine = [](const Function* called) { return called->routine != nullptr; };
+  if (std::ranges::any_of(planned.called, is_routine) &&
+      std::ranges::any_of(planned.called, &Function::outlasts_attempt)) {
+    planned.traits |= kWritesRows;
+  }
   for (const auto& [table, columns] : binding->cursor().keys)
     planned.cursor_keys.push_back({table, columns});
   planned.for_one_user = binding->access().for_one_user;
