@@ -65,6 +65,7 @@ inline constexpr Feature kMetricsHistory{Level::k2, "the history of metrics"};
 // Release 0.3.0.
 inline constexpr Feature kKeyLibraries{Level::k3, "the version of a key's library"};
 inline constexpr Feature kCheckJob{Level::k3, "a check of indexes and replicas"};
+inline constexpr Feature kRowMarks{Level::k3, "the mark of a moved or locked row"};
 inline constexpr Feature kAuditTrail{Level::k3, "the audit trail"};
 inline constexpr Feature kClusterPrivileges{Level::k3, "a privilege for the past or for placing"};
 inline constexpr Feature kDatabaseConnectionLimits{Level::k3, "the connection limit of a database"};

@@ -3,7 +3,6 @@
 // cursor, another cursor drops the rows that the transaction has changed meanwhile.
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <memory>
 #include <numeric>
 #include <optional>
@@ -43,20 +42,42 @@ class LockedRowCodec {
     return partitions_->CodecOf(tree_->SourceOf(row)).Encode(stored);
   }
 
-  // Decodes another version of the row `old`.
-  absl::StatusOr<std::optional<Row>> Decode(const txn::Key& key, const std::string& value,
-                                            Row old) {
-    const size_t leaf = partitions_ ? tree_->SourceOf(old) : 0;
+  // Decodes another version of the row `old`. `stored_in` is its table if it has moved.
+  absl::StatusOr<std::optional<Row>> Decode(const txn::Key& key, const std::string& value, Row old,
+                                            std::optional<TableId> stored_in = std::nullopt) {
+    size_t leaf = 0;
+    if (partitions_) leaf = stored_in ? *LeafOf(*stored_in) : tree_->SourceOf(old);
     std::vector<size_t> all((partitions_ ? *tree_->leaves()[leaf].table : table_).columns.size());
     std::iota(all.begin(), all.end(), 0);
     if (!partitions_) return codec_.Decode(key, value, all);
     ASSIGN_OR_RETURN(std::optional<Row> stored, partitions_->CodecOf(leaf).Decode(key, value, all));
     if (!stored) return stored;
-    partitions_->TakeValues(leaf, *std::move(stored), &old);
+    partitions_->Take(leaf, *std::move(stored), &old);
     return old;
   }
 
+  // Whether `value` stores the row that Encode() has turned into `known`. The bytes may differ if
+  // they predate a change of the table's columns.
+  absl::StatusOr<bool> IsSame(const StoredRow& known, const std::optional<std::string>& value,
+                              const Row& row) {
+    if (!value || *value == known.value) return value.has_value();
+    ASSIGN_OR_RETURN(const std::optional<Row> other, Decode(known.key, *value, row));
+    return other && Encode(*other).value_or(StoredRow()) == known;
+  }
+
+  // Whether the rows that `table` stores are rows of this table.
+  bool Contains(TableId table) const {
+    return partitions_ ? LeafOf(table).has_value() : table == table_.id;
+  }
+
  private:
+  std::optional<size_t> LeafOf(TableId table) const {
+    for (size_t leaf = 0; leaf < tree_->leaves().size(); ++leaf) {
+      if (tree_->leaves()[leaf].table->id == table) return leaf;
+    }
+    return std::nullopt;
+  }
+
   const Table& table_;
   const PartitionTree* const tree_;
   const IndexCodec codec_;
@@ -79,15 +100,13 @@ class LockRowsCursor final : public Cursor {
       wanted_ = std::min<uint64_t>(wanted_, limit.value_or(SIZE_MAX));
     }
     for (;;) {
-      const bool moved = !moved_.empty();
-      Batch& waiting = moved ? moved_ : rest_;
-      rows_ = std::exchange(waiting, {});
+      rows_ = std::exchange(rest_, {});
       if (rows_.empty()) {
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
         if (rows_.empty()) co_return Batch();
       }
-      waiting = SplitBatch(&rows_, std::clamp<size_t>(wanted_, 1, rows_.size()));
-      states_.assign(rows_.size(), moved ? State::kChanged : State::kUnchanged);
+      rest_ = SplitBatch(&rows_, std::clamp<size_t>(wanted_, 1, rows_.size()));
+      states_.assign(rows_.size(), State::kUnchanged);
       ptrdiff_t first = 0;
       for (size_t i = 0; i < plan_.tables.size(); ++i) {
         const PartitionTree* const tree =
@@ -122,86 +141,130 @@ class LockRowsCursor final : public Cursor {
     return keys;
   }
 
+  // One of the tables whose rows make up the input rows.
+  struct Part {
+    const Table* table;
+    ptrdiff_t first;  // The position of its first column.
+    LockedRowCodec codec;
+  };
+
+  Row RowOf(const Part& part, size_t position) const {
+    const auto begin = rows_[position].begin() + part.first;
+    return {begin, begin + std::ssize(part.table->columns)};
+  }
+
+  // Gives an input row a new version of its part, or drops it if that is deleted.
+  void Replace(const Part& part, size_t position, std::optional<Row> newest) {
+    if (!newest && plan_.rechecks_deleted) newest.emplace(part.table->columns.size());
+    states_[position] = newest && plan_.recheck != nullptr ? State::kChanged : State::kDropped;
+    if (newest) std::ranges::move(*newest, rows_[position].begin() + part.first);
+  }
+
   // Locks each row's part in `table`, which starts at `first`, and replaces it with its newest
   // version.
   Task<absl::Status> Lock(const Table* table, const PartitionTree* tree, ptrdiff_t first) {
-    LockedRowCodec codec(context_.catalog, table, tree);
-    const auto own_part = [&](size_t position) {
-      const auto begin = rows_[position].begin() + first;
-      return Row(begin, begin + std::ssize(table->columns));
-    };
+    Part part{table, first, LockedRowCodec(context_.catalog, table, tree)};
     std::vector<Seen> seen;
     for (size_t i = 0; i < rows_.size(); ++i) {
       if (states_[i] == State::kDropped) continue;
-      const Row own = own_part(i);
+      const Row own = RowOf(part, i);
       if (IsMissingInOuterJoin(*table, own)) continue;
-      CO_ASSIGN_OR_RETURN(StoredRow stored, codec.Encode(own));
+      CO_ASSIGN_OR_RETURN(StoredRow stored, part.codec.Encode(own));
       seen.push_back({i, std::move(stored)});
     }
     if (!seen.empty() && plan_.wait != LockRowsPlan::Wait::kWait) {
-      CO_RETURN_IF_ERROR(co_await KeepFree(table, &seen));
+      CO_RETURN_IF_ERROR(co_await KeepFree(table, plan_.lock, &seen));
     }
     if (seen.empty()) co_return absl::OkStatus();
     if (context_.rows->isolation() == Isolation::kRepeatableRead) {
       co_return co_await context_.rows->LockUnchanged(KeysOf(seen), plan_.lock);
     }
-    CO_ASSIGN_OR_RETURN(const txn::Values values,
-                        co_await context_.rows->Get(KeysOf(seen), plan_.lock));
-    CO_RETURN_IF_ERROR(co_await FollowMoves(table, tree, first, &seen, &values));
+    CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(KeysOf(seen), plan_.lock));
+    std::vector<bool> same(seen.size());
+    for (size_t i = 0; i < seen.size(); ++i) {
+      // An existence lock shows no value, and so not whether the key still has the same row.
+      same[i] = plan_.lock != RowLock::kExistence;
+      if (!same[i] || values[i] == seen[i].stored.value) continue;
+      CO_ASSIGN_OR_RETURN(
+          same[i], part.codec.IsSame(seen[i].stored, values[i], RowOf(part, seen[i].position)));
+    }
+    if (std::ranges::count(same, false) == 0) co_return absl::OkStatus();
+    std::vector<RowTrail> trails;
+    trails.reserve(seen.size());
+    for (const Seen& row : seen) trails.push_back({.key = row.stored.key});
+    // SKIP LOCKED would have skipped a moving row a moment earlier.
+    if (plan_.recheck != nullptr && plan_.wait != LockRowsPlan::Wait::kSkip)
+      CO_RETURN_IF_ERROR(co_await FollowMoves(&part, &trails, &values));
+    std::vector<Seen> moved;
     for (size_t i = 0; i < seen.size(); ++i) {
       const auto& [position, stored] = seen[i];
-      const std::optional<std::string>& value = values[i];
-      if (value && (plan_.lock == RowLock::kExistence || *value == stored.value)) continue;
-      std::optional<Row> newest;
-      if (value) {
-        CO_ASSIGN_OR_RETURN(newest, codec.Decode(stored.key, *value, own_part(position)));
+      const RowTrail& trail = trails[i];
+      if (trail.deleted || !values[i]) {
+        Replace(part, position, std::nullopt);
+      } else if (trail.key != stored.key) {
+        CO_ASSIGN_OR_RETURN(
+            const std::optional<Row> newest,
+            part.codec.Decode(trail.key, *values[i], RowOf(part, position), trail.table));
+        Replace(part, position, newest);
+        if (!newest) continue;
+        CO_ASSIGN_OR_RETURN(StoredRow now, part.codec.Encode(*newest));
+        moved.push_back({position, std::move(now)});
+      } else if (plan_.lock != RowLock::kExistence && (!same[i] || trail.table != TableId())) {
+        CO_ASSIGN_OR_RETURN(std::optional<Row> newest,
+                            part.codec.Decode(stored.key, *values[i], RowOf(part, position)));
+        Replace(part, position, std::move(newest));
       }
-      // The stored bytes may predate a change of the table's columns, so encode the row again.
-      if (newest && codec.Encode(*newest).value_or(StoredRow()) == stored) continue;
-      if (!newest && plan_.rechecks_deleted) newest.emplace(table->columns.size());
-      states_[position] = newest && plan_.recheck != nullptr ? State::kChanged : State::kDropped;
-      if (newest) std::ranges::move(*newest, rows_[position].begin() + first);
     }
-    co_return absl::OkStatus();
+    co_return co_await CheckMoved(&part, std::move(moved), KeysOf(seen));
   }
 
-  // For each row that is gone, finds the rows that it may have become and that qualify (TX-MOVED).
-  // They are locked next. If the plan has no place for them, the statement must run again.
-  Task<absl::Status> FollowMoves(const Table* table, const PartitionTree* tree, ptrdiff_t first,
-                                 const std::vector<Seen>* seen, const txn::Values* values) {
-    // SKIP LOCKED would have skipped the row a moment earlier.
-    if (plan_.recheck == nullptr || plan_.wait == LockRowsPlan::Wait::kSkip)
-      co_return absl::OkStatus();
-    std::set<txn::Key> gone;
-    for (size_t i = 0; i < seen->size(); ++i) {
-      if (!(*values)[i].has_value()) gone.insert((*seen)[i].stored.key);
-    }
-    if (gone.empty()) co_return absl::OkStatus();
-    MovedRows& moves = moves_.try_emplace(first, &context_, table, tree).first->second;
-    CO_RETURN_IF_ERROR(co_await moves.Search(std::move(gone)));
-    for (size_t i = 0; i < seen->size(); ++i) {
-      if ((*values)[i].has_value()) continue;
-      const Seen& old = (*seen)[i];
-      CO_ASSIGN_OR_RETURN(const auto successors, moves.SuccessorsOf(old.stored.key));
-      for (MovedRows::Successor* const successor : successors) {
-        // The rows that it joins may have moved with it.
-        if (plan_.tables.size() > 1) co_return RowMayHaveMoved(*table);
-        Row row = rows_[old.position];
-        std::ranges::copy(successor->row, row.begin());
-        CO_ASSIGN_OR_RETURN(const Batch again, co_await Recheck(&row));
-        successor->settled = plan_.follows_moves;
-        if (again.empty() || again.front()[table->primary().columns[0].column].is_null()) continue;
-        if (!plan_.follows_moves || !successor->has_new_key) co_return RowMayHaveMoved(*table);
-        moved_.push_back(std::move(row));
+  // Locks the rows where they are now, and puts their newest values into `values` (TX-MOVED).
+  Task<absl::Status> FollowMoves(const Part* part, std::vector<RowTrail>* trails,
+                                 txn::Values* values) {
+    const RowLock lock = plan_.lock == RowLock::kExistence ? RowLock::kShared : plan_.lock;
+    // A row may move on while its lock is awaited.
+    for (;;) {
+      CO_ASSIGN_OR_RETURN(const std::vector<size_t> advanced,
+                          co_await FollowTrails(context_.rows, part->table, trails));
+      std::vector<Seen> moved;  // Their positions are those in `trails`.
+      for (const size_t i : advanced) {
+        RowTrail& trail = (*trails)[i];
+        trail.deleted = !part->codec.Contains(trail.table);
+        if (!trail.deleted) moved.push_back({i, {trail.key, ""}});
       }
+      if (moved.empty()) co_return absl::OkStatus();
+      // A batch must keep to its range of keys.
+      if (!plan_.follows_moves || context_.batch) co_return RowHasMoved(*part->table);
+      if (plan_.wait != LockRowsPlan::Wait::kWait)
+        CO_RETURN_IF_ERROR(co_await KeepFree(part->table, lock, &moved));
+      CO_ASSIGN_OR_RETURN(txn::Values newest, co_await context_.rows->Get(KeysOf(moved), lock));
+      for (size_t i = 0; i < moved.size(); ++i) (*values)[moved[i].position] = std::move(newest[i]);
+    }
+  }
+
+  // A row may have taken the key of an equal one. Unless that is among `followed`, it passes for
+  // unchanged, and the statement would take one row twice. So the statement must run again.
+  Task<absl::Status> CheckMoved(Part* part, std::vector<Seen> moved,
+                                std::vector<txn::Key> followed) {
+    std::ranges::sort(followed);
+    std::erase_if(moved, [&followed](const Seen& row) {
+      return std::ranges::binary_search(followed, row.stored.key);
+    });
+    if (moved.empty()) co_return absl::OkStatus();
+    CO_ASSIGN_OR_RETURN(const txn::Values old,
+                        co_await context_.rows->Get(KeysOf(moved), RowLock::kPlain));
+    for (size_t i = 0; i < moved.size(); ++i) {
+      CO_ASSIGN_OR_RETURN(const bool equal, part->codec.IsSame(moved[i].stored, old[i],
+                                                               RowOf(*part, moved[i].position)));
+      if (equal) co_return RowHasMoved(*part->table);
     }
     co_return absl::OkStatus();
   }
 
   // Locks the rows that no other transaction holds. SKIP LOCKED drops the others, and NOWAIT fails.
-  Task<absl::Status> KeepFree(const Table* table, std::vector<Seen>* seen) {
+  Task<absl::Status> KeepFree(const Table* table, RowLock lock, std::vector<Seen>* seen) {
     CO_ASSIGN_OR_RETURN(const std::vector<bool> granted,
-                        co_await context_.rows->TryLock(KeysOf(*seen), plan_.lock));
+                        co_await context_.rows->TryLock(KeysOf(*seen), lock));
     std::vector<Seen> held;
     for (size_t i = 0; i < granted.size(); ++i) {
       if (granted[i]) {
@@ -249,8 +312,6 @@ class LockRowsCursor final : public Cursor {
   Batch rows_;                 // The input rows that are being locked.
   std::vector<State> states_;  // One for each of `rows_`.
   Batch rest_;
-  Batch moved_;                           // Rows that take the place of input rows that are gone.
-  std::map<ptrdiff_t, MovedRows> moves_;  // By the position of the table's first column.
 };
 
 // Implements LockRowsPlan::skips_own_changes. The transaction may write between two fetches, so a

@@ -1,13 +1,16 @@
 #include "sql/exec/moved_rows.h"
 
-#include <numeric>
-#include <utility>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
-#include "sql/exec/open_partitions.h"
-#include "sql/rows/row_codec.h"
+#include "storage/coding.h"
+#include "storage/key_encoding.h"
 
 namespace sql {
 
@@ -16,124 +19,127 @@ using runtime::Timestamp;
 
 namespace {
 
-// Limits the successors that one statement keeps, and the number that it tests.
-constexpr size_t kSuccessorsMax = 10'000;
+// The key of an interleaved row has a table's id in this place, and none is 0.
+constexpr absl::string_view kMarkSeparator("\0\0\0\0", 4);
+// A mark leaves the new key out if both together are longer, because keys have a limit.
+constexpr size_t kMarkedKeyBytesMax = 64 << 10;
+// Limits the marks and deletions that one call keeps.
+constexpr size_t kDeparturesMax = 100'000;
 
-// No UPDATE changes a hidden row id, so such a row can only move to another partition.
-bool HasHiddenKey(const Table& table) {
-  return table.columns[table.primary().columns.front().column].hidden;
+txn::Key MarkOf(const txn::Key& key, uint64_t number) {
+  txn::Key mark = absl::StrCat(key, kMarkSeparator);
+  storage::AppendVarint(number, &mark);
+  return mark;
+}
+
+// For one key: where its rows have gone, by the commit and the number with which each has left.
+using Departures = std::map<std::pair<Timestamp, uint64_t>, RowTrail>;
+
+// `version` is a deletion of `key` or one of its marks.
+absl::Status AddDeparture(const txn::Key& key, const storage::KeyVersion& version,
+                          Departures* departures) {
+  RowTrail next{.key = {}, .deleted = true};
+  uint64_t number = UINT64_MAX;  // The key itself shows only how the commit has ended.
+  if (version.key != key) {
+    storage::Decoder mark(absl::ClippedSubstr(version.key, key.size() + kMarkSeparator.size()));
+    number = mark.TakeVarint();
+    if (!mark.at_end()) {
+      next.deleted = false;
+      next.since = {version.timestamp, mark.TakeVarint()};
+      next.table = TableId(mark.TakeVarint());
+      next.key = txn::Key(mark.TakeBytes());
+    }
+    RETURN_IF_ERROR(mark.Finish("the mark of a moved row"));
+  }
+  departures->emplace(std::pair(version.timestamp, number), std::move(next));
+  return absl::OkStatus();
+}
+
+// Adds the keys to `known`, and returns the number of their departures since the snapshot.
+Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> keys,
+                                            std::map<txn::Key, Departures>* known) {
+  std::optional<storage::VersionQuery> rest =
+      storage::VersionQuery{.ranges = {}, .after = Timestamp::Min()};
+  for (const txn::Key& key : keys) {
+    rest->ranges.push_back({key, storage::PrefixRange(absl::StrCat(key, kMarkSeparator)).end});
+    known->try_emplace(key);
+  }
+  size_t found = 0;
+  while (rest.has_value() && found <= kDeparturesMax) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await rows->ScanVersions(*rest));
+    rest = std::move(page.rest);
+    for (const storage::KeyVersion& version : page.versions) {
+      if (version.value.has_value()) continue;
+      const txn::Key& key = *std::prev(keys.upper_bound(version.key));
+      CO_RETURN_IF_ERROR(AddDeparture(key, version, &(*known)[key]));
+      ++found;
+    }
+  }
+  co_return found;
+}
+
+// Follows the trail while its key is known, and returns whether it has advanced.
+bool AdvanceTrail(const std::map<txn::Key, Departures>& known, RowTrail* trail) {
+  for (bool advanced = false;; advanced = true) {
+    const auto place = known.find(trail->key);
+    if (trail->deleted || place == known.end()) return advanced;
+    const auto next = place->second.upper_bound(trail->since);
+    if (next == place->second.end()) return advanced;
+    *trail = next->second;
+  }
 }
 
 }  // namespace
 
-absl::Status RowMayHaveMoved(const Table& table) {
-  return absl::AbortedError(absl::StrCat("another transaction may have moved a row of \"",
-                                         table.name, "\" to a new key or partition"));
+void MoveMarker::BeginWrite(bool removes, bool adds) {
+  if (removes && (adds || !removing_)) departure_ = writes_.NextMarkNumber();
+  removing_ = !adds;
 }
 
-MovedRows::MovedRows(const ExecutionContext* context, const Table* table, const PartitionTree* tree)
-    : context_(*context), table_(*table) {
-  if (tree == nullptr) {
-    if (!HasHiddenKey(*table)) stored_.push_back(table);
-    return;
-  }
-  partitions_.emplace(context->catalog, tree);
-  stored_.resize(tree->leaves().size());  // A leaf stays null until it is searched.
+absl::Status MoveMarker::NoteNewKey(const txn::Key& key) {
+  ASSIGN_OR_RETURN(const bool replaces, writes_.HasDeleted(key));
+  const uint64_t number = replaces ? writes_.NextMarkNumber() : 0;
+  return number != 0 ? writes_.Delete(MarkOf(key, number)) : absl::OkStatus();
 }
 
-Task<absl::Status> MovedRows::Search(std::set<txn::Key> keys) {
-  deletions_.clear();
-  if (stored_.empty()) co_return absl::OkStatus();
-  std::optional<storage::VersionQuery> rest =
-      storage::VersionQuery{.ranges = {}, .after = Timestamp::Min()};
-  for (const txn::Key& key : keys) rest->ranges.push_back(txn::PointRange(key));
-  std::set<Timestamp> commits;
-  while (rest.has_value()) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await context_.rows->ScanVersions(*rest));
-    rest = std::move(page.rest);
-    for (const storage::KeyVersion& version : page.versions) {
-      if (version.value.has_value()) continue;
-      deletions_.emplace(version.key, version.timestamp);
-      if (added_.try_emplace(version.timestamp).second) commits.insert(version.timestamp);
+absl::Status MoveMarker::NoteMove(const txn::Key& from, TableId table, const txn::Key& to) {
+  if (departure_ == 0) return absl::OkStatus();
+  txn::Key mark = MarkOf(from, departure_);
+  storage::AppendVarint(writes_.NextMarkNumber(), &mark);
+  storage::AppendVarint(table.value(), &mark);
+  storage::AppendBytes(from.size() + to.size() <= kMarkedKeyBytesMax ? to : txn::Key(), &mark);
+  return writes_.Delete(std::move(mark));
+}
+
+Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,
+                                                       std::vector<RowTrail>* trails) {
+  std::map<txn::Key, Departures> known;
+  std::vector<bool> advanced(trails->size());
+  for (size_t departures = 0;;) {
+    std::set<txn::Key> unknown;
+    for (size_t i = 0; i < trails->size(); ++i) {
+      RowTrail& trail = (*trails)[i];
+      if (AdvanceTrail(known, &trail)) advanced[i] = true;
+      if (trail.deleted || known.contains(trail.key)) continue;
+      if (trail.key.empty()) co_return RowHasMoved(*table);
+      unknown.insert(trail.key);
     }
+    if (unknown.empty()) break;
+    CO_ASSIGN_OR_RETURN(const size_t found,
+                        co_await ReadDepartures(rows, std::move(unknown), &known));
+    departures += found;
+    if (departures > kDeparturesMax) co_return RowHasMoved(*table);
   }
-  std::set<Timestamp> all_commits;
-  for (const auto& commit : added_) all_commits.insert(commit.first);
-  for (size_t leaf = 0; leaf < stored_.size(); ++leaf) {
-    const std::set<Timestamp>* unread = &commits;
-    if (stored_[leaf] == nullptr && partitions_.has_value()) {
-      // No row of a pruned partition qualifies. But a join may open it for a later input row.
-      const Table* const table = partitions_->LeafAt(leaf).table;
-      const OpenPartitions* const open = context_.partitions;
-      if (open != nullptr && !open->Has(table->id, *context_.session)) continue;
-      stored_[leaf] = table;
-      unread = &all_commits;
-    }
-    if (!unread->empty()) CO_RETURN_IF_ERROR(co_await ReadAdded(leaf, unread));
+  std::vector<size_t> moved;
+  for (size_t i = 0; i < trails->size(); ++i) {
+    if (advanced[i] && !(*trails)[i].deleted) moved.push_back(i);
   }
-  co_return absl::OkStatus();
+  co_return moved;
 }
 
-Task<absl::Status> MovedRows::ReadAdded(size_t leaf, const std::set<Timestamp>* commits) {
-  const Table& table = *stored_[leaf];
-  std::optional<storage::VersionQuery> rest =
-      storage::VersionQuery{.ranges = {IndexCodec(*context_.catalog, table, table.primary()).All()},
-                            .after = *commits->begin() - runtime::Duration(1),
-                            .with_previous = true};
-  while (rest.has_value()) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await context_.rows->ScanVersions(*rest));
-    rest = std::move(page.rest);
-    std::erase_if(page.versions, [commits](const storage::KeyVersion& version) {
-      return !version.value || version.previous || !commits->contains(version.timestamp);
-    });
-    if (page.versions.empty()) continue;
-    std::vector<txn::Key> keys;
-    keys.reserve(page.versions.size());
-    for (const storage::KeyVersion& version : page.versions) keys.push_back(version.key);
-    CO_ASSIGN_OR_RETURN(const txn::Values old,
-                        co_await context_.rows->Get(std::move(keys), RowLock::kPlain));
-    for (size_t i = 0; i < old.size(); ++i) {
-      const storage::KeyVersion& version = page.versions[i];
-      CO_ASSIGN_OR_RETURN(std::optional<Row> row, Decode(leaf, version));
-      if (!row.has_value()) continue;
-      const bool is_first = added_keys_.insert(version.key).second;
-      added_[version.timestamp].push_back(
-          {.key = version.key, .row = *std::move(row), .has_new_key = is_first && !old[i]});
-    }
-    if (added_keys_.size() > kSuccessorsMax) co_return RowMayHaveMoved(table_);
-  }
-  co_return absl::OkStatus();
-}
-
-absl::StatusOr<std::optional<Row>> MovedRows::Decode(size_t leaf,
-                                                     const storage::KeyVersion& version) {
-  const Table& table = *stored_[leaf];
-  std::vector<size_t> all(table.columns.size());
-  std::iota(all.begin(), all.end(), 0);
-  const IndexCodec codec(*context_.catalog, table, table.primary());
-  ASSIGN_OR_RETURN(std::optional<Row> stored,
-                   codec.Decode(version.key, version.value.value_or(""), all));
-  if (!stored.has_value() || !partitions_.has_value()) return stored;
-  Row row(table_.columns.size());
-  partitions_->Take(leaf, *std::move(stored), &row);
-  return row;
-}
-
-absl::StatusOr<std::vector<MovedRows::Successor*>> MovedRows::SuccessorsOf(const txn::Key& key) {
-  const Table* const home = context_.catalog->FindTable(TableOfKey(key));
-  const bool keeps_key = home != nullptr && HasHiddenKey(*home);
-  std::vector<Successor*> successors;
-  const auto [begin, end] = deletions_.equal_range(key);
-  for (auto deletion = begin; deletion != end; ++deletion) {
-    std::vector<Successor>& added = added_[deletion->second];
-    std::erase_if(added, [](const Successor& row) { return row.settled; });
-    for (Successor& row : added) {
-      if (!keeps_key || TableOfKey(row.key) != home->id) successors.push_back(&row);
-    }
-  }
-  shown_ += successors.size();
-  if (shown_ > kSuccessorsMax) return RowMayHaveMoved(table_);
-  return successors;
+absl::Status RowHasMoved(const Table& table) {
+  return absl::AbortedError(absl::StrCat("another transaction has moved a row of \"", table.name,
+                                         "\" to a new key or partition"));
 }
 
 }  // namespace sql

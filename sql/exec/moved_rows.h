@@ -1,66 +1,65 @@
-// MovedRows: finds what a row may have become that READ COMMITTED has waited for, and that is gone
-// from its key (TX-MOVED).
+// The marks with which READ COMMITTED follows a row to a new primary key or partition (TX-MOVED).
 //
-// A new primary key or partition is stored as a deletion and an insertion. So the successors of a
-// row are all rows that the commit which deleted it has added to the table.
+// A move is stored as a deletion and an insertion, so the writer also leaves a mark that names both
+// keys. A mark is the deletion of a key that lies right behind the row's old key. No ordinary read
+// sees it, and it ends with the other old versions. Format: docs/formats.md, "Rows".
 //
-// Errors:      ABORTED if there are too many. The statement then runs again with a new snapshot.
-// Owner:       the cursor that locks the table's rows.
-// Concurrency: one call at a time.
+// Order:       a commit may pass several rows through one key, so its marks are numbered.
+// Concurrency: that of the RowAccess.
 #ifndef SQL_EXEC_MOVED_ROWS_H_
 #define SQL_EXEC_MOVED_ROWS_H_
 
 #include <cstddef>
-#include <map>
-#include <optional>
-#include <set>
+#include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/exec/execute.h"
-#include "sql/exec/partition_rows.h"
+#include "sql/catalog/table.h"
 #include "sql/exec/row_access.h"
 
 namespace sql {
 
-// Returns the ABORTED with which a statement asks for a new snapshot.
-absl::Status RowMayHaveMoved(const Table& table);
-
-class MovedRows {
+// Writes the marks for one writer of a table.
+class MoveMarker {
  public:
-  // `tree` is null unless the table is partitioned. All arguments must outlive this object.
-  MovedRows(const ExecutionContext* context, const Table* table, const PartitionTree* tree);
+  // `writes` must outlive this object.
+  explicit MoveMarker(RowAccess* writes) : writes_(*writes) {}
 
-  struct Successor {
-    txn::Key key;
-    Row row;
-    bool has_new_key = true;  // The snapshot has no row with this key.
-    bool settled = false;     // The caller sets it to be shown the row no more.
-  };
-
-  // Finds the successors of the rows that had these keys.
-  runtime::Task<absl::Status> Search(std::set<txn::Key> keys);
-  // `key` is one of the last Search(). The results are valid until the next one.
-  absl::StatusOr<std::vector<Successor*>> SuccessorsOf(const txn::Key& key);
+  // Call it before each write of a set of changes, which may come in two passes.
+  void BeginWrite(bool removes, bool adds);
+  // Call it before a row is put at a key that is new for it. If the transaction has deleted another
+  // row there, the mark says that this is not the same one.
+  absl::Status NoteNewKey(const txn::Key& key);
+  // Call it after NoteNewKey(to). `table` stores the row from now on.
+  absl::Status NoteMove(const txn::Key& from, TableId table, const txn::Key& to);
 
  private:
-  // Reads the rows that these commits have added to one of `stored_`.
-  runtime::Task<absl::Status> ReadAdded(size_t leaf, const std::set<runtime::Timestamp>* commits);
-  // Returns nullopt for the key of a table that is interleaved with that one.
-  absl::StatusOr<std::optional<Row>> Decode(size_t leaf, const storage::KeyVersion& version);
-
-  const ExecutionContext& context_;
-  const Table& table_;
-  std::optional<PartitionRows> partitions_;
-  std::vector<const Table*> stored_;  // The leaves, or the table itself.
-  std::multimap<txn::Key, runtime::Timestamp> deletions_;
-  std::map<runtime::Timestamp, std::vector<Successor>> added_;
-  std::set<txn::Key> added_keys_;
-  size_t shown_ = 0;
+  RowAccess& writes_;
+  uint64_t departure_ = 0;  // The number at which the rows of the set have left their keys.
+  bool removing_ = false;   // The set is in its first pass.
 };
+
+// The last known place of a row that the statement's snapshot has.
+struct RowTrail {
+  txn::Key key;
+  TableId table = {};  // Set once the row has moved.
+  bool deleted = false;
+  // The commit and the number of the mark with which the row has come to `key`.
+  std::pair<runtime::Timestamp, uint64_t> since = {runtime::Timestamp::Min(), 0};
+};
+
+// Follows each trail through the commits so far, and returns the positions of those that have
+// advanced to a key. It reads only the versions of the keys on the way, and takes no lock. `table`
+// is for the error RowHasMoved().
+runtime::Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,
+                                                                std::vector<RowTrail>* trails);
+
+// Returns the ABORTED with which a statement that cannot follow a row asks for a new snapshot.
+absl::Status RowHasMoved(const Table& table);
 
 }  // namespace sql
 

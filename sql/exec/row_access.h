@@ -3,6 +3,7 @@
 #ifndef SQL_EXEC_ROW_ACCESS_H_
 #define SQL_EXEC_ROW_ACCESS_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,12 @@ class RowAccess {
   }
   // Reads see all writes again, until an inner statement is about to write.
   virtual void DropReadPoint() {}
+
+  // For the marks of moved_rows.h. Returns a higher number than the transaction has had before, or
+  // 0 if it must write no marks.
+  virtual uint64_t NextMarkNumber() { return 0; }
+  // Whether the transaction's last write of the key is a deletion.
+  virtual absl::StatusOr<bool> HasDeleted(const txn::Key& /*key*/) const { return false; }
 
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;

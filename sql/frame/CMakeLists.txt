@@ -55,6 +55,7 @@ add_floor(
     transaction/sql_transaction_snapshots.cc
     transaction/kept_values.cc
     auditing.cc
+    transaction/lock_marks.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination

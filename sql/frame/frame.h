@@ -101,6 +101,7 @@ class Frame final : public SessionFacts {
   }
   // The same, but the partitions of a changed table count too.
   bool IsChangingRowsOf(TableId table) const { return plan_ != nullptr && plan_->Changes(table); }
+  bool has_locking_clause() const { return plan_ != nullptr && plan_->has_locking_clause; }
 
   // The call of the trigger whose function runs in this frame. It is null for a function that a
   // query calls, also inside a trigger.

@@ -6,6 +6,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/interrupt.h"
 #include "runtime/pacer.h"
 #include "runtime/status_macros.h"
@@ -66,6 +68,31 @@ void LoopRows::NoteFound(absl::string_view key, absl::string_view value, Hold ho
   inputs.NoteRow(absl::ClippedSubstr(key, kTableIdBytes), value);
   if (hold == Hold::kTheirKeys) inputs.NoteLockedRow(txn::Key(key));
   if (hold == Hold::kUntracedLock) inputs.NoteUntracedLock();
+}
+
+// Only the checks of constraints read without a read point, and they promise no order.
+bool LoopRows::IsExplicitLock(const txn::Key& key, RowLock lock) const {
+  if (lock == RowLock::kPlain || lock == RowLock::kNone || read_point_ == nullptr ||
+      !frame_.has_locking_clause()) {
+    return false;
+  }
+  const Table* const table = frame_.stored_catalog()->FindTable(TableOfKey(key));
+  return table != nullptr && !table->indexes.empty() &&
+         key.starts_with(IndexPrefix(table->id, table->primary().id));
+}
+
+void LoopRows::NoteLocks(absl::Span<const txn::Key> keys, RowLock lock) const {
+  for (const txn::Key& key : keys) {
+    if (IsExplicitLock(key, lock))
+      rows_->lock_marks().NoteRow(key, frame_.session().inputs.draws());
+  }
+}
+
+void LoopRows::NoteLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const {
+  for (const txn::ScanQuery& query : queries) {
+    if (!IsExplicitLock(query.range.start, lock)) continue;
+    rows_->lock_marks().NoteTable(TableOfKey(query.range.start), frame_.session().inputs.draws());
+  }
 }
 
 absl::Status LoopRows::CheckRoute(absl::Span<const txn::Key> keys, bool writes) const {
@@ -161,6 +188,7 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
+  NoteLocks(keys, lock);
   const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);
   std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? keys : std::vector<txn::Key>();
   return Read(rows_->Get(std::move(keys), lock), hold, std::move(listed));
@@ -170,6 +198,7 @@ Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(absl::MakeConstSpan(&query, 1)); !routed.ok())
     return RefusedRead{std::move(routed)};
+  NoteLocks(absl::MakeConstSpan(&query, 1), lock);
   const Hold hold = HoldOf(query.range.start, lock);
   if (measured_ != nullptr) return MeasuredScan(std::move(query), lock);
   return Read(rows_->Scan(std::move(query), lock), hold);
@@ -181,6 +210,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
   if (absl::Status routed = CheckRoute(queries); !routed.ok())
     return RefusedRead{std::move(routed)};
   if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
+  NoteLocks(queries, lock);
   Hold hold = queries.empty() ? Hold::kNothing : HoldOf(queries.front().range.start, lock);
   // The output of a program does not name the rows.
   if (program != nullptr && hold == Hold::kTheirKeys) hold = Hold::kUntracedLock;
@@ -212,6 +242,7 @@ Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock l
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
+  NoteLocks(keys, lock);
   return Read(rows_->LockUnchanged(std::move(keys), lock));
 }
 
@@ -223,6 +254,19 @@ Task<absl::StatusOr<storage::VersionPage>> LoopRows::ScanVersions(storage::Versi
 void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
   const runtime::OnLoop on_loop;
   rows_->Foresee(std::move(locks));
+}
+
+uint64_t LoopRows::NextMarkNumber() {
+  const runtime::OnLoop on_loop;
+  const bool marks = frame_.session().database.world().level().Allows(runtime::feature::kRowMarks);
+  return marks ? rows_->TakeMarkNumber() : 0;
+}
+
+absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
+  const runtime::OnLoop on_loop;
+  if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
+  ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*rows_->writes(), key));
+  return written.has_value() && !written->has_value();
 }
 
 absl::Status LoopRows::Put(txn::Key key, std::string value) {

@@ -65,6 +65,8 @@ class LoopRows final : public RowAccess {
   bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;
   void DropReadPoint() override;
+  uint64_t NextMarkNumber() override;
+  absl::StatusOr<bool> HasDeleted(const txn::Key& key) const override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 
@@ -74,6 +76,10 @@ class LoopRows final : public RowAccess {
   // `key` is the first one of the read.
   Hold HoldOf(const txn::Key& key, RowLock lock) const;
   void NoteFound(absl::string_view key, absl::string_view value, Hold hold) const;
+  // These tell the transaction's LockMarks what a locking clause locks.
+  void NoteLocks(absl::Span<const txn::Key> keys, RowLock lock) const;
+  void NoteLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const;
+  bool IsExplicitLock(const txn::Key& key, RowLock lock) const;
   // A read of single keys with kTheirKeys needs them in `keys`.
   template <typename T>
   runtime::Task<T> Read(runtime::Task<T> read, Hold hold = Hold::kNothing,

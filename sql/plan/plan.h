@@ -207,7 +207,7 @@ struct LockRowsPlan {
   std::vector<const PartitionTree*> partitions = {};  // For each of `tables`. May be null.
   // For MERGE: a table row that has been deleted becomes nulls, and its input row is rechecked.
   bool rechecks_deleted = false;
-  // `recheck` alone decides whether any row of the table belongs to the output, at any position.
+  // `recheck` also suits a table row that has got a new primary key (TX-MOVED).
   bool follows_moves = false;
   // For a cursor: drops the rows that the transaction has changed since it was opened. `lock` is
   // kNone if the scans have locked the rows, and the step then does nothing else.

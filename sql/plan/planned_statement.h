@@ -39,6 +39,7 @@ struct PlannedStatement {
   std::vector<std::pair<size_t, bool>> transition_tables;
   // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
   bool writes = false;
+  bool has_locking_clause = false;
   Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;

@@ -76,7 +76,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.targets = binding->targets();
   planned.stamped_columns = std::move(binding->stamped_columns());
   planned.needs_read_point = binding->needs_read_point();
-  planned.writes = planned.changes_rows || binding->locks_rows();
+  planned.has_locking_clause = binding->locks_rows();
+  planned.writes = planned.changes_rows || planned.has_locking_clause;
   planned.isolation = binding->isolation();
   planned.traits = binding->resolver().traits();
   RETURN_IF_ERROR(ChooseWriteOrder(&planned, binding));

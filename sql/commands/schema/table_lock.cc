@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -13,10 +15,12 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/expression/functions/stored_tree.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
 #include "sql/rows/row_codec.h"
+#include "sql/syntax/resolved.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
 
@@ -71,11 +75,29 @@ bool IsLockable(const Table& table) {
   return !table.sequence && !table.is_type() && !table.is_materialized_view();
 }
 
+// Lists the relations that a query names in FROM. A regclass constant or a row type is none.
+class RelationsInFrom final : public syntax::TreeVisitor {
+ public:
+  void Visit(syntax::FromItem* item) override {
+    if (const auto* const name = std::get_if<syntax::TableName>(&item->node)) ids.emplace(name->id);
+  }
+
+  std::set<TableId> ids;
+};
+
 // Returns the relations that a lock on a view locks too.
-std::vector<const Table*> LockedWithView(const Catalog& catalog, const Table& table) {
+absl::StatusOr<std::vector<const Table*>> LockedWithView(const Catalog& catalog,
+                                                         const Table& table) {
   std::vector<const Table*> below;
   if (table.kind != Table::Kind::kView) return below;
-  for (const Dependency& used : table.view->query.uses) {
+  const Definition& query = table.view->query;
+  RelationsInFrom read;
+  if (query.resolved()) {
+    ASSIGN_OR_RETURN(syntax::Tree tree, OpenTree(catalog, query));
+    syntax::Walk(&tree, &read);
+  }
+  for (const Dependency& used : query.uses) {
+    if (query.resolved() && !read.ids.contains(used.object)) continue;
     const Table* const inner = catalog.FindTable(used.object);
     if (inner != nullptr && inner != &table && IsLockable(*inner)) below.push_back(inner);
   }
@@ -83,7 +105,8 @@ std::vector<const Table*> LockedWithView(const Catalog& catalog, const Table& ta
 }
 
 // `catalog` has the table, and `transaction` is not a snapshot.
-Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
+// `draws` is for LockMarks.
+Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* catalog,
                                  SqlTransaction* transaction) {
   const auto exclusive_from = [&](TableLockMode mode) {
     return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
@@ -92,10 +115,12 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
     return LockRange(transaction, MarkerRange(lock.table, name), how);
   };
   const Table& table = *catalog->FindTable(lock.table);
-  for (const Table* inner : LockedWithView(*catalog, table))
-    CO_RETURN_IF_ERROR(co_await TakeTableLock({inner->id, lock.mode}, catalog, transaction));
+  CO_ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(*catalog, table));
+  for (const Table* inner : below)
+    CO_RETURN_IF_ERROR(co_await TakeTableLock({inner->id, lock.mode}, draws, catalog, transaction));
   for (const Table* partition : catalog->PartitionsOf(table))
-    CO_RETURN_IF_ERROR(co_await TakeTableLock({partition->id, lock.mode}, catalog, transaction));
+    CO_RETURN_IF_ERROR(
+        co_await TakeTableLock({partition->id, lock.mode}, draws, catalog, transaction));
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
@@ -111,6 +136,7 @@ Task<absl::Status> TakeTableLock(TableLock lock, const Catalog* catalog,
     CO_RETURN_IF_ERROR(co_await mark("d", RowLock::kShared));
   }
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
+  if (!table.indexes.empty()) transaction->lock_marks().NoteTable(table.id, draws);
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
     CO_RETURN_IF_ERROR(co_await LockRange(transaction, std::move(entries),
@@ -130,7 +156,8 @@ Task<absl::Status> TakeShownLock(TableLock lock, Frame* frame, SqlTransaction* t
                        .relation = OidOf(*catalog.FindTable(lock.table)),
                        .mode = kLockModeNames[static_cast<size_t>(lock.mode)]};
   shown.push_back(entry);
-  const absl::Status taken = co_await TakeTableLock(lock, &catalog, transaction);
+  const absl::Status taken =
+      co_await TakeTableLock(lock, frame->session().inputs.draws(), &catalog, transaction);
   shown.pop_back();
   entry.granted = true;
   if (taken.ok() && std::ranges::count(shown, entry) == 0) shown.push_back(std::move(entry));
@@ -151,7 +178,8 @@ absl::Status CheckRightsBelow(const Catalog& catalog, const Table& view, TableLo
   const Rights rights = view.view->security_invoker == true
                             ? Rights(catalog)
                             : Rights(catalog, OwnerOf(catalog, view));
-  for (const Table* inner : LockedWithView(catalog, view)) {
+  ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(catalog, view));
+  for (const Table* inner : below) {
     RETURN_IF_ERROR(rights.Require(*inner, PrivilegesToLock(mode)));
     RETURN_IF_ERROR(CheckRightsBelow(catalog, *inner, mode, checked));
   }

@@ -21,7 +21,8 @@ PartitionChanger::PartitionChanger(const TableRules* rules, const std::vector<si
       assigned_(assigned),
       context_(*context),
       constraints_(rules, context),
-      rows_(context->catalog, rules->partitions) {}
+      rows_(context->catalog, rules->partitions),
+      marker_(context->writes) {}
 
 absl::StatusOr<RowChanger*> PartitionChanger::ChangerOf(size_t leaf) {
   Leaf& entry = leaves_[leaf];
@@ -155,6 +156,7 @@ Task<absl::Status> PartitionChanger::Remove(const Row* before, const Row* after)
   const Row moved = rows_.ValuesFor(leaf, *after);
   std::vector<RowChanger::Change> removal = {{.before = &old, .moved_to = &moved}};
   has_removed_ = true;
+  marker_.BeginWrite(/*removes=*/true, /*adds=*/false);
   co_return co_await changer->Write(std::move(removal), RowChanger::Pass::kRemovals);
 }
 
@@ -184,6 +186,14 @@ absl::StatusOr<const Row*> PartitionChanger::KeepAsStored(const Row* row, std::d
 Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> changes,
                                            RowChanger::Pass pass) {
   if (std::exchange(has_removed_, false)) pass = RowChanger::Pass::kAdditions;
+  const bool adds = pass != RowChanger::Pass::kRemovals;
+  marker_.BeginWrite(pass != RowChanger::Pass::kAdditions, adds);
+  struct Move {
+    txn::Key from;
+    TableId table;
+    txn::Key to;
+  };
+  std::vector<Move> moves;
   std::deque<Row> stored;
   // Each write to a leaf costs a read, and only triggers can tell the order. So without them, all
   // changes belong to run 0.
@@ -207,8 +217,12 @@ Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> chang
       const Row& moved = stored.emplace_back(rows_.ValuesFor(source, *change.after));
       add(source, {.before = before, .moved_to = &moved});
       add(target, {.after = after});
+      if (adds) {
+        moves.push_back({rows_.CodecOf(source).KeyOf(*before), tree_.leaves()[target].table->id,
+                         rows_.CodecOf(target).KeyOf(*after)});
+      }
     }
-    if (pass != RowChanger::Pass::kRemovals)
+    if (adds)
       CO_RETURN_IF_ERROR(
           context_.constraints->NoteMove(*rules_.table, change.before, change.after));
   }
@@ -216,6 +230,8 @@ Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> chang
     CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(run.first.second));
     CO_RETURN_IF_ERROR(co_await changer->Write(std::move(run.second), pass));
   }
+  for (const Move& move : moves)
+    CO_RETURN_IF_ERROR(marker_.NoteMove(move.from, move.table, move.to));
   co_return absl::OkStatus();
 }
 

@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/exec/partition_rows.h"
 #include "sql/exec/write/row_changer.h"
 
@@ -77,6 +78,7 @@ class PartitionChanger {
   ExecutionContext& context_;
   const RowConstraints constraints_;
   PartitionRows rows_;
+  MoveMarker marker_;  // For the moves between leaves.
   std::map<size_t, Leaf> leaves_;
   bool has_removed_ = false;
 };

@@ -47,7 +47,8 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
     : table_(*rules->table),
       rules_(*rules),
       context_(*context),
-      locked_(context->writes, context->rows) {
+      locked_(context->writes, context->rows),
+      marker_(context->writes) {
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
   needs_old_rows_ = !rules->parents.empty();
@@ -203,6 +204,8 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
     CO_RETURN_IF_ERROR(
         co_await context_.rows->LockUnchanged(std::move(unchanged), RowLock::kExclusive));
   }
+  if (!parts_.empty() && parts_.front().touched)  // A view has no parts.
+    marker_.BeginWrite(pass != Pass::kAdditions, pass != Pass::kRemovals);
   // The writes below make the cached reads stale.
   if (!reads_ahead_) locked_.Forget();
   for (Entry& entry : entries) {
@@ -212,12 +215,24 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   }
   for (Entry& entry : entries) {
     if (!entry.added) continue;
+    CO_RETURN_IF_ERROR(MarkArrival(entry));
     if (const Index& index = *entry.part->index; index.excludes())
       CO_RETURN_IF_ERROR(context_.constraints->NoteEntry(table_, index, AsEntryRow(*entry.added)));
     CO_RETURN_IF_ERROR(
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
   co_return absl::OkStatus();
+}
+
+absl::Status TableWriter::MarkArrival(const Entry& entry) {
+  const Row* const before = entry.change->before;
+  if (!entry.part->primary || (before != nullptr && !entry.part->touched)) return absl::OkStatus();
+  const txn::Key& key = entry.added->key;
+  if (before == nullptr) return marker_.NoteNewKey(key);
+  const txn::Key old = KeyOf(*before);
+  if (old == key) return absl::OkStatus();
+  RETURN_IF_ERROR(marker_.NoteNewKey(key));
+  return marker_.NoteMove(old, table_.id, key);
 }
 
 Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {

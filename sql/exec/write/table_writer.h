@@ -18,6 +18,7 @@
 #include "runtime/task.h"
 #include "sql/catalog/table.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/exec/write/locked_rows.h"
 #include "sql/rows/row_codec.h"
@@ -114,6 +115,8 @@ class TableWriter {
   void ForeseeLocks(const std::vector<Entry>& entries) const;
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
+  // Writes the marks that an added row needs (TX-MOVED). Call it after the removals.
+  absl::Status MarkArrival(const Entry& entry);
 
   const Table& table_;
   const TableRules& rules_;
@@ -124,6 +127,7 @@ class TableWriter {
   bool reads_ahead_ = false;
   bool index_waits_ = false;
   LockedRows locked_;
+  MoveMarker marker_;
 };
 
 }  // namespace sql

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "runtime/cluster_level.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "txn/gateway/transaction.h"
 #include "txn/kernel/lock.h"
 
@@ -85,7 +88,7 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
     for (txn::Key& key : summary.locked_rows) locked_rows_.push_back(std::move(key));
     bool changed = step.inputs.reads != old_reads_;
     if (had_values_ && !changed) {
-      CO_ASSIGN_OR_RETURN(changed, co_await WereRowsWritten(step.drawn_after, transaction));
+      CO_ASSIGN_OR_RETURN(changed, co_await WereRowsHeld(step.drawn_after, transaction));
     }
     if (had_values_ && changed) {
       ForgetFrom(index);
@@ -104,8 +107,8 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
 }
 
 // Equal rows are not enough here: others may have changed a row, and have changed it back.
-Task<absl::StatusOr<bool>> KeptValues::WereRowsWritten(runtime::Timestamp since,
-                                                       SqlTransaction* transaction) {
+Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(runtime::Timestamp since,
+                                                    SqlTransaction* transaction) {
   if (locked_rows_.empty()) co_return false;
   if (!database_.world().level().Allows(runtime::feature::kIsolationLevels)) co_return true;
   std::vector<txn::Key> keys = std::exchange(locked_rows_, {});
@@ -113,13 +116,19 @@ Task<absl::StatusOr<bool>> KeptValues::WereRowsWritten(runtime::Timestamp since,
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::vector<txn::Lock> locks;
   locks.reserve(keys.size());
-  for (txn::Key& key : keys)
+  std::set<TableId> tables;
+  for (txn::Key& key : keys) {
+    tables.insert(TableOfKey(key));
     locks.push_back({txn::PointRange(std::move(key)), txn::LockMode::kShared});
+  }
   const absl::StatusOr<std::optional<txn::Key>> written =
       co_await transaction->underlying().LockUnchanged(std::move(locks), since);
   if (absl::IsOutOfRange(written.status())) co_return true;  // The history is gone.
   CO_RETURN_IF_ERROR(written.status());
-  co_return written->has_value();
+  if (written->has_value()) co_return true;
+  absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(tables), since);
+  if (absl::IsOutOfRange(marked.status())) co_return true;
+  co_return marked;
 }
 
 }  // namespace sql

@@ -5,7 +5,8 @@
 //   - after the last step that has shown anything, unless no row has been read by then;
 //   - before a step that takes an explicit lock, which another block may have held meanwhile;
 //   - before a step that finds other rows than it did;
-//   - before a step whose values are older than a write to a row that the block has locked by then.
+//   - before a step whose values are older than a write to a row that the block has locked by then,
+//     or than a mark of an explicit lock in that row's table (lock_marks.h).
 //
 // Owner:       one replay, on the session's loop. The steps must stay in place.
 #ifndef SQL_FRAME_TRANSACTION_KEPT_VALUES_H_
@@ -49,9 +50,9 @@ class KeptValues {
 
  private:
   void ForgetFrom(size_t first);
-  // Whether another transaction may have written one of `locked_rows_` after `since`.
-  runtime::Task<absl::StatusOr<bool>> WereRowsWritten(runtime::Timestamp since,
-                                                      SqlTransaction* transaction);
+  // Whether another transaction may have held one of `locked_rows_` after `since`.
+  runtime::Task<absl::StatusOr<bool>> WereRowsHeld(runtime::Timestamp since,
+                                                   SqlTransaction* transaction);
 
   LoopShared& database_;
   std::vector<LoggedStep*> steps_;

@@ -544,6 +544,7 @@ absl::Status SqlTransaction::Put(txn::Key key, std::string value) {
 
 absl::Status SqlTransaction::Delete(txn::Key key) {
   RETURN_IF_ERROR(NoteWrite(key));
+  has_deletions_ = true;
   return Rows().Delete(std::move(key));
 }
 

@@ -13,6 +13,7 @@
 #ifndef SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
 #define SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +33,7 @@
 #include "sql/frame/transaction/altered_tables.h"
 #include "sql/frame/transaction/channels.h"
 #include "sql/frame/transaction/large_object_calls.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "sql/frame/transaction/pending_stamps.h"
 #include "sql/frame/transaction/read_time.h"
 #include "sql/migration/migration.h"
@@ -234,6 +236,10 @@ class SqlTransaction final : public RowAccess {
   // The numbers of rows that the statements have changed.
   TableChanges& changes() { return changes_; }
   PendingStamps& stamps() { return stamps_; }
+  LockMarks& lock_marks() { return lock_marks_; }
+  // These two serve RowAccess::NextMarkNumber() and RowAccess::HasDeleted().
+  uint64_t TakeMarkNumber() { return ++mark_number_; }
+  bool has_deletions() const { return has_deletions_; }
 
   // --- Cursors, large objects and notifications ---
 
@@ -375,6 +381,9 @@ class SqlTransaction final : public RowAccess {
   PendingChecks pending_checks_;
   TableChanges changes_;
   PendingStamps stamps_;
+  LockMarks lock_marks_;
+  uint64_t mark_number_ = 0;
+  bool has_deletions_ = false;
 
   ChannelCommands channel_commands_;
   LargeObjectCalls large_objects_{this};

@@ -103,19 +103,22 @@ int64_t StepInputs::RecordedOr(int64_t fresh, std::vector<int64_t>* recorded, si
 }
 
 int64_t StepInputs::Clock(int64_t fresh) {
+  ++draws_;
   return run_.record == nullptr ? fresh : RecordedOr(fresh, &run_.record->clock, &run_.clock);
 }
 
 int64_t StepInputs::RowId(int64_t fresh) {
+  ++draws_;
   return run_.record == nullptr ? fresh : RecordedOr(fresh, &run_.record->row_ids, &run_.row_ids);
 }
 
-// NOLINTNEXTLINE(readability-make-member-function-const): it changes the record.
 void StepInputs::NoteUseOfStatementStart() {
+  ++draws_;
   if (run_.record != nullptr) run_.record->uses_statement_start = true;
 }
 
 std::optional<int64_t> StepInputs::RecallNextValue(const SequenceValue& wanted) {
+  ++draws_;
   if (run_.record == nullptr) return std::nullopt;
   std::vector<SequenceValue>& recorded = run_.record->sequence_values;
   size_t& position = run_.sequence_values;

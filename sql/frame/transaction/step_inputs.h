@@ -103,6 +103,8 @@ class StepInputs {
 
   // --- Ordered values ---
 
+  // The number of ordered values that the session has used.
+  uint64_t draws() const { return draws_; }
   // Each returns the recorded value if it is kept, and otherwise records and returns `fresh`.
   int64_t Clock(int64_t fresh);
   int64_t RowId(int64_t fresh);
@@ -162,6 +164,7 @@ class StepInputs {
   Run run_;
   // Whether `run_.reads` is not empty. A read may end on the loop while the plan draws beside it.
   std::atomic<bool> has_read_ = false;
+  std::atomic<uint64_t> draws_ = 0;  // Atomic for the same reason.
 };
 
 }  // namespace sql

@@ -16,14 +16,16 @@ namespace {
 class RecheckBuilder {
  public:
   explicit RecheckBuilder(const logical::LockRows& node) : changing_(node.input->attributes) {
-    AttributeSet keys;
     for (const TableColumns& table : node.tables) {
       locked_.AddRange(table.first, table.table->columns.size());
       for (const IndexColumn& key : table.table->primary().columns)
-        keys.Add(table.first + key.column);
+        keys_.Add(table.first + key.column);
     }
-    changing_.Remove(keys);
+    changing_.Remove(keys_);
   }
+
+  // Whether Of() has kept the old result of a subquery because primary keys do not change.
+  bool relies_on_keys() const { return relies_on_keys_; }
 
   logical::RelationPtr Of(const logical::RelationPtr& relation) const {
     if (const auto* const subquery = logical::As<logical::Subquery>(relation)) {
@@ -36,7 +38,11 @@ class RecheckBuilder {
  private:
   using Relation = logical::Relation;
 
-  bool Changes(const AttributeSet& used) const { return used.HasAnyOf(changing_); }
+  bool Changes(const AttributeSet& used) const {
+    if (used.HasAnyOf(changing_)) return true;
+    relies_on_keys_ |= used.HasAnyOf(keys_);
+    return false;
+  }
 
   static logical::RelationPtr OuterRow(const AttributeSet& attributes) {
     logical::Values row{.rows = {{}}, .columns = {}, .repeats_outer_row = true};
@@ -92,21 +98,14 @@ class RecheckBuilder {
 
   AttributeSet locked_;
   AttributeSet changing_;  // The attributes that may differ between two versions of the row.
+  AttributeSet keys_;
+  mutable bool relies_on_keys_ = false;
 };
 
-// Whether `relation` only filters and extends the rows of one table, each by its own values.
-bool TestsRowsAlone(const logical::RelationPtr& relation) {
-  if (const auto* const scan = logical::As<logical::Scan>(relation))
-    return !scan->table.by_primary_key;  // A batch must keep to its range of keys.
-  if (const auto* const join = logical::As<logical::Join>(relation))
-    return join->inputs.size() == 1 && TestsRowsAlone(join->inputs.front());
-  if (const auto* const extend = logical::As<logical::Extend>(relation))
-    return TestsRowsAlone(extend->input);
-  if (const auto* const limit = logical::As<logical::Limit>(relation))
-    return limit->barrier && TestsRowsAlone(limit->input);
-  const auto* const apply = logical::As<logical::Apply>(relation);
-  return apply != nullptr && TestsRowsAlone(apply->input) &&
-         !OuterAttributesOf(apply->subquery).HasAnyOf(apply->input->attributes);
+bool RechecksKeys(const logical::LockRows& node) {
+  const RecheckBuilder builder(node);
+  builder.Of(node.input);
+  return !builder.relies_on_keys();
 }
 
 }  // namespace
@@ -138,7 +137,7 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
   const bool rechecks =
       binding_.isolation() == Isolation::kReadCommitted && !runtime::Interrupted();
   plan.follows_moves =
-      rechecks && !node.rechecks_deleted && wanted.order.empty() && TestsRowsAlone(node.input);
+      rechecks && RechecksKeys(node) && (node.lock != RowLock::kExistence || wanted.order.empty());
   Frame frame{.around = frame_, .repeated = true};
   if (rechecks) plan.recheck = BuildRecheck(node, layout, &frame);
   for (const auto& [attribute, variable] : frame.variables) below.attributes.Add(attribute);
