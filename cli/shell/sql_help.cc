@@ -108,6 +108,7 @@ parameter:
   split_at = '(1000), (2000)'   gives the table its own shards, split at these primary keys
   interleave_in = 'parent'      stores each row beside its parent row; also for indexes
   placement = 'name'            keeps it in the regions of isochron.create_placement()
+  audit = 'writes' or 'all'     records the table's statements in isochron.audit_trail
   local_reads = on              every replica serves strong reads at once, and writes wait longer
   replicas = 5, zones = 'a, b', leader_zone = 'a', max_shard_size = '64MB', min_shard_size = '8MB')"},
     {"CREATE TRIGGER,CREATE CONSTRAINT TRIGGER", "calls a function when rows change",
