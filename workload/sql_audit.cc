@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
@@ -50,7 +51,7 @@ constexpr char kRecordsOfAChange[] = "6";  // Two rows and three triggers.
 Task<absl::Status> SqlAudit::Open() {
   const std::string text = absl::StrCat(
       "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY, version int DEFAULT 0, token bigint) "
-      "WITH (split_at = '(2)'); INSERT INTO items SELECT generate_series(0, ",
+      "WITH (split_at = '(2)', audit = writes); INSERT INTO items SELECT generate_series(0, ",
       options_.rows - 1, ") ON CONFLICT DO NOTHING;", kAuditFunctions, kAuditTriggers);
   PatientClient client(&connector_, options_.patience);
   co_return (co_await client.Run(text)).status();
@@ -149,6 +150,30 @@ Task<absl::Status> SqlAudit::Close() {
     co_return absl::DataLossError(
         absl::StrCat("TX-TRIGGERS: change ", token, committed ? " has" : " has not",
                      " committed, and the triggers have recorded it ", found, " times"));
+  }
+  co_return co_await CheckTrail(&client);
+}
+
+// The triggers' table says which changes have committed, also where their clients do not know.
+Task<absl::Status> SqlAudit::CheckTrail(PatientClient* client) {
+  CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> results, co_await client->Run(R"(
+      SELECT token, a.token IS NOT NULL, t.ids, t.rows
+      FROM (SELECT DISTINCT token FROM audit) a FULL JOIN (
+        SELECT substring(statement FROM 'token = (-?[0-9]+)')::int8 AS token,
+               string_agg(id, ' ') AS ids,
+               sum(CASE WHEN statement ~ ' IN [(][0-9]+[)]' THEN 1 ELSE 2 END) AS rows
+        FROM isochron.audit_trail WHERE event = 'write' AND statement LIKE '%token = %'
+        GROUP BY 1) t USING (token))"));
+  for (const auto& row : results.front().rows) {
+    const bool committed = row[1] == "t";
+    if (!committed || row[3] != "2") {
+      co_return absl::DataLossError(absl::StrCat(
+          "AUDIT-ATOMIC: change ", row[0].value_or(""), committed ? " has" : " has not",
+          " committed, and the audit trail has the statements for ", row[3].value_or("0"),
+          " of its 2 rows"));
+    }
+    const std::string ids = row[2].value_or("");
+    for (const absl::string_view id : absl::StrSplit(ids, ' ')) trail_ids_.emplace_back(id);
   }
   co_return absl::OkStatus();
 }

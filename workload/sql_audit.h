@@ -6,6 +6,7 @@
 //
 // - In every snapshot, each trigger has recorded each version of each row exactly once.
 // - An acknowledged change has its records. One that was refused or rolled back has none.
+// - The cluster's audit trail has the statements of exactly the committed changes (AUDIT-ATOMIC).
 //
 // Place:       on one loop. The connector outlives it.
 #ifndef WORKLOAD_SQL_AUDIT_H_
@@ -43,6 +44,8 @@ class SqlAudit {
   runtime::Task<absl::Status> Close();
 
   uint64_t committed() const { return committed_; }
+  // The ids of the changes' records in the audit trail. Close() reads them.
+  const std::vector<std::string>& trail_ids() const { return trail_ids_; }
 
  private:
   bool working() const { return !stopped_ && failure_.ok(); }
@@ -51,6 +54,7 @@ class SqlAudit {
   // Runs them once, and records an error unless faults can explain it.
   runtime::Task<absl::Status> Attempt(PatientClient* client, std::vector<std::string> texts);
   runtime::Task<absl::Status> CheckVersions(PatientClient* client);
+  runtime::Task<absl::Status> CheckTrail(PatientClient* client);
   runtime::Task<void> RunWriter();
   runtime::Task<void> RunReplacer();
   runtime::Task<void> RunAuditor();
@@ -63,6 +67,7 @@ class SqlAudit {
   int64_t tokens_ = 0;
   std::map<int64_t, bool> outcomes_;  // Whether a token's change has committed, if that is known.
   uint64_t committed_ = 0;
+  std::vector<std::string> trail_ids_;
 };
 
 }  // namespace workload

@@ -26,7 +26,7 @@
 // are aimed at their commits, which become slow or end unknown. In the end nothing is left over.
 //
 // sql-audit: row, statement and deferred triggers record each committed change exactly once
-// (TX-TRIGGERS).
+// (TX-TRIGGERS). So does the audit trail, and each record reaches a file (AUDIT-ATOMIC).
 //
 // sql-rights: a GRANT or REVOKE that has returned is in force on every node (SC-RIGHTS).
 //
@@ -34,9 +34,11 @@
 // its node is cut off for longer than its lease.
 #include <functional>
 #include <optional>
+#include <string>
 #include <type_traits>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -50,7 +52,10 @@
 #include "simulation/servers/session_connection.h"
 #include "simulation/story/testimony.h"
 #include "simulation/transactions/server_cluster.h"
+#include "sql/audit/audit_trail.h"
 #include "sql/coordination/advisory_locks.h"
+#include "storage/file_names.h"
+#include "storage/store/whole_file.h"
 #include "workload/checker/history_builder.h"
 #include "workload/sql_appends.h"
 #include "workload/sql_audit.h"
@@ -179,6 +184,37 @@ void RunBank(Universe* universe, ServerCluster* cluster, bool meddled_with) {
   universe->Note(bank.figures().found_done);
   if (bank.figures().transfers == 0 || !universe->violation().ok()) return;
   JudgeSqlHistory(universe, history.Take());
+}
+
+constexpr char kAuditFolder[] = "audit";
+
+std::string AuditLinesOfAllNodes(Universe* universe) {
+  std::string lines;
+  for (const auto& [id, node] : universe->nodes()) {
+    if (!node->running()) continue;
+    const auto names = storage::ListNames(&node->files(), kAuditFolder);
+    if (!names.ok()) continue;
+    for (const std::string& name : *names) {
+      const auto file =
+          storage::ReadWholeFile(&node->files(), absl::StrCat(kAuditFolder, "/", name));
+      if (file.ok()) lines += file->value_or("");
+    }
+  }
+  return lines;
+}
+
+// A node finds the record of a commit with an unknown outcome only when it polls, once a minute.
+void DemandAuditLines(Universe* universe, std::vector<std::string> ids) {
+  for (Duration waited{}; universe->violation().ok(); waited += kCalm) {
+    const std::string lines = AuditLinesOfAllNodes(universe);
+    std::erase_if(ids, [&lines](const std::string& id) {
+      return absl::StrContains(lines, absl::StrCat(id, "\"}\n"));
+    });
+    if (ids.empty()) return;
+    if (waited > kPatience)
+      return universe->Fail(absl::StrCat("AUDIT-ATOMIC: no file has the record ", ids.front()));
+    universe->RunFor(kCalm);
+  }
 }
 
 }  // namespace
@@ -353,11 +389,13 @@ void RunSqlAuditScenario(Universe* universe) {
                            {.rows = OneOf<int>(&random, {3, 8}),
                             .writers = static_cast<int>(random.Uniform(2, 4)),
                             .patience = kPatience});
+  cluster.node_options().front.audit = sql::AuditOptions{.folder = kAuditFolder};
   cluster.Open();
   cluster.Begin(audit.Open());
   cluster.DemandEnd("the triggers cannot be made although nothing has happened");
   cluster.Begin(audit.Work());
   Live(universe, &cluster, &audit);
+  DemandAuditLines(universe, audit.trail_ids());
   universe->Note(audit.committed());
 }
 

@@ -13,6 +13,7 @@ endfunction()
 
 add_cluster_test(nodes nodes_test.py)
 add_cluster_test(access access_test.py)
+add_cluster_test(audit audit_test.py)
 add_cluster_test(admission admission_test.py OneMachine TwoMachines)
 add_cluster_test(replaced_keys admission_test.py Replacements)
 set_property(TEST cluster.replaced_keys APPEND PROPERTY LABELS long)

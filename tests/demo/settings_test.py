@@ -36,22 +36,22 @@ class Settings(unittest.TestCase):
         lines = self.psql(*commands, options=options).stderr.split("\n")
         return [line.removeprefix("WARNING:  ") for line in lines if line.startswith("WARNING")]
 
-    def test_each_way_to_ask_for_a_log_of_statements_warns(self):
+    def test_each_way_to_ask_for_log_lines_that_do_not_exist_warns(self):
         self.psql("CREATE DATABASE logged")
         for command in [
-            "SET log_statement = 'ALL'",
-            "SELECT set_config('log_statement', 'ddl', false)",
-            "ALTER DATABASE logged SET log_statement = 'mod'",
-            "CREATE FUNCTION f() RETURNS int LANGUAGE sql SET log_statement = 'all' RETURN 1",
+            "SET log_duration = 'ON'",
+            "SELECT set_config('log_duration', 'on', false)",
+            "ALTER DATABASE logged SET log_duration = on",
+            "CREATE FUNCTION f() RETURNS int LANGUAGE sql SET log_duration = on RETURN 1",
         ]:
-            self.assertIn('parameter "log_statement" has no effect', self.warnings(command))
-        for option in ["log_min_duration_statement=0", "log_min_messages=info", "pgaudit.log=all"]:
+            self.assertIn('parameter "log_duration" has no effect', self.warnings(command))
+        for option in ["log_lock_waits=on", "log_min_messages=info", "pgaudit.log=all"]:
             self.assertEqual([f'parameter "{option.partition("=")[0]}" has no effect'],
                              self.warnings("SELECT 1", options=f"-c {option}"))
 
     def test_what_changes_no_result_is_silent(self):
         self.assertEqual([], self.warnings(
-            "SET log_statement = 'none'", "SET log_min_duration_statement = -1", "SET jit = off",
+            "SET log_statement = 'ddl'", "SET log_min_duration_statement = 50", "SET jit = off",
             "SET log_min_error_statement = panic", "SET synchronize_seqscans = off",
             "SET synchronous_commit = off", "SET xmloption = content", "RESET log_duration",
             "CREATE DATABASE plain LC_COLLATE 'C' LC_CTYPE 'en_US.UTF-8'",

@@ -1,0 +1,285 @@
+"""The audit trail and the statement log of a real node (docs/audit.md).
+
+Usage: audit_test.py ISOCHRON
+"""
+
+import contextlib
+import io
+import json
+import signal
+import stat
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+import psycopg2
+from node_process import LIMIT, Node, until
+
+ISOCHRON = sys.argv.pop(1)
+
+
+class OnNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.node = Node(ISOCHRON, str(cls.folder), 1)
+        cls.addClassCleanup(cls.node.end)
+        cls.node.start("--shards", "2", "--replicas", "1")
+        cls.node.sql("CREATE ROLE ada LOGIN PASSWORD 'pencil'; CREATE ROLE bob LOGIN;"
+                     "GRANT CREATE ON SCHEMA public TO ada")
+
+    def setUp(self):
+        self.admin = self.connect()
+        self.since = self.rows("SELECT clock_timestamp()")[0][0]
+
+    def connect(self, user="isochron", **more):
+        connection = psycopg2.connect(host="127.0.0.1", port=self.node.sql_port, user=user,
+                                      dbname="isochron", **more)
+        self.addCleanup(connection.close)
+        connection.autocommit = True
+        return connection.cursor()
+
+    def rows(self, text, *values):
+        self.admin.execute(text, values or None)
+        return self.admin.fetchall()
+
+    def trail(self, columns, where="event NOT LIKE 'login%%'"):
+        return self.rows(f"SELECT {columns} FROM isochron.audit_between(%s) WHERE {where}",
+                         self.since)
+
+    def lines(self):
+        texts = [path.read_text() for path in sorted(Path(self.node.data).glob("audit/*.jsonl"))]
+        return [json.loads(line) for line in "".join(texts).split("\n")[:-1]]
+
+    def refused(self, cursor, text):
+        with self.assertRaises(psycopg2.Error, msg=text) as caught:
+            cursor.execute(text)
+        return caught.exception.pgcode
+
+
+class Trail(OnNode):
+    def test_a_change_names_its_users_and_its_commit(self):
+        client = self.connect(application_name="migrate")
+        client.execute("SET ROLE ada")
+        client.execute("CREATE TABLE named (id int)")
+        client.execute("SHOW isochron.commit_timestamp")
+        self.assertEqual(
+            [("schema", "isochron", "ada", "isochron", "127.0.0.1", "migrate", "CREATE TABLE",
+              ["public.named"], "CREATE TABLE named (id int)", client.fetchone()[0])],
+            self.trail("event, user_name, role_name, database, split_part(client_address, ':', 1),"
+                       "application_name, command, objects, statement, commit_timestamp"))
+
+    def test_only_committed_changes_are_recorded_however_they_arrive(self):
+        for text in [
+            "BEGIN; CREATE TABLE undone (); ROLLBACK",
+            "BEGIN; CREATE TABLE a (); SAVEPOINT s; CREATE TABLE undone (); ROLLBACK TO s; COMMIT",
+            "DO $$ BEGIN CREATE TABLE b (); BEGIN DROP TABLE a; RAISE 'no';"
+            " EXCEPTION WHEN OTHERS THEN EXECUTE 'CREATE ROLE c'; END; END $$",
+            "CREATE TEMP TABLE passing (); CREATE TABLE IF NOT EXISTS a ()",
+            "GRANT SELECT ON a TO c",
+        ]:
+            self.admin.execute(text)
+        self.assertEqual("22012", self.refused(self.admin, "DROP TABLE a; SELECT 1 / 0"))
+        self.assertEqual([("schema", ["public.a"]), ("schema", ["public.b"]), ("role", ["c"]),
+                          ("rights", ["public.a"])], self.trail("event, objects"))
+
+    def test_the_writes_of_chosen_tables(self):
+        self.admin.execute("""
+            CREATE TABLE parent (id int PRIMARY KEY);
+            CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE) WITH (audit = writes);
+            CREATE FUNCTION add_child() RETURNS trigger LANGUAGE plpgsql AS
+              $$ BEGIN INSERT INTO child VALUES (NEW.id); RETURN NULL; END $$;
+            CREATE TRIGGER adds AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION add_child()""")
+        for text in ["INSERT INTO parent VALUES (1), (2), (3)", "TABLE child",
+                     "BEGIN; DELETE FROM child; ROLLBACK", "UPDATE child SET id = 2 WHERE id = 1",
+                     "DELETE FROM parent WHERE id = 3"]:
+            self.admin.execute(text)
+        self.admin.copy_expert("COPY child FROM STDIN", io.StringIO("1\n"))
+        self.assertEqual(
+            [("INSERT", "INSERT INTO child VALUES (NEW.id)"),
+             ("UPDATE", "UPDATE child SET id = 2 WHERE id = 1"),
+             ("FOREIGN KEY", "DELETE FROM parent WHERE id = 3"),
+             ("INSERT", "COPY child FROM STDIN")],
+            self.trail("command, statement", "event IN ('read', 'write')"))
+
+    def test_a_read_is_recorded_whatever_happens_to_its_transaction(self):
+        self.admin.execute("CREATE TABLE pay (id int PRIMARY KEY); CREATE VIEW slip AS TABLE pay;"
+                           "CREATE TABLE bonus (id int REFERENCES pay); INSERT INTO pay VALUES (1)")
+        before = self.rows("SHOW isochron.commit_timestamp")[0][0]
+        self.admin.execute("ALTER TABLE pay SET (audit = 'all')")
+        client = self.connect()
+        client.execute("BEGIN READ ONLY; TABLE slip; ROLLBACK")
+        client.execute("BEGIN; DELETE FROM pay RETURNING id; ROLLBACK")
+        client.execute("INSERT INTO bonus VALUES (1)")
+        client.copy_expert("COPY pay TO STDOUT", io.StringIO())
+        client.execute("SET isochron.read_timestamp = %s", [before])
+        client.execute("SELECT count(*) FROM pay")
+        self.assertEqual(
+            [("read", text, None) for text in ["TABLE slip", "DELETE FROM pay RETURNING id",
+                                               "COPY pay TO STDOUT", "SELECT count(*) FROM pay"]],
+            self.trail("event, statement, commit_timestamp", "event IN ('read', 'write')"))
+
+    def test_a_replay_records_each_statement_once(self):
+        self.admin.execute("CREATE TABLE again (id int) WITH (audit = 'all'); CREATE TABLE fuse ()")
+        client = self.connect(application_name="replayed")
+        for text in ["BEGIN", "TABLE fuse", "TABLE again", "INSERT INTO again VALUES (1)"]:
+            client.execute(text)
+        self.admin.execute("ALTER TABLE again ALTER id SET DEFAULT 0")
+        client.execute("INSERT INTO again VALUES (2); COMMIT")
+        self.assertEqual([(1,)], self.rows(
+            "SELECT replays FROM isochron.sessions WHERE application_name = 'replayed'"))
+        self.assertEqual(
+            [("TABLE again",), *((f"INSERT INTO again VALUES ({n})",) for n in (1, 2))],
+            self.trail("statement", "event IN ('read', 'write')"))
+
+    def test_an_owner_cannot_switch_it_off(self):
+        ada = self.connect("ada")
+        ada.execute("CREATE TABLE whole (id int) PARTITION BY LIST (id);"
+                    "CREATE TABLE one PARTITION OF whole FOR VALUES IN (1);"
+                    "CREATE TABLE other (id int) PARTITION BY LIST (id)")
+        self.admin.execute("ALTER TABLE whole SET (audit = writes)")
+        for text in ["ALTER TABLE whole RESET (audit)", "ALTER TABLE whole SET (audit = 'none')",
+                     "ALTER TABLE one RESET (audit)", "ALTER TABLE other SET (audit = writes)"]:
+            self.assertEqual("42501", self.refused(ada, text))
+        self.assertEqual("22023", self.refused(self.admin, "ALTER TABLE whole SET (audit = on)"))
+        ada.execute("CREATE TABLE two PARTITION OF whole FOR VALUES IN (2);"
+                    "ALTER TABLE whole DETACH PARTITION one")
+        self.assertEqual("42809",
+                         self.refused(ada, "ALTER TABLE other ATTACH PARTITION one DEFAULT"))
+        ada.execute("INSERT INTO one VALUES (1); INSERT INTO two VALUES (2); DELETE FROM whole")
+        self.assertEqual([(["public.one"],), (["public.two"],), (["public.whole"],)],
+                         self.trail("objects", "event = 'write'"))
+        self.assertEqual([(["audit=writes"],)],
+                         self.rows("SELECT reloptions FROM pg_class WHERE relname = 'one'"))
+
+    def test_only_a_grantee_reads_it_and_nobody_changes_it(self):
+        self.admin.execute("GRANT pg_monitor TO bob")
+        bob = self.connect("bob")
+        for text in ["TABLE isochron.audit_trail", "SELECT isochron.audit_between(now())"]:
+            self.assertEqual("42501", self.refused(bob, text))
+        self.admin.execute("GRANT SELECT ON isochron.audit_trail TO bob")
+        bob.execute("SELECT line::json->>'statement' FROM isochron.audit_trail")
+        self.assertIn(("GRANT pg_monitor TO bob",), bob.fetchall())
+        for text in ["DELETE FROM", "TRUNCATE", "DROP VIEW"]:
+            self.refused(self.admin, f"{text} isochron.audit_trail")
+
+    def test_logins_and_their_failures(self):
+        self.connect("ada", application_name="shop")
+        self.connect(replication="database")
+        with self.assertRaises(psycopg2.OperationalError):
+            self.connect("nobody")
+        for user in ["bob", "nobody"]:
+            login = urllib.request.Request(
+                f"http://127.0.0.1:{self.node.ports[2]}/console/login",
+                json.dumps({"user": user}).encode(), {"Content-Type": "application/json"})
+            with contextlib.suppress(urllib.error.HTTPError):
+                urllib.request.build_opener(urllib.request.ProxyHandler({})).open(login).close()
+        expected = {("login", "SQL", "ada"), ("login", "REPLICATION", "isochron"),
+                    ("login_failed", "SQL", "nobody"), ("login", "CONSOLE", "bob"),
+                    ("login_failed", "CONSOLE", "nobody")}
+        columns = "event, command, user_name"
+        until("the logins", lambda: expected <= set(self.trail(columns, "client_address <> ''")))
+        self.assertLessEqual(expected, {(line["event"], line["command"], line["user_name"])
+                                        for line in self.lines()})
+
+    def test_backups_and_restores_and_no_secret(self):
+        self.admin.execute("CREATE TABLE saved (id int); ALTER ROLE ada PASSWORD 'pencil'")
+        self.admin.execute("SELECT set_config('backup.passphrase', 'sesame', false)")
+        place = str(self.folder / "backups")
+        self.admin.execute("SELECT isochron.backup(%s, tables => '{saved}')", [place])
+        self.admin.execute("DROP TABLE saved")
+        self.admin.execute("SELECT isochron.recover_table('saved')")
+        self.admin.execute("DROP TABLE saved")
+        self.admin.execute("SELECT isochron.restore(%s, tables => '{saved}')", [place])
+        self.admin.execute("ALTER ROLE ada SET backup.passphrase = 'sesame'")
+        self.assertEqual(
+            [("backup", "backup()", False), ("backup", "FINISH", True),
+             ("restore", "recover_table()", True), ("restore", "restore()", False),
+             ("restore", "FINISH", True)],
+            self.trail("event, command, commit_timestamp IS NOT NULL",
+                       "event IN ('backup', 'restore') AND user_name = 'isochron'"))
+        everything = str(self.rows("TABLE isochron.audit_trail"))
+        self.assertIn("ALTER ROLE ada PASSWORD ...", everything)
+        self.assertNotRegex(everything, "pencil|sesame")
+
+    def test_a_node_that_is_killed_after_a_commit_loses_no_record(self):
+        self.admin.execute("CREATE TABLE last_words (id int) WITH (audit = writes)")
+        self.admin.execute("INSERT INTO last_words VALUES (1)")
+        self.node.stop(signal.SIGKILL)
+        self.node.start()
+        self.admin = self.connect()
+        records = self.trail("line", "objects = '{public.last_words}'")
+        self.assertEqual(["schema", "write"], [json.loads(line)["event"] for line, in records])
+        until("their lines", lambda: all(json.loads(line) in self.lines() for line, in records))
+        self.assertEqual(0o700, stat.S_IMODE(Path(self.node.data, "audit").stat().st_mode))
+
+
+class StatementLog(OnNode):
+    def logged(self, event, user, *texts):
+        """Runs the texts, and returns the user's new lines."""
+        def lines():
+            return [line for line in Path(self.node.log).read_text().split("\n")
+                    if f" {event} user={user} " in line]
+
+        known = len(lines())
+        client = self.connect(user)
+        for text in texts:
+            with contextlib.suppress(psycopg2.Error):
+                client.execute(text)
+        # The log is written in the background, but in order.
+        mark = f"SELECT 'after {self.id()} {known}'"
+        self.connect(options="-c log_statement=all").execute(mark)
+        until("the log", lambda: mark[8:-1] in Path(self.node.log).read_text())
+        return [line.partition(" statement=")[2].partition(" parameters=")[0].strip('"')
+                for line in lines()[known:]]
+
+    def test_each_level_has_the_statements_that_it_has_in_postgresql(self):
+        ddl = ["CREATE TEMP TABLE t (id int)", "SELECT 1; DROP TABLE missing"]
+        mod = ["INSERT INTO t VALUES (1)", "TRUNCATE t", "PREPARE p AS DELETE FROM t", "EXECUTE p",
+               "EXPLAIN ANALYZE DELETE FROM t"]
+        rest = ["SELECT 1", "EXPLAIN DELETE FROM t", "DO $$ BEGIN DROP TABLE t; END $$"]
+        for level, expected in [("ddl", ddl), ("mod", ddl + mod), ("all", ddl + mod + rest)]:
+            self.admin.execute(f"CREATE ROLE r_{level} LOGIN;"
+                               f"ALTER ROLE r_{level} SET log_statement = '{level}'")
+            self.assertEqual(expected, self.logged("sql.statement", f"r_{level}",
+                                                   *ddl, *mod, *rest, "SELEC 1"))
+
+    def test_slow_statements(self):
+        self.admin.execute("ALTER ROLE bob SET log_min_duration_statement = 0")
+        self.assertEqual(["SELECT 1"], self.logged("sql.duration", "bob", "SELECT 1", "SELECT 1/0"))
+        self.admin.execute("ALTER ROLE bob SET log_min_duration_statement = '1h'")
+        self.assertEqual([], self.logged("sql.duration", "bob", "SELECT 1"))
+
+    def test_a_role_can_neither_hide_its_statements_nor_show_its_password(self):
+        self.admin.execute("ALTER ROLE ada SET log_statement = 'ddl'")
+        ada = self.connect("ada")
+        for text in ["SET log_statement = 'none'", "RESET log_statement",
+                     "SELECT set_config('log_min_duration_statement', '0', false)",
+                     "ALTER ROLE ada RESET log_statement"]:
+            self.assertEqual("42501", self.refused(ada, text))
+        with self.assertRaisesRegex(psycopg2.OperationalError, "permission denied"):
+            self.connect("ada", options="-c log_statement=none")
+        ada.execute("ALTER ROLE ada RESET ALL")
+        self.assertEqual("ALTER ROLE ada PASSWORD ...",
+                         self.logged("sql.statement", "ada", "ALTER ROLE ada PASSWORD 'pen'")[-1])
+        self.admin.execute("GRANT SET ON PARAMETER log_statement TO ada")
+        ada.execute("SET log_statement = 'none'")
+
+    def test_parameters_are_logged_unless_one_is_a_secret(self):
+        script = self.folder / "script"
+        script.write_text("SELECT set_config(:secret, :key, false);\nSELECT length(:word);\n")
+        subprocess.run(
+            ["pgbench", "-n", "-t1", "-Mextended", "-f", script, "-Dsecret=backup.passphrase",
+             "-Dkey=sesame", "-Dword=apple",
+             f"host=127.0.0.1 port={self.node.sql_port} user=isochron options=-clog_statement=all"],
+            capture_output=True, timeout=LIMIT, check=True)
+        until("the parameter", lambda: "apple" in Path(self.node.log).read_text())
+        self.assertNotIn("sesame", Path(self.node.log).read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,117 @@
+// Tests the bounds of the audit trail, and its background work.
+#include "sql/audit/audit_trail.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/audit/audit_rows.h"
+#include "storage/file_names.h"
+#include "storage/store/whole_file.h"
+#include "tests/txn/transaction_cluster.h"
+
+namespace sql {
+namespace {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+class AuditTrailTest : public testing::Test {
+ protected:
+  static constexpr int kNode = 4;
+
+  AuditTrailTest() { EXPECT_EQ(cluster_.Await(kNode, Open()), true); }
+  ~AuditTrailTest() override { EXPECT_EQ(cluster_.Await(kNode, Close()), true); }
+
+  Task<bool> Open() {
+    trail_ =
+        std::make_unique<AuditTrail>(&cluster_.world(kNode), &cluster_.program(kNode)->truetime(),
+                                     cluster_.gateway(kNode), AuditOptions{.folder = "audit"});
+    trail_->Start();
+    co_return true;
+  }
+  Task<bool> Close() {
+    co_await trail_->Close();
+    trail_.reset();
+    co_return true;
+  }
+  Task<bool> FailLogins(int64_t count) {
+    for (int64_t i = 0; i < count; ++i)
+      trail_->NoteLogin({.event = {}, .user = "eve"}, absl::UnauthenticatedError("wrong"));
+    co_return true;
+  }
+
+  static Task<absl::Status> Put(AuditRecord record, bool filed, txn::Transaction* transaction) {
+    co_return PutTimedAuditRecord(record, filed, transaction);
+  }
+  // Stores a record of node 1, and writes it to this node's files if it is `filed`.
+  Task<bool> Store(std::string detail, runtime::Duration age, bool filed) {
+    const AuditRecord record{.event = "schema",
+                             .detail = std::move(detail),
+                             .node = 1,
+                             .time = cluster_.program(kNode)->truetime().Now().earliest - age,
+                             .number = ++stored_};
+    const AuditFiles files{&cluster_.world(kNode).files(), "audit", nullptr};
+    if (filed && !files.Append({record}, record.time).ok()) co_return false;
+    co_return (co_await cluster_.gateway(kNode)->Run(std::bind_front(Put, record, filed))).ok();
+  }
+
+  std::vector<std::string> Details() {
+    std::vector<std::string> details;
+    const auto keep = [&details](AuditRecord record) {
+      details.push_back(std::move(record.detail));
+      return absl::OkStatus();
+    };
+    EXPECT_EQ(cluster_.Await(kNode, ReadAuditRecords(cluster_.gateway(kNode), Timestamp::Min(),
+                                                     Timestamp::Max(), keep)),
+              absl::OkStatus());
+    return details;
+  }
+  std::string Lines() {
+    leveldb::Env* const files = &cluster_.world(kNode).files();
+    const std::vector<std::string> names = storage::ListNames(files, "audit").value();
+    std::string lines;
+    for (const std::string& name : names)
+      lines += storage::ReadWholeFile(files, "audit/" + name).value().value_or("");
+    return lines;
+  }
+
+  txn::TransactionCluster cluster_{1};
+  std::unique_ptr<AuditTrail> trail_;
+  uint64_t stored_ = 0;
+};
+
+TEST_F(AuditTrailTest, FailedLoginsBeyondTheLimitAreCounted) {
+  ASSERT_EQ(cluster_.Await(kNode, FailLogins(AuditTrail::kFailedLoginsBurst + 70)), true);
+  cluster_.RunFor(std::chrono::seconds(2));
+  const std::vector<std::string> details = Details();
+  EXPECT_THAT(details, testing::SizeIs(AuditTrail::kFailedLoginsBurst + 1));
+  EXPECT_THAT(details, testing::Contains("70 more logins failed"));
+}
+
+TEST_F(AuditTrailTest, ASweepDeletesOldRecordsAndFilesThoseOfALostNode) {
+  using std::chrono::days;
+  ASSERT_EQ(cluster_.Await(kNode, Store("expired", days(92), /*filed=*/true)), true);
+  ASSERT_EQ(cluster_.Await(kNode, Store("kept", days(89), /*filed=*/true)), true);
+  ASSERT_EQ(cluster_.Await(kNode, Store("left", days(1), /*filed=*/false)), true);
+  ASSERT_EQ(cluster_.Await(kNode, Store("recent", days(0), /*filed=*/false)), true);
+  cluster_.RunFor(std::chrono::seconds(65));
+  EXPECT_THAT(Details(), testing::UnorderedElementsAre("kept", "left", "recent"));
+  using testing::HasSubstr;
+  EXPECT_THAT(Lines(), testing::AllOf(HasSubstr("kept"), HasSubstr("left"),
+                                      testing::Not(HasSubstr("expired")),
+                                      testing::Not(HasSubstr("recent"))));
+}
+
+}  // namespace
+}  // namespace sql
