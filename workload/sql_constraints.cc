@@ -1,5 +1,6 @@
 #include "workload/sql_constraints.h"
 
+#include <cstddef>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -32,6 +33,11 @@ constexpr const char* kConstrainedTables[] = {
     "CREATE TABLE IF NOT EXISTS children (id int PRIMARY KEY, parent int REFERENCES parents)",
     "INSERT INTO purses VALUES (1, 100), (2, 100), (3, 100), (4, 100) ON CONFLICT DO NOTHING",
     "INSERT INTO counter VALUES (1, 0) ON CONFLICT DO NOTHING"};
+
+constexpr const char* kGuestTables[] = {
+    "CREATE TABLE IF NOT EXISTS guests (room int PRIMARY KEY, name int, bill int) "
+    "WITH (split_at = '(2)')",
+    "INSERT INTO guests VALUES (1, 1, 0), (2, 2, 0) ON CONFLICT DO NOTHING"};
 
 // The expressions keep the planner from trusting a constraint or reading only its index.
 constexpr char kCountBreaches[] =
@@ -76,6 +82,18 @@ Task<absl::Status> WriteTotal(SqlConnection* connection) {
   return RunHarmless(connection, "INSERT INTO totals SELECT sum(n) FROM purses");
 }
 
+// Swaps the two guests' rooms, or charges a guest.
+Task<absl::Status> ServeGuest(SqlConnection* connection, bool swaps, int64_t name) {
+  if (swaps) co_return co_await RunHarmless(connection, "UPDATE guests SET room = 3 - room");
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<SqlResult> charged,
+      co_await connection->Run(absl::StrCat("UPDATE guests SET bill = bill + 1 WHERE name = ", name,
+                                            " RETURNING name")));
+  const size_t rows = charged.back().rows.size();
+  if (rows == 1) co_return absl::OkStatus();
+  co_return absl::DataLossError(absl::StrCat("TX-MOVED: a guest is charged ", rows, " times"));
+}
+
 // Adds up the purses with one statement for each of `parts`.
 Task<absl::Status> AddUpPurses(SqlConnection* connection, std::vector<std::string> parts) {
   int64_t total = 0;
@@ -95,6 +113,10 @@ Task<absl::Status> AddUpPurses(SqlConnection* connection, std::vector<std::strin
 Task<absl::Status> SqlConstraints::Open() {
   PatientClient client(&connector_, options_.patience);
   for (const char* const text : kConstrainedTables) {
+    CO_RETURN_IF_ERROR((co_await client.Run(text)).status());
+  }
+  if (options_.levels != SqlLevels::kMixed) co_return absl::OkStatus();
+  for (const char* const text : kGuestTables) {
     CO_RETURN_IF_ERROR((co_await client.Run(text)).status());
   }
   co_return absl::OkStatus();
@@ -142,6 +164,10 @@ Task<absl::Status> SqlConstraints::Race(SqlConnection* connection) {
 }
 
 Task<absl::Status> SqlConstraints::Act(SqlConnection* connection, checker::Isolation isolation) {
+  if (options_.levels == SqlLevels::kMixed && random_.Chance(0.25)) {
+    const bool swaps = random_.Chance(0.5);
+    return ServeGuest(connection, swaps, random_.Uniform(1, 2));
+  }
   const double kind = random_.Fraction();
   if (kind < 0.25) return Transfer(connection);
   if (kind < 0.4) return WriteInvoice(connection);

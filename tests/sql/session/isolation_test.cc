@@ -22,7 +22,9 @@ namespace {
 
 class MixedTransfers {
  public:
-  explicit MixedTransfers(uint64_t seed) : cluster_(seed), random_(seed) {}
+  // With `moves_rows`, half of the transfers also give accounts new primary keys (TX-MOVED).
+  explicit MixedTransfers(uint64_t seed, bool moves_rows = false)
+      : cluster_(seed), random_(seed), moves_rows_(moves_rows) {}
   // A walk that has failed leaves statements that wait for the other sessions' locks.
   ~MixedTransfers() {
     for (int turn = 0; turn < kSessions * kSessions; ++turn) {
@@ -80,11 +82,25 @@ class MixedTransfers {
         "WHERE id = $0", "WHERE name = '$0'", "WHERE n > -9999 AND id + 0 = $0",
         "FROM (VALUES ($0)) v (k) WHERE id = k",
         "WHERE id IN (SELECT id FROM a WHERE name = '$0' FOR UPDATE)"};
-    const std::string rows = absl::Substitute(
-        absl::string_view(kWays[random_.Next() % std::size(kWays)]), 1 + random_.Next() % 4);
+    static constexpr const char* kWaysByName[] = {"WHERE name = '$0'",
+                                                  "WHERE n > -9999 AND name || '' = '$0'",
+                                                  "FROM (VALUES ('$0')) v (k) WHERE name = k"};
+    const char* const way = moves_rows_ ? kWaysByName[random_.Next() % std::size(kWaysByName)]
+                                        : kWays[random_.Next() % std::size(kWays)];
+    const std::string rows = absl::Substitute(absl::string_view(way), 1 + random_.Next() % 4);
     return {absl::StrCat("UPDATE a SET n = n + ", amount, ", moves = moves + 1 ", rows,
                          " RETURNING 'one'"),
             "one"};
+  }
+
+  // Either swaps all keys in pairs, or moves one row to a free key.
+  Statement Move() {
+    if (random_.Next() % 2 == 0) {
+      return {"UPDATE a SET id = sign(id) * (5 - abs(id)) RETURNING 1", "1;1;1;1"};
+    }
+    return {absl::StrCat("UPDATE a SET id = -id WHERE name = '", 1 + random_.Next() % 4,
+                         "' RETURNING 1"),
+            "1"};
   }
 
   std::deque<Statement> NewTransfer() {
@@ -94,6 +110,8 @@ class MixedTransfers {
     std::deque<Statement> script;
     script.push_back({absl::StrCat("BEGIN ISOLATION LEVEL ", kLevels[random_.Next() % 4])});
     if (random_.Next() % 2 == 0) script.push_back(Sums(0));
+    for (int left = 2; moves_rows_ && left > 0 && random_.Next() % 2 == 0; --left)
+      script.push_back(Move());
     script.push_back(Add(-amount));
     if (random_.Next() % 2 == 0) script.push_back(Sums(amount));
     script.push_back(Add(amount));
@@ -132,6 +150,7 @@ class MixedTransfers {
 
   SqlCluster cluster_;
   runtime::Random random_;
+  const bool moves_rows_;
   // For each session, the statement that it has started and those that follow.
   std::array<std::deque<Statement>, kSessions> scripts_;
   int committed_ = 0;
@@ -139,6 +158,11 @@ class MixedTransfers {
 
 TEST(IsolationWalk, MixedTransfers) {
   tests::WalkSeeds(3, [](uint64_t seed) { return MixedTransfers(seed).Walk(); });
+}
+
+TEST(IsolationWalk, MixedTransfersAmongMovingRows) {
+  tests::WalkSeeds(3,
+                   [](uint64_t seed) { return MixedTransfers(seed, /*moves_rows=*/true).Walk(); });
 }
 
 TEST(IsolationTest, ABlockThatOnlyReadCommitsWithoutTheNetwork) {

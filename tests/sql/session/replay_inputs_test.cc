@@ -93,6 +93,39 @@ TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfItFollowsALockThatAnotherHasHel
   }
 }
 
+// Bob's entry would have the higher id, and the older value.
+TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfAnotherHasOnlyLockedItsRow) {
+  Bob("SET isochron.isolation_levels = on");
+  for (const char* const level : {"SERIALIZABLE", "READ COMMITTED"}) {
+    for (const char* const lock :
+         {"SELECT FROM t WHERE id = 1 FOR UPDATE", "SELECT FROM t WHERE n > 0 FOR SHARE",
+          "LOCK TABLE t IN SHARE MODE"}) {
+      SCOPED_TRACE(absl::StrCat(level, ": ", lock));
+      Begin();
+      Ada("UPDATE t SET n = n + 1 WHERE id = 1");
+      Ada("INSERT INTO entry (n) VALUES (11) RETURNING id");
+      BlowFor(absl::StrCat("BEGIN ISOLATION LEVEL ", level, ";", lock,
+                           "; INSERT INTO entry (n) VALUES (10); COMMIT"));
+      ExpectFailure("the result of \"INSERT INTO entry");
+    }
+  }
+}
+
+TEST_F(ReplayInputsTest, ASeenValueIsKeptIfTheOtherHolderHasDrawnNothingUnderTheLock) {
+  for (const char* const other :
+       {"INSERT INTO entry DEFAULT VALUES; SELECT FROM t WHERE id = 1 FOR UPDATE",
+        "SELECT FROM t WHERE id = 2 FOR UPDATE; UPDATE t SET n = 0 WHERE id = 2;"
+        "INSERT INTO entry DEFAULT VALUES; SELECT FROM t WHERE id = 1"}) {
+    SCOPED_TRACE(other);
+    Begin();
+    Ada("UPDATE t SET n = n + 1 WHERE id = 1");
+    Ada("INSERT INTO entry DEFAULT VALUES RETURNING id");
+    BlowFor(absl::StrCat("BEGIN;", other, "; COMMIT"));
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+    EXPECT_EQ(Await("bob"), "COMMIT");
+  }
+}
+
 TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfItsStatementReadsOtherRows) {
   Begin();
   Ada("INSERT INTO entry (n) SELECT n FROM t WHERE id = 1 RETURNING id");
