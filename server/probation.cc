@@ -104,7 +104,8 @@ absl::StatusOr<std::string> SetClusterAside(leveldb::Env* files, const std::stri
     if (loop == 0) continue;
     RETURN_IF_ERROR(storage::MoveDurably(files, data, folder, cluster::FolderOfLoop(".", loop)));
   }
-  for (const char* const name : {"store", "log", "founded", "directory", "edition", "identity"}) {
+  for (const char* const name :
+       {"store", "log", "audit", "founded", "directory", "edition", "identity"}) {
     RETURN_IF_ERROR(storage::MoveDurably(files, data, folder, name));
   }
   if (record.keys == ProbationRecord::Keys::kGenerated) {
