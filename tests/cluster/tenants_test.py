@@ -227,7 +227,7 @@ class OneNode(unittest.TestCase):
                 self.assertEqual(0, path.stat().st_mode & 0o077, path)
 
 
-class ThreeNodes(unittest.TestCase):
+class Readiness(unittest.TestCase):
     def test_a_badly_placed_table_leaves_the_other_nodes_ready(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         a, b, c = nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
@@ -245,6 +245,26 @@ class ThreeNodes(unittest.TestCase):
         b.start()
         for node in (a, b):
             until("ready", lambda node=node: fetch(node, "/readyz") == (200, "ok\n"))
+
+    def test_a_temporary_table_does_not_count(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        a, b = nodes = [Node(ISOCHRON, folder, number) for number in (1, 2)]
+        for node in nodes:
+            self.addCleanup(node.end)
+        secret = ["--join-secret", "s" * 32]
+        a.start("--shards", "1", "--replicas", "1", *secret)
+        b.start("--join", a.address, *secret)
+        session = psycopg2.connect(host=a.host, port=a.sql_port, user="isochron")
+        self.addCleanup(session.close)
+        session.autocommit = True
+        for table in ("TABLE lasting", "TEMP TABLE brief"):
+            self.assertEqual([], ask(session, f"""CREATE {table} (id int PRIMARY KEY)
+                                                  WITH (split_at = '(1)', zones = 'zone2')"""))
+        places = "SELECT nodes::text FROM isochron.shards ORDER BY shard"
+        until("the tables are there", lambda: ask(session, places) == [("{1}",)] + [("{2}",)] * 4)
+        b.end()
+        until("not ready", lambda: fetch(a, "/readyz")[0] == 503)
+        self.assertIn("no majority for 2 of 5 shards", fetch(a, "/readyz")[1])
 
 
 if __name__ == "__main__":
