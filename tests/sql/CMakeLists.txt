@@ -7,6 +7,7 @@ add_subdirectory(backup)
 add_subdirectory(crossings)
 add_subdirectory(logic)
 add_subdirectory(properties)
+add_subdirectory(rights)
 
 foreach(folder types syntax catalog rows expression plan exec migration roles session wire)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
