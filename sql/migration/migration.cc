@@ -126,23 +126,23 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
   context.level = service_.catalogs().world().level().get();
   const auto run = [&] { return EditSchema(*statement, context); };
   absl::StatusOr<SchemaEdit> edit = Guarded(run);
-  while (wants_own_shards.has_value()) {
-    for (size_t more = ids.size() < kSingleIds ? 1 : ids.size(); more > 0; --more) {
-      CO_ASSIGN_OR_RETURN(const TableId id,
-                          co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
-      ids.push_back(id);
+  while (wants_own_shards.has_value() || *role_oids.rbegin() < wanted_role_oid) {
+    if (wants_own_shards.has_value()) {
+      for (size_t more = ids.size() < kSingleIds ? 1 : ids.size(); more > 0; --more) {
+        CO_ASSIGN_OR_RETURN(const TableId id,
+                            co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
+        ids.push_back(id);
+      }
+    } else {
+      CO_ASSIGN_OR_RETURN(const uint32_t oid,
+                          co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
+      role_oids.insert(oid);
     }
     used = 0;
     wants_own_shards.reset();
     edit = Guarded(run);
   }
   for (; ids.size() > used; ids.pop_back()) service_.table_ids().GiveBack(ids.back());
-  while (*role_oids.rbegin() < wanted_role_oid) {
-    CO_ASSIGN_OR_RETURN(const uint32_t oid,
-                        co_await service_.table_ids().TakeRoleOid(wanted_role_oid));
-    role_oids.insert(oid);
-    edit = Guarded(run);
-  }
   if (edit.ok() && edit->need.level > context.level) {
     const absl::Status allowed =
         co_await service_.catalogs().world().level().Require(edit->need.level, edit->need.what);

@@ -40,14 +40,15 @@ def fetch(node, path, token="", **fields):
 
 
 class OneNode(unittest.TestCase):
-    def start(self, *flags):
+    def start(self, *flags, roles=True):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.node = Node(ISOCHRON, str(self.folder), 1)
         self.addCleanup(self.node.end)
         self.node.start("--shards", "1", "--replicas", "1", *flags)
         self.admin = self.connect("isochron")
-        self.do(self.admin, """CREATE ROLE ana LOGIN; CREATE ROLE bob LOGIN;
-                               GRANT CREATE ON SCHEMA public TO PUBLIC""")
+        if roles:
+            self.do(self.admin, """CREATE ROLE ana LOGIN; CREATE ROLE bob LOGIN;
+                                   GRANT CREATE ON SCHEMA public TO PUBLIC""")
 
     def connect(self, user, dbname="isochron", **more):
         session = psycopg2.connect(host=self.node.host, port=self.node.sql_port, user=user,
@@ -90,6 +91,16 @@ class OneNode(unittest.TestCase):
         self.do(self.admin, "ALTER DATABASE isochron CONNECTION LIMIT 3")
         self.assertEqual("", self.refusal("bob", "alias"))
         self.assertEqual('too many connections for database "isochron"', self.refusal("bob"))
+
+    def test_a_limit_of_a_database_turns_the_rights_on(self):
+        self.start(roles=False)
+        with self.connect("zed").cursor() as cursor:
+            cursor.execute("CREATE DATABASE shop CONNECTION LIMIT 0")
+            self.assertIn("enforces privileges", cursor.connection.notices[-1])
+            cursor.execute("ALTER DATABASE shop CONNECTION LIMIT 1")
+            self.assertEqual("ALTER DATABASE", cursor.statusmessage)
+        stored = "SELECT datdba::regrole, datconnlimit FROM pg_database WHERE datname = 'shop'"
+        self.assertEqual([("zed", 1)], ask(self.admin, stored))
 
     def test_the_reserved_connections_and_replication_need_rights(self):
         self.start("--max-connections", "2")
