@@ -149,6 +149,16 @@ class Flashback(unittest.TestCase):
             query = f"SET ROLE ann; SELECT * FROM isochron.{source}"
             self.assertRaisesRegex(RuntimeError, "permission denied", self.sql, query)
 
+    def test_the_history_of_a_table_needs_the_privilege_to_read_the_past(self):
+        self.sql(
+            f"""CREATE ROLE historian; GRANT USAGE ON SCHEMA {self.schema} TO historian;
+            GRANT EXECUTE ON FUNCTION isochron.table_history(text) TO historian"""
+        )
+        query = "SET ROLE historian; SELECT sum(inserted) FROM isochron.table_history('t')"
+        self.assertEqual(["3"], self.sql(query))
+        withhold = "BEGIN; REVOKE SET ON PARAMETER isochron.read_timestamp FROM PUBLIC;"
+        self.assertRaisesRegex(RuntimeError, "denied to read the past", self.sql, withhold + query)
+
     def test_domains_at_any_depth(self):
         self.sql(
             """CREATE DOMAIN d AS int; CREATE TYPE pair AS (a int, b d);
