@@ -136,6 +136,18 @@ class Trail(OnNode):
             [("TABLE again",), *((f"INSERT INTO again VALUES ({n})",) for n in (1, 2))],
             self.trail("statement", "event IN ('read', 'write')"))
 
+    def test_jobs_record_their_changes(self):
+        self.admin.execute("CREATE TABLE old (id int PRIMARY KEY, at date) WITH (audit = writes);"
+                           "INSERT INTO old VALUES (1, '2000-01-01')")
+        self.admin.execute("SELECT isochron.bulk_dml('UPDATE old SET at = at - 1')")
+        self.admin.execute("SELECT isochron.start_job($$ALTER TABLE old SET"
+                           " (expire_column = 'at', expire_every = '1 s')$$)")
+        until("the expiry", lambda: not self.rows("TABLE old"))
+        self.admin.execute("DROP TABLE old")
+        self.assertEqual(
+            {("write", "UPDATE"), ("schema", "ALTER TABLE"), ("write", "DELETE")},
+            set(self.trail("event, command", "application_name ~ '^job' AND statement <> ''")))
+
     def test_an_owner_cannot_switch_it_off(self):
         ada = self.connect("ada")
         ada.execute("CREATE TABLE whole (id int) PARTITION BY LIST (id);"
