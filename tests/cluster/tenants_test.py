@@ -238,7 +238,7 @@ class OneNode(unittest.TestCase):
                 self.assertEqual(0, path.stat().st_mode & 0o077, path)
 
 
-class Readiness(unittest.TestCase):
+class ThreeNodes(unittest.TestCase):
     def test_a_badly_placed_table_leaves_the_other_nodes_ready(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         a, b, c = nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
@@ -257,7 +257,9 @@ class Readiness(unittest.TestCase):
         for node in (a, b):
             until("ready", lambda node=node: fetch(node, "/readyz") == (200, "ok\n"))
 
-    def test_a_temporary_table_does_not_count(self):
+
+class TwoNodes(unittest.TestCase):
+    def test_a_temporary_table_does_not_count_for_readiness(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         a, b = nodes = [Node(ISOCHRON, folder, number) for number in (1, 2)]
         for node in nodes:
