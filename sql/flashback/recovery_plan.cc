@@ -239,6 +239,11 @@ std::vector<std::string> RecoveryPlan::NewReaders(const Table& old, const Table&
   if (!then_.enforces_rights()) return {};
   std::set<ObjectId> roles = {ObjectId(), OwnerOf(now_, present)};
   for (const ObjectId role : RolesNamedBy(present)) roles.insert(role);
+  // The warning about rows also names the members of groups. If PUBLIC may read, it covers them.
+  if (column == nullptr &&
+      !Rights(now_, ObjectId()).HasOnColumn(present, nullptr, privilege::kSelect)) {
+    for (const Role* const role : now_.roles()) roles.insert(role->id);
+  }
   std::vector<std::string> readers;
   for (const ObjectId role : roles) {
     const Rights rights(now_, role);

@@ -87,6 +87,10 @@ void RightsNarrower::Narrow(const Object& old, Object* object) {
   } else if (LendsRights(old) && last->revision != old.revision) {
     notes_.push_back(Mention(draft_, *object) +
                      " has changed since, and its old definition runs with its owner's rights");
+  } else if ((old.kind == Object::Kind::kRoutine || old.kind == Object::Kind::kView) &&
+             last->revision != old.revision) {
+    // A policy or a view may rely on it to hide something.
+    notes_.push_back(Mention(draft_, *object) + " has changed since, and has its old definition");
   } else if (const auto* const database = old.As<DatabaseDefinition>()) {
     if (time_.now->Find(object->id) == nullptr &&
         !SameSettings(*database, *last->As<DatabaseDefinition>()))

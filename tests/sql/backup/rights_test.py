@@ -97,13 +97,15 @@ class Returns:
             GRANT SELECT ON t TO renamed, reader; ALTER TABLE t OWNER TO left_over""")
         self.mark()
         self.sql("ALTER TABLE t OWNER TO heir; REVOKE EXECUTE ON FUNCTION shut FROM PUBLIC",
-                 "DROP TABLE t; DROP FUNCTION who, who2, shut",
+                 "CREATE OR REPLACE FUNCTION positive(n int) RETURNS bool IMMUTABLE RETURN n >= 1",
+                 "DROP TABLE t; DROP FUNCTION who, who2, shut, positive",
                  "DROP ROLE gone, reader; ALTER ROLE risen SUPERUSER",
                  "ALTER ROLE renamed RENAME TO other",
                  "CREATE ROLE gone SUPERUSER; CREATE ROLE reader; CREATE ROLE renamed")
         self.assert_names(self.bring_back("t"), 'role "left_over" no longer owns it',
                           'role "gone" is missing and another has its name', 'role "reader"',
-                          'role "renamed" is now "other"', 'role "risen" would lend it')
+                          'role "renamed" is now "other"', 'role "risen" would lend it',
+                          'function "public.positive" has changed since')
         self.assertEqual("former_gone|former_risen", self.sql("SELECT who(), who2()"))
         self.assertEqual("former_left_over", self.owner("t"))
         self.assertEqual("1", self.as_role("other", "SELECT n FROM t"))
@@ -112,7 +114,7 @@ class Returns:
         self.refuse("other", "SELECT shut()")
         self.assertEqual("f", self.sql("SELECT bool_or(rolsuper OR rolcanlogin) FROM pg_roles "
                                        "WHERE rolname LIKE 'former%'"))
-        self.sql("DROP TABLE t; DROP FUNCTION who, who2, shut")
+        self.sql("DROP TABLE t; DROP FUNCTION who, who2, shut, positive")
         self.bring_back("t")
         self.assertEqual("former_left_over", self.owner("t"))
 
@@ -133,10 +135,11 @@ class Recovery(Returns, RightsCase):
 
     def test_a_table_that_still_exists(self):
         self.sql("CREATE ROLE ada NOSUPERUSER", "CREATE TABLE t AS SELECT 1 AS n, 2 AS ssn",
-                 "CREATE TABLE u AS SELECT 1 AS n")
+                 "CREATE TABLE u AS SELECT 1 AS n", "CREATE ROLE team; GRANT SELECT ON u TO team")
         self.mark()
-        self.sql("ALTER TABLE t DROP ssn; DELETE FROM u", "GRANT SELECT ON t, u TO ada")
-        self.assertIn('rows of "u" are new to role "ada"', self.bring_back("u"))
+        self.sql("ALTER TABLE t DROP ssn; DELETE FROM u", "GRANT SELECT ON t, u TO ada",
+                 "CREATE ROLE late IN ROLE team")
+        self.assertIn('rows of "u" are new to role "ada", role "late"', self.bring_back("u"))
         recover = f"SELECT isochron.recover_table('t', before => '{self.before}')"
         self.assertIn('column "ssn" would be new to role "ada"', self.sql(recover, status=1))
         self.sql("REVOKE SELECT ON t FROM ada; GRANT SELECT (n) ON t TO ada", recover)
