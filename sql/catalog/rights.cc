@@ -164,7 +164,7 @@ absl::InlinedVector<Rights::Policies, 2> Rights::PoliciesOn(const Table& table) 
   };
   add(*this, table);
   const Table* const old = ObjectAs<Table>(OldForm(table.id));
-  if (old != nullptr && catalog_.snapshot_rights()->is_past) add(InSnapshot(), *old);
+  if (old != nullptr) add(InSnapshot(), *old);
   return found;
 }
 

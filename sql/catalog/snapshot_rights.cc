@@ -1,8 +1,10 @@
 #include "sql/catalog/snapshot_rights.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog_records.h"
@@ -50,6 +52,9 @@ std::string RecordOfCode(const Object& routine) {
   code->acls.clear();
   code->comments.clear();
   code->revision = 0;
+  RoutineBody& body = *code->As<Routine>();
+  body.parallel = RoutineBody::Parallel::kUnsafe;
+  body.cost = body.rows = 0;
   return EncodeObject(*code);
 }
 
@@ -96,12 +101,59 @@ SnapshotRights::Change ChangeOf(const Catalog& committed, const Object& then,
   return change;
 }
 
+// Returns the objects that a view's query and a table's policies use.
+std::vector<ObjectId> UsedByReaders(const Table& then, const Table* now) {
+  std::vector<ObjectId> used;
+  const auto add = [&used](const Definition& definition) {
+    for (const Dependency& use : definition.uses) used.push_back(use.object);
+  };
+  if (then.kind == Object::Kind::kView && then.view.has_value()) add(then.view->query);
+  for (const Policy& policy : (now != nullptr ? *now : then).row_security.policies) {
+    add(policy.visible);
+    add(policy.check);
+  }
+  return used;
+}
+
+// Whether a view or a routine that has changed since may decide what `guarded` shows.
+bool ReliesOnOldCode(const SnapshotRights& rights, const Object& guarded) {
+  std::set<ObjectId> old_code;
+  for (const auto& [id, change] : rights.changes) {
+    const Object& old = *rights.then->Find(id);
+    if (change.definition && old.kind != Object::Kind::kStored && !old.temporary() &&
+        old.database == guarded.database) {
+      old_code.insert(id);
+    }
+  }
+  if (old_code.empty()) return false;
+  std::set<ObjectId> visited;
+  for (std::vector<ObjectId> pending = {guarded.id}; !pending.empty();) {
+    const Object* const object = rights.then->Find(pending.back());
+    pending.pop_back();
+    if (object == nullptr || !visited.insert(object->id).second) continue;
+    if (old_code.contains(object->id)) return true;
+    std::vector<ObjectId> used;
+    if (const Routine* const routine = object->As<Routine>()) {
+      if (!routine->statements.has_value()) return true;  // A body in a string may use anything.
+      used = routine->UsedObjects();
+    } else if (const Table* const table = object->As<Table>()) {
+      used = UsedByReaders(*table, ObjectAs<Table>(rights.now->Find(table->id)));
+    }
+    pending.insert(pending.end(), used.begin(), used.end());
+  }
+  return false;
+}
+
 }  // namespace
 
 bool SnapshotRights::Decides(ObjectId object) const {
   if (is_past) return true;
+  if (changes.empty()) return false;
   const auto change = changes.find(object);
-  return change != changes.end() && change->second.definition;
+  if (change != changes.end() && change->second.definition) return true;
+  const Object* const old = then->Find(object);
+  return old != nullptr && (old->is_relation() || LendsRights(*old)) &&
+         ReliesOnOldCode(*this, *old);
 }
 
 std::shared_ptr<const Catalog> WithPresentRights(const Catalog& seen, const Catalog& committed,

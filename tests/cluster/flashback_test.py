@@ -1,4 +1,4 @@
-"""isochron.recover_table() and isochron.table_history(), on a real node.
+"""isochron.recover_table() and isochron.table_history() and near reads, on a real node.
 
 Usage: flashback_test.py ISOCHRON [TEST...]
 """
@@ -194,6 +194,25 @@ class Flashback(unittest.TestCase):
         ):
             with self.subTest(arguments), self.assertRaisesRegex(RuntimeError, message):
                 self.sql(f"SELECT isochron.recover_table({arguments})")
+
+
+class NearReads(unittest.TestCase):
+    def test_a_snapshot_is_not_older_than_the_rights_that_it_needs(self):
+        node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
+        self.addCleanup(node.end)
+        node.start()
+        # With this many shards a block asks no replica, and reads more than a second ago.
+        points = ", ".join(f"({n})" for n in range(33))
+        node.sql(f"CREATE TABLE many (id int PRIMARY KEY) WITH (split_at = '{points}')")
+        node.sql("""CREATE ROLE ann NOSUPERUSER; CREATE TABLE t AS SELECT 'secret' AS ssn;
+            CREATE VIEW v AS TABLE t; GRANT SELECT ON v TO ann""")
+        near = "SET ROLE ann; COMMIT; BEGIN READ ONLY; SET LOCAL isochron.max_staleness = '10s';"
+        for change, query, answer in (
+            ("CREATE OR REPLACE VIEW v AS SELECT '*' AS ssn FROM t", "TABLE v", "*"),
+            ("GRANT SELECT ON t TO ann", "TABLE t", "secret"),
+        ):
+            node.sql(change)
+            self.assertEqual([answer], node.sql(f"BEGIN; {near} {query}"))
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/snapshot_rights.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -40,8 +41,10 @@ runtime::Task<absl::Status> LargeObjectCalls::Authorize(const Call* call, Use us
     RETURN_IF_ERROR(of_role.Require(on, privilege::kSelect));
     return use == Use::kWrite ? of_role.Require(on, privilege::kUpdate) : absl::OkStatus();
   };
+  const SnapshotRights* const snapshot = call->session->catalog().snapshot_rights();
+  if (call->present != nullptr || (snapshot != nullptr && snapshot->is_past))
+    CO_RETURN_IF_ERROR(check(rights.InSnapshot(), head));
   if (call->present == nullptr) co_return check(rights, head);
-  CO_RETURN_IF_ERROR(check(rights.InSnapshot(), head));
   const LargeObject newest(call->present, database_, call->integer(0));
   const absl::StatusOr<sql::Object> today = co_await newest.Head();
   // Like a dropped table, one that is gone is left to its owner.

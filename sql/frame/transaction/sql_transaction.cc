@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/loop_lease.h"
 #include "sql/coordination/held_locks.h"
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/shared/statement_counts.h"
@@ -26,6 +27,35 @@ namespace sql {
 
 using runtime::Task;
 using runtime::Timestamp;
+
+namespace {
+
+// Whether this change of an object can make a read of an earlier time lose a right.
+bool MayRefuseEarlierReads(const Object* then, const Object* now) {
+  if (then == nullptr) return ObjectAs<Role>(now) != nullptr;
+  if (then->temporary()) return false;
+  if (now == nullptr) return then->kind != Object::Kind::kSchema;
+  if (then->kind != Object::Kind::kStored) return true;
+  return then->acls != now->acls || then->owner != now->owner ||
+         then->As<Table>()->row_security.enabled || now->As<Table>()->row_security.enabled;
+}
+
+// Returns the time from which the newest catalog is in force, if a read with `old` might be refused
+// for what has changed since (SC-RIGHTS). Without a schema lease the node cannot tell.
+std::optional<Timestamp> TimeOfNewerRights(VersionedCatalog* catalogs, const Catalog& old) {
+  if (const auto known = catalogs->LastKnown();
+      known->version() <= old.version() || !known->enforces_rights()) {
+    return std::nullopt;
+  }
+  const std::optional<CatalogLease> newest = catalogs->Leased();
+  if (!newest.has_value() || newest->term == nullptr) return std::nullopt;
+  for (const auto& [id, now] : newest->catalog->objects().ChangesSince(old.objects())) {
+    if (MayRefuseEarlierReads(old.Find(id), now.get())) return newest->term->catalog().from;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 SqlTransaction::SqlTransaction(SchemaService* schema, SqlTransactionOptions options)
     : schema_(*schema), options_(options), catalog_(&schema->catalogs()) {
@@ -109,13 +139,19 @@ Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> SqlTransaction::Catalo
   // A snapshot has one catalog from beginning to end.
   if (lease_.catalog != nullptr && (begun() || past_.has_value())) co_return lease_.catalog;
   VersionedCatalog& catalogs = schema_.catalogs();
-  if (chooses_time()) {
+  const bool chooses = chooses_time();
+  if (chooses) {
     past_ = co_await NewestNearby(&schema_, *options_.time.staleness, expected_tables_,
                                   options_.neighbours);
   }
   if (past_.has_value()) {
     CO_RETURN_IF_ERROR(past_->status());
     CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.AtOrKept(**past_));
+    const auto later = chooses ? TimeOfNewerRights(&catalogs, *lease_.catalog) : std::nullopt;
+    if (later.has_value() && *later > **past_) {
+      CO_ASSIGN_OR_RETURN(lease_, co_await catalogs.AtOrKept(*later));
+      past_ = *later;
+    }
   } else if (std::optional<CatalogLease> kept = catalogs.Kept()) {
     lease_ = *std::move(kept);
   } else if (std::optional<CatalogLease> leased = catalogs.Leased()) {

@@ -76,10 +76,11 @@ class PastRights : public testing::Test {
         .user = "ann",
         .settings = {{name, value}},
         .defaults = **cluster_.cluster().Await(4, cluster_.database(4)->NewestCatalog())};
-    const auto open = [](Database* database, SessionOptions asked) -> runtime::Task<absl::Status> {
+    const auto log_in = [](Database* database,
+                           SessionOptions asked) -> runtime::Task<absl::Status> {
       co_return Session(database, std::move(asked)).opened();
     };
-    const absl::Status opened = *cluster_.cluster().Await(4, open(cluster_.database(4), options));
+    const absl::Status opened = *cluster_.cluster().Await(4, log_in(cluster_.database(4), options));
     return opened.ok() ? "" : ReportOf(opened).sqlstate;
   }
 
@@ -165,6 +166,12 @@ TEST_F(PastRights, ALargeObjectHasTheRightsOfBothTimes) {
   EXPECT_EQ(Ask("ann", "SELECT length(lo_get(3))"), "42501");
 }
 
+TEST_F(PastRights, ANewMemberReadsNoEarlierLargeObject) {
+  Earlier("SELECT lo_from_bytea(1, 'x'); GRANT SELECT ON LARGE OBJECT 1 TO team");
+  Do("admin", "GRANT team TO ann");
+  ExpectInPast("ann", "SELECT lo_get(1)", "42501");
+}
+
 TEST_F(PastRights, ASessionDoesNotPassToANewRoleOfItsName) {
   Do("ann", "SELECT 1");
   Do("ann", "SET isochron.read_staleness = '1s'");
@@ -195,6 +202,12 @@ TEST_F(PastRights, AViewThatWasMaskedIsLeftToItsOwner) {
     ExpectInPast("ann", query, "42501");
   ExpectInPast("ann", "SELECT max(id) FROM same", "2");
   ExpectInPast("bob", "SELECT max(ssn) FROM own", "b");
+}
+
+TEST_F(PastRights, ANewCostIsNoNewDefinition) {
+  Earlier("CREATE FUNCTION one() RETURNS int STABLE SECURITY DEFINER RETURN 1");
+  Do("admin", "ALTER FUNCTION one COST 5 PARALLEL SAFE");
+  ExpectInPast("ann", "SELECT one()", "1");
 }
 
 TEST_F(PastRights, OldCodeNeverActsAsANewOwner) {
@@ -271,6 +284,31 @@ TEST_F(PastRights, AnOpenTransactionGetsNewGrantsButNotOnOldDefinitions) {
     }
     Do("ann", "ROLLBACK");
     Do("admin", "DROP TABLE plain, cut; DROP VIEW v");
+  }
+}
+
+TEST_F(PastRights, AnOpenTransactionGetsNoNewGrantOnWhatUsesAnOldDefinition) {
+  Do("admin", R"(CREATE FUNCTION own(text) RETURNS bool STABLE RETURN true;
+      CREATE TABLE copy AS TABLE people; CREATE TABLE shared AS TABLE people;
+      ALTER TABLE copy ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON copy USING (own(tenant));
+      ALTER TABLE shared ENABLE ROW LEVEL SECURITY; GRANT SELECT ON shared TO ann;
+      CREATE POLICY p ON shared TO team USING (own(tenant));
+      CREATE VIEW inside AS SELECT ssn FROM people; CREATE VIEW outside AS TABLE inside;
+      CREATE VIEW apart AS SELECT id FROM people;
+      CREATE TABLE t AS SELECT 1; GRANT SELECT ON t TO ann;
+      CREATE FUNCTION peek() RETURNS text STABLE SECURITY DEFINER LANGUAGE sql
+        AS 'SELECT max(ssn) FROM inside';
+      REVOKE ALL ON FUNCTION peek FROM PUBLIC)");
+  for (const char* const step : {"BEGIN READ ONLY", "TABLE t", "SAVEPOINT s"}) Do("ann", step);
+  Do("admin", R"(CREATE OR REPLACE FUNCTION own(text) RETURNS bool STABLE RETURN $1 = user;
+      CREATE OR REPLACE VIEW inside AS SELECT '*' AS ssn FROM people;
+      GRANT SELECT ON copy, outside, apart TO ann; GRANT EXECUTE ON FUNCTION peek TO ann;
+      GRANT team TO ann)");
+  EXPECT_EQ(Ask("ann", "SELECT count(*) FROM apart"), "2");
+  EXPECT_EQ(Ask("ann", "SELECT count(*) FROM shared"), "0");
+  for (const char* const query : {"TABLE copy", "TABLE outside", "SELECT peek()"}) {
+    EXPECT_EQ(Ask("ann", query), "42501") << query;
+    Do("ann", "ROLLBACK TO s");
   }
 }
 
