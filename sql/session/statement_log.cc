@@ -1,20 +1,67 @@
 #include "sql/session/statement_log.h"
 
 #include <chrono>
+#include <string>
+#include <string_view>
+#include <utility>
 #include <variant>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/log.h"
+#include "sql/audit/audit_record.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/syntax/lexeme.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/format.h"
 
 namespace sql {
 
+namespace {
+
+bool MentionsSecret(absl::string_view text) {
+  return syntax::BytesBeforeSecret(text) < text.size();
+}
+
+bool IsPreparedWithSecret(const syntax::Lexeme& name, SessionCommands* commands) {
+  const std::string written(name.text);
+  const absl::StatusOr<PreparedPtr> prepared = commands->statements().Find(
+      name.kind == syntax::Lexeme::Kind::kQuotedName
+          ? absl::StrReplaceAll(written.substr(1, written.size() - 2), {{"\"\"", "\""}})
+          : absl::AsciiStrToLower(written));
+  return prepared.ok() && MentionsSecret((*prepared)->text);
+}
+
+// Hides the constants after the EXECUTE of a prepared statement that mentions a secret. Returns
+// whether the text has such an EXECUTE.
+bool HideSecretArguments(SessionCommands* commands, std::string* text) {
+  using enum syntax::Lexeme::Kind;
+  if (!absl::StrContains(absl::AsciiStrToLower(*text), "execute")) return false;
+  std::string kept;
+  syntax::Lexeme last;
+  bool hides = false;
+  for (std::string_view rest = *text; !rest.empty();) {
+    const syntax::Lexeme lexeme = syntax::FirstLexeme(rest, last);
+    rest.remove_prefix(lexeme.text.size());
+    kept.append(hides && (lexeme.kind == kString || lexeme.kind == kNumber) ? "..." : lexeme.text);
+    if (lexeme.kind == kBlank) continue;
+    hides = hides || (last.IsWord("execute") && IsPreparedWithSecret(lexeme, commands));
+    last = lexeme;
+  }
+  *text = std::move(kept);
+  return hides;
+}
+
+}  // namespace
+
 void StatementLog::Keep(absl::string_view text) {
-  text_ = syntax::WithoutSecrets(text);
-  has_secret_ = *text_ != text;
+  AuditRecord shown{.event = {}, .statement = std::string(text)};
+  has_secret_ = HideSecretArguments(commands_, &shown.statement) || MentionsSecret(text);
+  if (MentionsSecret(text)) shown.Trim();  // The log hides secrets as the trail does.
+  text_ = std::move(shown.statement);
 }
 
 void StatementLog::SetParameters(const std::vector<Type>& types, const Row& values) {

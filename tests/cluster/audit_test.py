@@ -218,6 +218,22 @@ class Trail(OnNode):
         self.assertIn("ALTER ROLE ada PASSWORD ...", everything)
         self.assertNotRegex(everything, "pencil|sesame")
 
+    def test_neither_a_secret_nor_a_comment_hides_the_rest_of_a_statement(self):
+        texts = {
+            "CREATE ROLE eve PASSWORD E'pen\\'cil' SUPERUSER":
+                "CREATE ROLE eve PASSWORD ... SUPERUSER",
+            "ALTER ROLE eve /* password 'pencil' */ CREATEDB": "ALTER ROLE eve CREATEDB",
+            f"ALTER ROLE eve /* {'x' * 20_000} */ LOGIN": "ALTER ROLE eve LOGIN",
+            "ALTER ROLE eve /* why */ NOLOGIN": "ALTER ROLE eve /* why */ NOLOGIN",
+            'ALTER ROLE eve SET backup."passphrase" TO sesame':
+                'ALTER ROLE eve SET backup."passphrase" TO ...',
+            "CREATE PROCEDURE renew() AS $$ ALTER ROLE eve PASSWORD 'pencil' $$ LANGUAGE sql":
+                "CREATE PROCEDURE renew() AS $$ ALTER ROLE eve PASSWORD ... LANGUAGE sql",
+        }
+        for text in texts:
+            self.admin.execute(text)
+        self.assertEqual([(text,) for text in texts.values()], self.trail("statement"))
+
     def test_a_node_that_is_killed_after_a_commit_loses_no_record(self):
         self.admin.execute("CREATE TABLE last_words (id int) WITH (audit = writes)")
         self.admin.execute("INSERT INTO last_words VALUES (1)")
@@ -280,6 +296,17 @@ class StatementLog(OnNode):
                          self.logged("sql.statement", "ada", "ALTER ROLE ada PASSWORD 'pen'")[-1])
         self.admin.execute("GRANT SET ON PARAMETER log_statement TO ada")
         ada.execute("SET log_statement = 'none'")
+
+    def test_only_secrets_are_left_out(self):
+        self.admin.execute("CREATE ROLE eve LOGIN; ALTER ROLE eve SET log_statement = 'all'")
+        texts = {
+            "SELECT /* password -- */ 1": "SELECT 1",
+            "SET backup.passphrase = sesame; TABLE pay": "SET backup.passphrase = ...; TABLE pay",
+            "PREPARE open(text) AS SELECT set_config($$backup.passphrase$$, $1, false)":
+                "PREPARE open(text) AS SELECT set_config($$backup.passphrase ..., $1, false)",
+            "SELECT 2; EXECUTE Open('sesame')": "SELECT 2; EXECUTE Open(...)",
+        }
+        self.assertEqual(list(texts.values()), self.logged("sql.statement", "eve", *texts))
 
     def test_parameters_are_logged_unless_one_is_a_secret(self):
         script = self.folder / "script"
