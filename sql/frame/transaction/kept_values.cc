@@ -9,6 +9,7 @@
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/transaction/lock_marks.h"
 #include "txn/gateway/transaction.h"
@@ -126,6 +127,10 @@ Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(runtime::Timestamp since,
   if (absl::IsOutOfRange(written.status())) co_return true;  // The history is gone.
   CO_RETURN_IF_ERROR(written.status());
   if (written->has_value()) co_return true;
+  for (const TableId table : tables) {
+    // Such a table gets no marks, so another transaction may have locked any of its rows.
+    if (HasLocalReads(transaction->committed_catalog(), table)) co_return true;
+  }
   absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(tables), since);
   if (absl::IsOutOfRange(marked.status())) co_return true;
   co_return marked;

@@ -8,6 +8,7 @@
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/sql_transaction.h"
 #include "storage/key_encoding.h"
@@ -55,6 +56,8 @@ absl::Status LockMarks::Write(uint64_t draws, LoopShared* database, SqlTransacti
   const Timestamp now = database->catalogs().truetime().Now().latest;
   txn::Transaction& underlying = transaction->underlying();
   for (const TableId table : std::exchange(tables_, {})) {
+    // A write there would wait for the promise to pass (TX-LOCAL-READS). A replay assumes a mark.
+    if (HasLocalReads(transaction->committed_catalog(), table)) continue;
     txn::Key mark = LockMarksAt(table, now);
     txn::AppendTransactionId(underlying.id(), &mark);
     RETURN_IF_ERROR(underlying.Delete(std::move(mark)));

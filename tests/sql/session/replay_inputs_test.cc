@@ -4,9 +4,16 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/task.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {
@@ -108,6 +115,31 @@ TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfAnotherHasOnlyLockedItsRow) {
                            "; INSERT INTO entry (n) VALUES (10); COMMIT"));
       ExpectFailure("the result of \"INSERT INTO entry");
     }
+  }
+}
+
+runtime::Task<absl::StatusOr<bool>> HasRecentLockMark(LoopShared* database, TableId table) {
+  const auto since = database->catalogs().truetime().Now().earliest - std::chrono::seconds(5);
+  std::set<TableId> tables = {table};
+  co_return co_await HasLockMarks(database, std::move(tables), since);
+}
+
+// A mark would make each order that locks a price wait like a change of that price.
+TEST_F(ReplayInputsTest, ATableWithLocalReadsGetsNoMarkAndCountsAsMarked) {
+  ASSERT_EQ(Bob("ALTER TABLE t SET (local_reads = on)"), "ALTER TABLE");
+  Bob("CREATE TABLE plain AS TABLE t");
+  Begin();
+  Ada("UPDATE t SET n = n + 1 WHERE id = 1");
+  Ada("INSERT INTO entry (n) VALUES (11) RETURNING id");
+  BlowFor("BEGIN; SELECT FROM t, plain FOR SHARE; INSERT INTO entry (n) VALUES (10); COMMIT");
+  ExpectFailure("the result of \"INSERT INTO entry");
+  for (const std::string name : {"t", "plain"}) {
+    const std::string oid = Bob(absl::StrCat("SELECT '", name, "'::regclass::oid"));
+    const TableId table(static_cast<uint32_t>(std::stoul(oid)));
+    const absl::StatusOr<bool> marked =
+        Call(HasRecentLockMark(&cluster_.database(kNode)->core(), table));
+    ASSERT_EQ(marked.status(), absl::OkStatus());
+    EXPECT_EQ(*marked, name == "plain") << name;
   }
 }
 
