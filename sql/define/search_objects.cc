@@ -110,6 +110,7 @@ absl::Status StartConfiguration(const Catalog& catalog, const syntax::SearchComm
     if (option.name == "copy" && !option.value.empty()) {
       ASSIGN_OR_RETURN(const Object* const source,
                        RequireSearchObject(configuration->kind, option.value, catalog));
+      RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(source->schema, privilege::kUsage));
       configuration->mapping = source->As<SearchConfiguration>()->mapping;
     } else if (option.name != "parser") {
       return Error(sqlstate::kSyntaxError, "text search configuration parameter ",
@@ -130,6 +131,7 @@ absl::Status EditMapping(const syntax::SearchCommand& written, Editor* editor,
     ASSIGN_OR_RETURN(
         const Object* const dictionary,
         RequireSearchObject(Object::Kind::kSearchDictionary, name, editor->original()));
+    RETURN_IF_ERROR(editor->rights().RequireOnSchema(dictionary->schema, privilege::kUsage));
     oids.push_back(OidOf(*dictionary));
   }
   for (const std::string& token : written.tokens) {

@@ -15,6 +15,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
@@ -229,7 +230,13 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   uint32_t number = 0;
   if (text == "-") return 0;
   if (absl::SimpleAtoi(text, &number)) return number;
-  if (IsSearchName(type)) return ReadSearchName(type, text, in.catalog());
+  if (IsSearchName(type)) {
+    ASSIGN_OR_RETURN(const int64_t oid, ReadSearchName(type, text, in.catalog()));
+    const Catalog& catalog = NamingCatalog(in);
+    if (const Object* const stored = catalog.Find(ObjectId(static_cast<uint64_t>(oid))))
+      RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(stored->schema, privilege::kUsage));
+    return oid;
+  }
   if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
   if (type == TypeId::kRegproc) return FindFunction(NamingCatalog(in), text);
   if (type == TypeId::kRegprocedure) return FindProcedure(NamingCatalog(in), text);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
 #include "sql/commands/interpreter/conversion.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/expression/evaluator.h"
@@ -18,6 +19,7 @@
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/array_shape.h"
+#include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/value_limit.h"
@@ -26,6 +28,8 @@ namespace sql::plpgsql {
 namespace {
 
 absl::StatusOr<Type> RowTypeNamed(const Catalog& catalog, const syntax::Name& name) {
+  if (name.size() > 1 && name[name.size() - 2] != "pg_catalog")
+    RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(name[name.size() - 2], privilege::kUsage));
   ASSIGN_OR_RETURN(const Table* const table, ResolveTable(catalog, name, -1));
   if (table->kind != Table::Kind::kSystemView && DefinesType(*table)) return TypeDefinedBy(*table);
   std::vector<RecordField> fields;
@@ -36,8 +40,9 @@ absl::StatusOr<Type> RowTypeNamed(const Catalog& catalog, const syntax::Name& na
 }
 
 absl::StatusOr<Type> ColumnTypeNamed(const Catalog& catalog, const syntax::Name& name) {
-  if (const absl::StatusOr<Type> row = RowTypeNamed(catalog, {name.begin(), name.end() - 1});
-      row.ok()) {
+  const absl::StatusOr<Type> row = RowTypeNamed(catalog, {name.begin(), name.end() - 1});
+  if (HasState(row.status(), sqlstate::kInsufficientPrivilege)) return row.status();
+  if (row.ok()) {
     const auto field = std::ranges::find(FieldsOf(*row), name.back(), &RecordField::name);
     if (field != FieldsOf(*row).end()) return field->type;
   }

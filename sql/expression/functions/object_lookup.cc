@@ -63,6 +63,12 @@ std::string SchemaPart(const syntax::Name& name) {
   return name.size() > 1 ? name[name.size() - 2] : "";
 }
 
+// The schema may be empty, for a name without one.
+absl::Status RequireUsage(const std::string& schema, const Catalog& catalog) {
+  if (schema.empty() || schema == "pg_catalog") return absl::OkStatus();
+  return Rights(catalog).RequireOnSchema(schema, privilege::kUsage);
+}
+
 }  // namespace
 
 absl::Status CheckQualifiedName(const syntax::Name& name, const SessionFacts& session) {
@@ -106,7 +112,7 @@ absl::Status RequireSchema(absl::string_view name) {
 
 absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const syntax::Name& name,
                                                   const Catalog& catalog) {
-  const std::string schema = name.size() > 1 ? name[name.size() - 2] : "";
+  const std::string schema = SchemaPart(name);
   if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));
   if (const Object* const found = FindSearchObject(catalog, kind, schema, name.back()))
     return found;
@@ -136,9 +142,7 @@ absl::Status RequireRole(const std::string& name, const SessionFacts& session) {
 
 absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog) {
   const std::string schema = SchemaPart(name.name);
-  if (catalog != nullptr && !schema.empty() && schema != "pg_catalog") {
-    RETURN_IF_ERROR(Rights(*catalog).RequireOnSchema(schema, privilege::kUsage));
-  }
+  if (catalog != nullptr) RETURN_IF_ERROR(RequireUsage(schema, *catalog));
   const bool may_be_built_in = schema.empty() || schema == "pg_catalog";
   const auto find = [&](absl::string_view wanted) -> std::optional<Type> {
     if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};
@@ -178,6 +182,7 @@ absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Ca
     if (const BuiltInCollation* const built_in = FindBuiltInCollation(name.back()))
       return Collation::Of(built_in->spec);
   }
+  RETURN_IF_ERROR(RequireUsage(schema, catalog));
   if (const CollationDefinition* const created = catalog.FindCollation(schema, name.back()))
     return CollationDefinedBy(*created);
   if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));

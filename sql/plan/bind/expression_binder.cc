@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/registered.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/bind/access.h"
@@ -40,6 +41,29 @@ ExpressionPtr OrFalse(ExpressionPtr expression) {
   return MakeExpression(kBooleanType, CoalesceExpression{{std::move(expression), Boolean(false)}});
 }
 
+// Requires USAGE on the schema of a text search object that a cast or a call names by a literal. A
+// definition needs none, because LIKE and a new partition bind its text again.
+absl::Status UseSearchObject(Binding* binding, const syntax::Expression& written,
+                             const ExpressionPtr& bound) {
+  const Call* const call = As<Call>(bound);
+  const ExpressionPtr& first =
+      call != nullptr && !call->arguments.empty() ? call->arguments.front() : bound;
+  const Constant* const oid = IsSearchName(first->type.id) ? As<Constant>(first) : nullptr;
+  if (oid == nullptr || first->type.array || oid->value.is_null() || binding->is_resolving())
+    return absl::OkStatus();
+  const auto* const cast = std::get_if<syntax::Cast>(&written.node);
+  const auto* const named = std::get_if<syntax::FunctionCall>(&written.node);
+  // The body of an inlined routine has been checked by its own rules.
+  const bool built_in = named != nullptr && call != nullptr && !named->name.empty() &&
+                        named->name.back() == call->function->name;
+  const Object* const object =
+      built_in || (cast != nullptr && call == nullptr)
+          ? binding->catalog().Find(ObjectId(static_cast<uint64_t>(oid->value.integer())))
+          : nullptr;
+  return object == nullptr ? absl::OkStatus()
+                           : UseSchemaOf(binding, {object->schema, object->name}, written.position);
+}
+
 }  // namespace
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
@@ -52,6 +76,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& e
       IdentityOf((*bound)->type) == 0) {
     RETURN_IF_ERROR(CheckNestedBytes(NestedBytesOf((*bound)->type)));
   }
+  if (bound.ok() && *bound != nullptr)
+    RETURN_IF_ERROR(UseSearchObject(&binding_, expression, *bound));
   if (expression.serial != 0 && bound.ok() && binding_.resolution() != nullptr)
     bound = binding_.resolution()->NoteValue(expression, scope_, *bound);
   return bound;
