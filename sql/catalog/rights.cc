@@ -100,8 +100,13 @@ PrivilegeSet Rights::Held(const Securable& securable) const {
     held |= securable.granted;  // The stored ACL leaves it out (cluster_privileges.h).
   } else if (securable.kind == AclKind::kSchema) {
     if (Inherits(kReadAllDataRole) || Inherits(kWriteAllDataRole)) held |= privilege::kUsage;
-    // The session's temporary schema serves each of its roles.
-    if (securable.name == catalog_.scope().temporary_schema) held = all;
+    // Each role of a session may use its temporary schema. Creating there needs TEMPORARY.
+    if (securable.name == catalog_.scope().temporary_schema) {
+      const Object* const database = catalog_.FindDatabase(catalog_.scope().database);
+      const bool creates = database != nullptr &&
+                           (Held(SecurableOf(catalog_, *database)) & privilege::kTemporary) != 0;
+      held = creates ? all : privilege::kUsage;
+    }
   } else if (securable.kind == AclKind::kTable || securable.kind == AclKind::kSequence) {
     if (Inherits(kReadAllDataRole)) held |= privilege::kSelect;
     if (Inherits(kWriteAllDataRole)) {
