@@ -34,7 +34,8 @@ class RestorePlan {
   const std::vector<std::string>& dropped_keys() const { return dropped_keys_; }
 
   // Returns the changes of the catalog. `ids` extends reused() by the created objects. It fails if
-  // they come from an earlier plan that no longer holds. `notes` gets all that returns changed.
+  // they come from an earlier plan that no longer holds. `notes` gets a sentence for each way in
+  // which the restored catalog differs from the backup's.
   absl::StatusOr<CatalogChanges> Changes(Renumbering ids, Notes* notes = nullptr) const;
 
  private:

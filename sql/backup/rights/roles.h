@@ -2,7 +2,7 @@
 //
 // A role is the same as an old one if it has its id in the same cluster, or its name in another.
 // A missing role gets a stand-in, which cannot log in and has no attributes or members. So does an
-// owner who may no longer have the object. No object passes to a role that did not own it.
+// owner who is not allowed to own the object today. No object passes to a role that did not own it.
 //
 // Nothing here waits.
 #ifndef SQL_BACKUP_RIGHTS_ROLES_H_

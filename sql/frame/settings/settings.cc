@@ -232,7 +232,7 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
                     absl::StrCat("a session has at most ", kMadeUpMax, " settings of its own"));
   }
   std::string value = absl::StrJoin(*to, ", ");
-  // A program that copies settings must not take the placeholder for the secret.
+  // SHOW gives "<hidden>" for a secret. A program that sets what it has read would lose the secret.
   if (value == syntax::kHiddenValue && syntax::IsSecretSetting(name)) {
     return SqlError(sqlstate::kInvalidParameter,
                     absl::StrCat("the value of \"", name, "\" is secret, and cannot be copied"));
