@@ -70,6 +70,8 @@ inline constexpr Feature kAuditTrail{Level::k3, "the audit trail"};
 inline constexpr Feature kClusterPrivileges{Level::k3, "a privilege for the past or for placing"};
 inline constexpr Feature kDatabaseConnectionLimits{Level::k3, "the connection limit of a database"};
 inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
+inline constexpr Feature kNodeLiveness{Level::k3, "the liveness record of a node"};
+inline constexpr Feature kSharedLearnedLocks{Level::k3, "a stored list of learned locks"};
 
 }  // namespace feature
 }  // namespace runtime
