@@ -27,12 +27,14 @@ foreach(part RANGE 1 8)
                                                               RUN_SERIAL TRUE)
 endforeach()
 
-# clang-tidy checks all C++ that is new since the last release.
+# clang-tidy checks the C++ that CI has not seen yet, and with --long all that is new since the last
+# release. Move `linted` on only to a commit of main on which CI has passed.
+set(linted 9ceb6b59)
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)
 target_compile_options(own_code_only PRIVATE -O0 -fno-rtti)
-add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy)
+add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --since ${linted})
 set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 3600 RUN_SERIAL TRUE)
 add_test(NAME house_rules.tidy.deep COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep)
 set_tests_properties(house_rules.tidy.deep PROPERTIES LABELS "tidy;long" TIMEOUT 7200

@@ -25,9 +25,11 @@ add_isochron_test(
   LONG "PX_LEASE$"
   TIMEOUT 1800)
 
+# This test reads the real clock. So it lacks the label `simulation`, which scripts/test runs at the
+# lowest priority.
 add_test(NAME simulation.campaign_script
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/campaign_script_test.py)
-set_tests_properties(simulation.campaign_script PROPERTIES LABELS simulation TIMEOUT 300)
+set_tests_properties(simulation.campaign_script PROPERTIES LABELS campaign TIMEOUT 300)
 
 add_test(NAME simulation.fresh_seeds
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/fresh_seeds.py

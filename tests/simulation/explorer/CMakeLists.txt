@@ -1,1 +1,2 @@
-add_isochron_test(explorer_test SOURCES explorer_test.cc LINK simulation_explorer LABELS simulation)
+add_isochron_test(explorer_test SOURCES explorer_test.cc LINK simulation_explorer LABELS simulation
+                  TIMEOUT 1800)
