@@ -32,6 +32,12 @@ std::vector<ShownRule> ReadProtocol() {
       const absl::string_view name = line.substr(0, line.find('*'));
       rules.push_back({std::string(name), absl::StrCat(name, ":", line.substr(name.size()))});
       in_rule = true;
+    } else if (absl::ConsumePrefix(&line, "| **") && absl::ConsumeSuffix(&line, " |")) {
+      // A row of a table has the rule's name, its wording, and what happens without it.
+      std::vector<std::string> cells = absl::StrSplit(line, " | ");
+      cells.resize(3);
+      const std::string name = cells[0].substr(0, cells[0].find('*'));
+      rules.push_back({name, absl::StrCat(name, ": ", cells[1], " Without it ", cells[2], ".")});
     } else if (in_rule && absl::StartsWith(line, "  ")) {
       line = absl::StripAsciiWhitespace(line);
       absl::StrAppend(&rules.back().wording, absl::StartsWith(line, "- ") ? "\n" : " ", line);

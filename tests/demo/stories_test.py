@@ -72,7 +72,7 @@ class PlaysTest(Simulator):
 
     def test_every_rule_of_the_protocol_is_shown(self):
         protocol = (ROOT / "docs/protocol.md").read_text()
-        rules = re.findall(r"^- \*\*(\S+)\*\*", protocol, re.MULTILINE)
+        rules = re.findall(r"^[-|] \*\*(\S+)\*\*", protocol, re.MULTILINE)
         outside = re.findall(r"^(\S+) none$", MOMENTS, re.MULTILINE)
         self.assertCountEqual(rules, [*self.listed(1), *self.listed(3), *outside])
         self.assertIn("TX-EXISTS: An existence lock", self.sim("--show", "TX-EXISTS"))
