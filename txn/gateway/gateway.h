@@ -21,6 +21,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -49,7 +50,7 @@ class ShardServer;
 
 struct GatewayOptions {
   // Timeout of a whole read, commit or other call, including its retries. It includes lock waits,
-  // except after Transaction::WaitPatiently().
+  // except those of a patient transaction.
   runtime::Duration call_max = std::chrono::seconds(10);
   // Timeout of one try at one node. The next try goes to another member.
   runtime::Duration attempt_max = std::chrono::seconds(2);
@@ -89,6 +90,23 @@ struct Delegation {
   storage::GroupId coordinator;
 };
 
+// What is fixed when an attempt begins.
+struct TransactionOptions {
+  // To retry an aborted transaction, pass its age.
+  std::optional<Age> age = {};
+  // Runs the attempt for another gateway. It commits under this id and coordinator, or not at all.
+  std::optional<Delegation> delegation = {};
+  // If set, the transaction is *patient*: its lock waits last until they are cancelled, instead of
+  // at most `call_max`, and Commit() ignores cancellation while its outcome is open. The function
+  // describes the user and the present statement, for the error that names a deadlock.
+  std::function<std::string()> patient_owner = nullptr;
+  // Lets ReadQuery::lock_is_optional take effect. It does so only in a transaction's first attempt,
+  // so that a retry cannot fail for the same reason.
+  bool spares_locks = false;
+  // Records a latency breakdown.
+  bool keeps_timeline = false;
+};
+
 class Gateway {
  public:
   // `local` gives access to this node's shards without the network. It may be null.
@@ -102,11 +120,8 @@ class Gateway {
   // Stops the background work. All transactions must have been destroyed.
   runtime::Task<void> Close();
 
-  // Starts an attempt. To retry an aborted transaction, pass its `age`.
-  std::unique_ptr<Transaction> Begin(std::optional<Age> age = std::nullopt);
-  // Starts an attempt for another gateway. It commits under the delegation's id and coordinator,
-  // or not at all.
-  std::unique_ptr<Transaction> BeginFor(const Delegation& delegation, std::optional<Age> age);
+  // Starts an attempt.
+  std::unique_ptr<Transaction> Begin(TransactionOptions options = {});
   // Returns an id for a Delegation. Fails where the first call of a transaction would.
   absl::StatusOr<TransactionId> NewId();
   std::unique_ptr<ReadOnly> BeginReadOnly(ReadBound bound);

@@ -5,8 +5,8 @@
 //   CO_RETURN_IF_ERROR(transaction->Put("a", "1"));
 //   CO_ASSIGN_OR_RETURN(Timestamp s, co_await transaction->Commit());
 //
-// Reads:       lock their keys or ranges at the leaders, including gaps. They see the newest rows
-//              and this transaction's own writes.
+// Reads:       all go through Read(). They see the newest rows and this transaction's own writes,
+//              and enter its read set (TX-READ-SET). Most lock their keys at the leaders.
 // Writes:      are buffered until Commit(), which locks their keys. A large transaction buffers
 //              them in temporary files (TX-STAGE).
 // Isolation:   committed transactions are strictly serializable (TX-EXTERNAL). All locking reads
@@ -20,7 +20,7 @@
 #define TXN_GATEWAY_TRANSACTION_H_
 
 #include <cstddef>
-#include <functional>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,6 +44,64 @@ struct ReadBound;   // Defined in read_only.h.
 class Timeline;     // Defined in timeline.h.
 class WriteBuffer;  // Defined in write_buffer.h.
 
+// What a read does if another transaction holds or waits for a conflicting lock.
+enum class AtConflict : uint8_t {
+  kWait,  // Under wound-wait, it wounds a younger holder instead.
+  // Waits, and wounds nobody. To avoid a deadlock, every transaction must lock these keys last,
+  // after LockWrites().
+  kWaitLast,
+  // Leaves the key out, and waits only for commits in progress. Such a read returns no values.
+  kSkip,
+};
+
+// A read with this mode takes no lock and is not recorded, and its errors do not end the
+// transaction. Its result may be out of date at once, so it only serves to choose the keys to lock.
+inline constexpr std::optional<LockMode> kNoLock = std::nullopt;
+
+// A read of either single keys or ranges.
+struct ReadQuery {
+  std::vector<Key> keys = {};
+  // Each gives one page, and locks all keys from its start up to the page's `rest`, including gaps.
+  std::vector<ScanQuery> scans = {};
+  // Use kShared to read, and kUpdate or kExclusive for keys that will be written.
+  std::optional<LockMode> lock = LockMode::kShared;
+  // Lets a near replica serve the read without the lock, where the transaction and the table allow
+  // that (TX-PROMISED-READS). This is as safe as a shared lock, but it holds up no writer: if a key
+  // changes before the commit, the transaction aborts.
+  bool lock_is_optional = false;
+
+  // --- For keys ---
+
+  AtConflict at_conflict = AtConflict::kWait;
+  // In place of the values, looks for a key that another transaction has written above this
+  // timestamp. Under an existence lock, only a deletion counts. It needs a cluster of level 2.
+  std::optional<runtime::Timestamp> changed_since = {};
+
+  // --- For scans ---
+
+  // Locks all that each scan has in its first shard, and then reads a page of it, for all scans at
+  // once (TX-LOCKED-SNAPSHOT). Two round trips pay only for large pages or several scans.
+  bool at_once = false;
+  // If set, the pages hold its output. With `at_once`, it runs at the shards where it can.
+  RowProgramPtr program = nullptr;
+};
+
+struct ReadResult {
+  Values values = {};                // One for each key.
+  std::vector<ScanPage> pages = {};  // One for each scan.
+  std::vector<bool> locked = {};     // With kSkip: whether each key was locked.
+  std::optional<Key> changed = {};   // With `changed_since`: such a key, if there is one.
+  bool lock_was_spared = false;      // With `lock_is_optional`: a near replica has served the keys.
+};
+
+// The rows that reads may return although they are not certain yet.
+struct Speculation {
+  // Single keys may come from this node's replica, and be out of date (TX-READ-AHEAD).
+  bool reads_ahead = false;
+  // Keys under an exclusive lock may come from commits that are only proposed (TX-FOLLOW).
+  bool follows_writers = false;
+};
+
 class Transaction {
  public:
   Transaction(const Transaction&) = delete;
@@ -57,40 +115,29 @@ class Transaction {
   virtual bool lost() const = 0;
   // The group that records the outcome. Nullopt before Commit(), or if nothing was written.
   virtual std::optional<storage::GroupId> coordinator() const = 0;
+  // Null unless TransactionOptions::keeps_timeline is set.
+  virtual const Timeline* timeline() const = 0;
 
-  // Lets lock waits last until they are cancelled, instead of at most `call_max`. Commit() then
-  // ignores cancellation while its outcome is open. `owner` describes the user and the present
-  // statement, for the error that names a deadlock.
-  virtual void WaitPatiently(std::function<std::string()> owner) = 0;
-  // After WaitPatiently(), makes a request that has waited for `limit` end the transaction with
-  // `error`. It serves calls that do long work besides waiting, such as Flush().
+  // --- Reads ---
+
+  virtual runtime::Task<absl::StatusOr<ReadResult>> Read(ReadQuery query) = 0;
+  // Shorthands for Read().
+  runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, std::optional<LockMode> lock,
+                                            AtConflict at_conflict = AtConflict::kWait);
+  runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, std::optional<LockMode> lock);
+
+  // Announces locks on single keys that will be needed soon. The next read of keys takes them too,
+  // so that LockExistence() and the commit need no round trip for them.
+  virtual void Foresee(std::vector<Lock> locks) = 0;
+  // Makes a patient transaction end with `error` when a request has waited for `limit`. It serves
+  // calls that do long work besides waiting, such as Flush().
   virtual void LimitLockWaits(runtime::Duration limit, absl::Status error) = 0;
 
-  // Locks the keys and returns their values. Use kShared to read, and kUpdate or kExclusive for
-  // keys that will be written.
-  virtual runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) = 0;
-  // Returns one page of a range. Locks all keys from the scan's start up to `rest`, including gaps.
-  virtual runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) = 0;
-  // Like Scan() for all queries at once, but a page covers at most one shard. Unless `program` is
-  // null, the pages hold its output; it runs at the shards where the transaction has not written.
-  // This takes two round trips, so it pays only for large pages or several queries.
-  virtual runtime::Task<absl::StatusOr<std::vector<ScanPage>>> ScanWith(
-      std::vector<ScanQuery> queries, LockMode mode, RowProgramPtr program) = 0;
-
-  // Returns which keys exist, and keeps the answer true. Others may still update an existing row.
-  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) = 0;
-  // Locks those keys that no open transaction holds or waits for, and returns which it got. It
-  // wounds no transaction, and waits only for commits in progress.
-  virtual runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
-                                                                   LockMode mode) = 0;
-  // Like Get(), but wounds nobody even under wound-wait. To avoid a deadlock, every transaction
-  // must lock these keys last, after LockWrites().
-  virtual runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) = 0;
-
-  // Locks single keys, and returns one that another transaction has written above `since`, if any.
-  // Under an existence lock, only a deletion counts. It needs a cluster of level 2.
-  virtual runtime::Task<absl::StatusOr<std::optional<Key>>> LockUnchanged(
-      std::vector<Lock> locks, runtime::Timestamp since) = 0;
+  // From now on the caller shows nothing that follows from its reads, not even an error, until
+  // Commit() or ConfirmReads() has succeeded.
+  virtual void Speculate(Speculation speculation) = 0;
+  // Ends that. Returns ABORTED unless the rows that were read are committed and still the newest.
+  virtual runtime::Task<absl::Status> ConfirmReads() = 0;
 
   // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
   // locks, its errors do not end the transaction, and it must not outlive the transaction.
@@ -98,22 +145,8 @@ class Transaction {
   // Returns once no other transaction can write a locked key at or below `snapshot`, which is at
   // most Now().latest. The own writes then fit that snapshot (TX-TRUE-READS).
   virtual runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) = 0;
-  // These read the newest committed rows and this transaction's writes without locks. The result
-  // may be out of date at once, so it only serves to choose the keys to lock.
-  virtual runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) = 0;
-  virtual runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) = 0;
 
-  // After TrustPromises(), IsPromised() tells the keys that the two methods below read at a near
-  // replica (TX-PROMISED-READS). These are as safe as reads under shared locks. But they hold up no
-  // writer: if one of the keys changes before the commit, the transaction aborts.
-  virtual void TrustPromises() = 0;
-  virtual bool IsPromised(const Key& key) const = 0;
-  virtual runtime::Task<absl::StatusOr<Values>> GetPromised(std::vector<Key> keys) = 0;
-  virtual runtime::Task<absl::StatusOr<ScanPage>> ScanPromised(ScanQuery query) = 0;
-
-  // Announces locks on single keys that will be needed soon. The next Get() takes them too, so that
-  // LockExistence() and the commit need no round trip for them.
-  virtual void Foresee(std::vector<Lock> locks) = 0;
+  // --- Writes ---
 
   // A write fails with RESOURCE_EXHAUSTED if the value is too large or the disk is full.
   virtual absl::Status Put(Key key, std::string value) = 0;
@@ -131,9 +164,7 @@ class Transaction {
   virtual void ReadAt(const ReadPoint& point) = 0;
   virtual const WriteBuffer& writes() const = 0;
 
-  // Starts recording a latency breakdown. Until then, timeline() returns null.
-  virtual void KeepTimeline() = 0;
-  virtual const Timeline* timeline() const = 0;
+  // --- The end ---
 
   // Does the part of a commit that can take long, so call it before CommitBy(). It sends a large
   // transaction's writes to the shards. Afterwards, only one more buffer of writes is accepted, and
@@ -151,20 +182,16 @@ class Transaction {
   // (TX-REOPEN). Returns true if nothing that they cover has changed. The transaction is then open
   // with its writes, and has no commit deadline.
   virtual runtime::Task<bool> Reopen() = 0;
-  // After either of these, a read may return rows that are out of date or never commit. The caller
-  // must show nothing that follows from them, not even an error, until Commit() or ConfirmReads()
-  // has succeeded. ReadAhead() lets Get() and LockExistence() read at this node's replica without
-  // locks (TX-READ-AHEAD). FollowWriters() lets Get() with an exclusive lock return rows of commits
-  // that are only proposed (TX-FOLLOW).
-  virtual void ReadAhead() = 0;
-  virtual void FollowWriters() = 0;
-  // Ends both. Returns ABORTED unless the rows that were read are committed and still the newest.
-  virtual runtime::Task<absl::Status> ConfirmReads() = 0;
   virtual runtime::Task<void> Rollback() = 0;
 
  protected:
   Transaction() = default;
 };
+
+// Returns which keys exist, and keeps the answer true. Others may still update an existing row.
+runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(Transaction* transaction,
+                                                               std::vector<Key> keys,
+                                                               bool lock_is_optional = false);
 
 }  // namespace txn
 
