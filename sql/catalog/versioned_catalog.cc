@@ -61,11 +61,11 @@ absl::Status CatalogLease::CheckKeeps(ObjectId id) const {
                    .detail = "The region serves the tables that have all their voters in it."});
 }
 
-absl::Status CatalogLease::CheckKeepsNamed(absl::Span<const TableId> relations) const {
+absl::Status CatalogLease::CheckKeepsNamed(absl::Span<const TableId> relations,
+                                           absl::Span<const TableId> related) const {
   if (region == nullptr) return absl::OkStatus();
   for (const TableId id : relations) {
-    const Table* const table = catalog->FindTable(id);
-    if (table == nullptr || !table->partition) RETURN_IF_ERROR(CheckKeeps(id));
+    if (!std::ranges::binary_search(related, id)) RETURN_IF_ERROR(CheckKeeps(id));
   }
   return absl::OkStatus();
 }

@@ -41,8 +41,9 @@ struct CatalogLease {
   }
   // Fails with 57P03 if the node is cut off, and the object may have changed.
   absl::Status CheckKeeps(ObjectId id) const;
-  // The same for a statement's relations, without partitions, which it may name but never read.
-  absl::Status CheckKeepsNamed(absl::Span<const TableId> relations) const;
+  // The same for a statement's relations, without those in the sorted list `related`.
+  absl::Status CheckKeepsNamed(absl::Span<const TableId> relations,
+                               absl::Span<const TableId> related = {}) const;
   // Fails with 57P03 if the node is cut off, so that it cannot change the schema.
   absl::Status CheckConnected() const;
 

@@ -103,6 +103,12 @@ TransactionCatalog::~TransactionCatalog() {
 }
 
 TransactionCatalog::Usage& TransactionCatalog::Use(TableId id) {
+  Usage& usage = Watch(id);
+  usage.relied_on = true;
+  return usage;
+}
+
+TransactionCatalog::Usage& TransactionCatalog::Watch(TableId id) {
   auto* const found = std::ranges::lower_bound(uses_, id, {}, &Usage::id);
   if (found != uses_.end() && found->id == id) return *found;
   Usage usage{.id = id};
@@ -284,7 +290,9 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
   CO_RETURN_IF_ERROR(co_await (logs_changes ? transaction->LockWrites() : transaction->Flush()));
   std::optional<CommitLease> lease;
   if (std::optional<CatalogLease> kept = catalogs_.Kept()) {  // SC-REGION
-    for (const TableId id : objects) CO_RETURN_IF_ERROR(kept->CheckKeeps(id));
+    for (const Usage& usage : uses_) {
+      if (usage.relied_on) CO_RETURN_IF_ERROR(kept->CheckKeeps(usage.id));
+    }
     lease = CommitLease{std::move(kept->catalog), kept->through};
   } else if (transaction->writes().bytes() <= kLeasedBytesMax &&
              leased_commits_++ < kLeasedCommitsMax) {

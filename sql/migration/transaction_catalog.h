@@ -54,9 +54,13 @@ class TransactionCatalog {
     uint64_t build_claim = 0;  // The claim that another transaction has on the table, or 0.
     bool written = false;      // The transaction has written keys that start with this id.
     bool read = false;         // It has read such keys, and may hold their locks.
+    bool relied_on = false;    // Use() was called, and not only Watch().
   };
   // The result is valid until the next call.
   Usage& Use(TableId id);
+  // For an object that a plan may come to use. A change of it aborts the transaction too, but a
+  // region that is cut off need not keep it (SC-REGION).
+  Usage& Watch(TableId id);
   // For a transaction that has had no effect and holds no lock.
   void ForgetUses() { uses_.clear(); }
 

@@ -133,6 +133,8 @@ class Binding {
 
   // The tables and views on whose definitions the plan depends.
   std::set<TableId>& relations() { return relations_; }
+  // The tables to which the foreign keys of the written tables lead, in either direction.
+  std::set<TableId>& related() { return related_; }
   // Decodes a view's query, and keeps it for the lifetime of the binding.
   absl::StatusOr<const syntax::Select*> OpenView(const Table& view);
   // The views that are being expanded, outermost first.
@@ -192,6 +194,7 @@ class Binding {
   std::vector<std::pair<TableId, ColumnId>> stamped_columns_;
   std::deque<Materialized> materialized_;
   std::set<TableId> relations_;
+  std::set<TableId> related_;
   std::deque<syntax::Tree> views_;
   std::vector<TableId> open_views_;
   std::vector<ObjectId> open_routines_;

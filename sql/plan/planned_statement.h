@@ -53,6 +53,8 @@ struct PlannedStatement {
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;
+  // Those of them that it uses only if it checks a foreign key or runs its action. Sorted.
+  std::vector<TableId> related;
   std::vector<TableId> targets;  // The tables that it changes.
   // The columns to which it writes the pending commit timestamp.
   std::vector<std::pair<TableId, ColumnId>> stamped_columns;

@@ -1,6 +1,7 @@
 #include "sql/plan/planner.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -100,7 +101,10 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   for (const auto& [table, columns] : binding->cursor().keys)
     planned.cursor_keys.push_back({table, columns});
   planned.for_one_user = binding->access().for_one_user;
-  planned.relations.assign(binding->relations().begin(), binding->relations().end());
+  std::ranges::set_union(binding->relations(), binding->related(),
+                         std::back_inserter(planned.relations));
+  std::ranges::set_difference(binding->related(), binding->relations(),
+                              std::back_inserter(planned.related));
   planned.decisive_tables = binding->estimator().DecisiveTables();
   if (!planned.single_read) planned.assumptions = binding->estimator().TakeAssumptions();
   return planned;

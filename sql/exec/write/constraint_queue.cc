@@ -166,7 +166,11 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
   RETURN_IF_ERROR(NoteMove(table, before, after));
   for (const BoundReference& reference : rules.parents) {
     if (ignores_keys || Keeps(table, reference.child_columns, before, after)) continue;
-    ASSIGN_OR_RETURN(std::optional<Row> key, ChildKeyOf(reference, *after, context_.session));
+    absl::StatusOr<std::optional<Row>> found = ChildKeyOf(reference, *after, context_.session);
+    // Even an error may follow from the parent's definition.
+    if (!found.ok() || found->has_value())
+      RETURN_IF_ERROR(context_.rows->Reach(reference.parent->id));
+    ASSIGN_OR_RETURN(std::optional<Row> key, std::move(found));
     if (key && parents_.size() < kForeseenLocksMax) parents_.emplace_back(&reference, *key);
     if (key) RETURN_IF_ERROR(Add({Kind::kNewChild, &reference}, *std::move(key)));
   }
@@ -195,6 +199,7 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
   using Action = ForeignKey::Action;
   Row key = ValuesAt(before, reference.parent_columns);
   if (std::ranges::any_of(key, &Datum::is_null)) return absl::OkStatus();
+  RETURN_IF_ERROR(context_.rows->Reach(reference.child->id));
   const Action action =
       after != nullptr ? reference.definition->on_update : reference.definition->on_delete;
   if (action == Action::kRestrict) return Add({Kind::kRestrict, &reference}, std::move(key));

@@ -74,9 +74,9 @@ absl::Status AddRelatedTables(const Table& written, Binding* binding) {
     const Table& table = *open.back();
     open.pop_back();
     for (const ForeignKey& key : table.foreign_keys)
-      binding->relations().insert(key.referenced_table);
+      binding->related().insert(key.referenced_table);
     for (const auto& [child, key] : catalog.ReferencesToRowsOf(table)) {
-      binding->relations().insert(child->id);
+      binding->related().insert(child->id);
       const bool acts = std::max(key->on_delete, key->on_update) > ForeignKey::Action::kRestrict;
       if (acts && changed.insert(child->id).second) open.push_back(child);
     }
