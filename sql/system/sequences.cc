@@ -5,11 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/coordination/coordination.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/transaction/route.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_rows.h"
@@ -66,6 +68,32 @@ absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
   return ReadOnlyViolation(function.name + "()");
 }
 
+// A statement that draws a table's serial key is forwarded before it draws, if the counter and the
+// table's last rows are led in one region. It would go there anyway, and a reservation from here
+// takes several trips (TX-FORWARD).
+absl::Status ForwardToCounter(const Frame& frame, const SequenceDefinition& sequence,
+                              const storage::Key& counter) {
+  Route* const route = frame.transaction() != nullptr ? frame.transaction()->route() : nullptr;
+  if (route == nullptr || !sequence.home || !frame.IsChanging(*sequence.home))
+    return absl::OkStatus();
+  const Table* const table = frame.stored_catalog()->FindTable(*sequence.home);
+  if (table == nullptr || table->partitioning || table->interleave_in) return absl::OkStatus();
+  const Index& primary = table->primary();
+  if (sequence.owner_table != table->id ||
+      table->columns[primary.columns.front().column].id != sequence.owner_column) {
+    return absl::OkStatus();
+  }
+  const storage::Key last_row = absl::StrCat(IndexPrefix(table->id, primary.id), "\xff");
+  const Forwarder& forwarder = frame.session().database.forwarder();
+  const std::optional<Forwarder::Leader> of_counter = forwarder.LeaderOf(counter);
+  const std::optional<Forwarder::Leader> of_rows = forwarder.LeaderOf(last_row);
+  if (!of_counter || !of_rows ||
+      forwarder.RegionOf(of_counter->node) != forwarder.RegionOf(of_rows->node)) {
+    return absl::OkStatus();
+  }
+  return route->NoteKeys(*frame.transaction(), absl::MakeConstSpan(&last_row, 1), /*writes=*/true);
+}
+
 Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame* frame) {
   CO_ASSIGN_OR_RETURN(
       const Table* const sequence,
@@ -80,6 +108,7 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
     co_return Datum(*old);
   }
   CO_RETURN_IF_ERROR(CheckSequenceWritable(*frame, *self, *sequence));
+  CO_RETURN_IF_ERROR(ForwardToCounter(*frame, *sequence->sequence, next.counter));
   Sequences::Drawn last = own.drawn.contains(id) ? own.drawn.at(id) : Sequences::Drawn();
   CO_ASSIGN_OR_RETURN(
       const Sequences::Drawn drawn,

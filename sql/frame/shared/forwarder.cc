@@ -1,5 +1,6 @@
 #include "sql/frame/shared/forwarder.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -54,9 +55,13 @@ absl::string_view Forwarder::RegionOf(NodeId node) const {
 std::optional<Forwarder::Leader> Forwarder::LeaderOf(const storage::Key& key) const {
   const std::optional<txn::ShardLocation> shard = gateway_.map().Find(key);
   if (!shard) return std::nullopt;
-  const std::optional<NodeId> node = gateway_.KnownLeader(shard->group);
-  if (!node) return std::nullopt;
-  return Leader{shard->group, *node};
+  if (const std::optional<NodeId> node = gateway_.KnownLeader(shard->group))
+    return Leader{shard->group, *node};
+  // If all replicas are in one region, any of them is near the leader.
+  const absl::string_view region = shard->nodes.empty() ? "" : RegionOf(shard->nodes.front());
+  const auto is_there = [&](NodeId node) { return RegionOf(node) == region; };
+  if (region.empty() || !std::ranges::all_of(shard->nodes, is_there)) return std::nullopt;
+  return Leader{shard->group, shard->nodes.front()};
 }
 
 void Forwarder::NoteResult(int64_t fingerprint, bool missed) {

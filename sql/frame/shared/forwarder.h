@@ -45,6 +45,7 @@ class Forwarder {
   runtime::NodeId self() const { return world_.node(); }
   // The other nodes of this region.
   const std::vector<runtime::NodeId>& neighbours() const { return neighbours_; }
+  // Until the leader is known, a node of its region stands for it, if that region is certain.
   std::optional<Leader> LeaderOf(const storage::Key& key) const;
 
   // --- Experience ---
