@@ -115,6 +115,8 @@ struct ExecutionContext {
   bool has_volatile_calls = false;
   ReadAhead* ahead = nullptr;      // The innermost step that is within ReadAhead::Run().
   Rehearsal* rehearsal = nullptr;  // Null in the real run.
+  // The table whose partitions are being asked at once, or null (ReadAhead::OfPartitions()).
+  const Table* asked_at_once = nullptr;
   // May be null if the plan reaches no routine.
   OpenPartitions* partitions = nullptr;
 };

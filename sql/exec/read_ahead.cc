@@ -55,9 +55,25 @@ Task<absl::StatusOr<ScanPages>> ReadKeysOrRanges(RowAccess* rows,
 struct ReadKind {
   ReadAhead::Source source;
   bool of_keys = false;
+  // If set, `source` stands for the like indexes of all partitions of this table.
+  const Table* partitioned = nullptr;
 
-  friend bool operator==(const ReadKind&, const ReadKind&) = default;
+  bool of_primary_index() const { return source.index == &source.table->primary(); }
+  friend bool operator==(const ReadKind& a, const ReadKind& b) {
+    if (a.of_keys != b.of_keys || a.partitioned != b.partitioned) return false;
+    if (a.partitioned == nullptr) return a.source == b.source;
+    return a.source.lock == b.source.lock && a.of_primary_index() == b.of_primary_index();
+  }
 };
+
+// Returns the table whose partitions are being asked at once, if `leaf` is one of them.
+const Table* AskedWith(const ExecutionContext& context, const Table* leaf) {
+  if (context.asked_at_once == nullptr) return nullptr;
+  const Table* above = leaf;
+  while (above != nullptr && above->id != context.asked_at_once->id)
+    above = context.catalog->unrecorded().ParentOf(*above);
+  return above != nullptr ? context.asked_at_once : nullptr;
+}
 
 // The results of one kind that a step has read ahead.
 struct PagesAhead {
@@ -169,7 +185,9 @@ const txn::ScanPage* ReadAhead::Request::Find(const ExecutionContext& reader, co
 Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Read(ExecutionContext* context, Source source,
                                                          std::vector<txn::ScanQuery> queries,
                                                          txn::RowProgramPtr program) {
-  const ReadKind kind{.source = source, .of_keys = IsOfOneKey(queries.front())};
+  const ReadKind kind{.source = source,
+                      .of_keys = IsOfOneKey(queries.front()),
+                      .partitioned = AskedWith(*context, source.table)};
   ScanPages pages(queries.size());
   std::vector<txn::ScanQuery> missing;
   std::vector<size_t> positions;
@@ -308,6 +326,27 @@ ReadAhead::ReadAhead(ExecutionContext* context, Rehearse rehearse, RowLock lock)
     : context_(*context), rehearse_(std::move(rehearse)), lock_(lock) {}
 
 ReadAhead::~ReadAhead() = default;
+
+std::unique_ptr<ReadAhead> ReadAhead::OfPartitions(ExecutionContext* context, const Table* table,
+                                                   const std::vector<const Table*>& partitions,
+                                                   Rehearse rehearse) {
+  if (!context->reads_ahead || partitions.size() < 2 || !context->rows->AsksAtOnce(partitions))
+    return nullptr;
+  auto ahead = std::make_unique<ReadAhead>(context, std::move(rehearse));
+  ahead->partitioned_ = table;
+  return ahead;
+}
+
+// The read of a partition has no subquery, so no other table is asked at once meanwhile.
+void ReadAhead::Enter() {
+  outer_ = std::exchange(context_.ahead, this);
+  if (partitioned_ != nullptr) context_.asked_at_once = partitioned_;
+}
+
+void ReadAhead::Leave() {
+  context_.ahead = outer_;
+  if (partitioned_ != nullptr) context_.asked_at_once = nullptr;
+}
 
 void ReadAhead::Reset() {
   if (end_ > 0) passed_ += item_ + 1;

@@ -1,9 +1,11 @@
 // ReadAhead: joins the reads that a step makes for its items, one item after the other, into few
-// round trips. An item is an outer row of a subquery or of LATERAL, or a range of a scan.
+// round trips. An item is an outer row of a subquery or of LATERAL, a range of a scan, or a
+// partition.
 //
 // When the work for one item must read from the store, the step first rehearses its later items
 // (rehearsal.h). Each rehearsal runs up to the first read whose result is not at hand. If that read
-// goes to the same index, it joins the request, and its result is kept for the item.
+// goes to the same index, it joins the request, and its result is kept for the item. Where the
+// items are partitions, their primary indexes count as one index, and so do all their others.
 //
 // Guarantees:  the items still run in order, and only these runs have results, errors and effects.
 //              A kept result equals a later read, because a statement sees neither its own writes
@@ -37,6 +39,11 @@ class ReadAhead {
   // Only reads with `lock` are made ahead. `context` must outlive this object.
   ReadAhead(ExecutionContext* context, Rehearse rehearse, RowLock lock = RowLock::kPlain);
   ~ReadAhead();
+  // For a step that will certainly make a plain read of each of these partitions of `table`, which
+  // are its items. Returns null unless they are to be asked at once (RowAccess::AsksAtOnce()).
+  static std::unique_ptr<ReadAhead> OfPartitions(ExecutionContext* context, const Table* table,
+                                                 const std::vector<const Table*>& partitions,
+                                                 Rehearse rehearse);
 
   // Says that the caller may stop after this many items. The step then looks ahead by that number,
   // or by as many items as it has passed.
@@ -74,20 +81,23 @@ class ReadAhead {
   bool MoveTo(size_t item, size_t end);
   template <typename T>
   runtime::Task<T> RunAsInnermost(runtime::Task<T> work) {
-    outer_ = std::exchange(context_.ahead, this);
+    Enter();
     if constexpr (std::is_void_v<T>) {
       co_await std::move(work);
-      context_.ahead = outer_;
+      Leave();
     } else {
       T result = co_await std::move(work);
-      context_.ahead = outer_;
+      Leave();
       co_return result;
     }
   }
+  void Enter();
+  void Leave();
 
   ExecutionContext& context_;
   const Rehearse rehearse_;
   const RowLock lock_;
+  const Table* partitioned_ = nullptr;  // Set if the items are its partitions.
   size_t expected_ = SIZE_MAX;
   size_t passed_ = 0;  // The number of items before the last Reset().
   size_t item_ = 0;

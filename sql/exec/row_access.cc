@@ -64,11 +64,21 @@ Task<absl::Status> ScanInto(txn::ReadOnly* reads, txn::ScanQuery query, txn::Row
   co_return absl::OkStatus();
 }
 
+// Runs a scan of a snapshot beside others. The first to start chooses the timestamp. If that takes
+// the answer of a replica, the others go into `later`.
+Task<absl::Status> ScanOrPostpone(const txn::ReadOnly* reads, Task<absl::Status> scan,
+                                  bool* started, std::vector<Task<absl::Status>>* later) {
+  if (!std::exchange(*started, true) || reads->timestamp()) co_return co_await std::move(scan);
+  later->push_back(std::move(scan));
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
 txn::LockMode ModeOf(RowLock lock) {
   if (lock == RowLock::kExistence) return txn::LockMode::kExistence;
   if (lock == RowLock::kDelete) return txn::LockMode::kDelete;
+  if (lock == RowLock::kForWrite) return txn::LockMode::kExclusive;
   return lock == RowLock::kExclusive || lock == RowLock::kExclusiveNoWait
              ? txn::LockMode::kExclusive
              : txn::LockMode::kShared;
@@ -163,17 +173,20 @@ Task<absl::StatusOr<txn::ScanPage>> SnapshotRows::Scan(txn::ScanQuery query, Row
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> SnapshotRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock, txn::RowProgramPtr program) {
   std::vector<txn::ScanPage> pages(queries.size());
-  std::vector<Task<absl::Status>> tasks;
-  for (size_t i = 0; i < queries.size(); ++i) {
-    Task<absl::Status> scan = ScanInto(&reads_, std::move(queries[i]), program, &pages[i]);
-    if (reads_.timestamp()) {
-      tasks.push_back(std::move(scan));
-    } else {
-      // The first scan runs alone, because it chooses the snapshot's timestamp.
-      CO_RETURN_IF_ERROR(co_await std::move(scan));
+  std::vector<Task<absl::Status>> scans;
+  scans.reserve(queries.size());
+  for (size_t i = 0; i < queries.size(); ++i)
+    scans.push_back(ScanInto(&reads_, std::move(queries[i]), program, &pages[i]));
+  while (!scans.empty()) {
+    bool started = false;
+    std::vector<Task<absl::Status>> later;
+    if (scans.size() > 1 && !reads_.timestamp()) {
+      for (Task<absl::Status>& scan : scans)
+        scan = ScanOrPostpone(&reads_, std::move(scan), &started, &later);
     }
+    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(scans)));
+    scans = std::move(later);
   }
-  if (!tasks.empty()) CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
   co_return pages;
 }
 

@@ -53,6 +53,11 @@ class RowAccess {
       storage::VersionQuery query);
   // Announces locks that will be needed soon, so that the next Get() can take them too.
   virtual void Foresee(std::vector<txn::Lock>&& /*locks*/) {}
+  // Declares that the statement now relies on a table to which a foreign key leads. Fails with
+  // 57P03 if the node's region is cut off from that table (SC-REGION).
+  virtual absl::Status Reach(TableId /*table*/) { return absl::OkStatus(); }
+  // Whether one plain read may span these partitions, and would save trips between regions.
+  virtual bool AsksAtOnce(const std::vector<const Table*>& /*partitions*/) const { return false; }
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
 

@@ -13,9 +13,11 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
 #include "sql/exec/step.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/transaction/route.h"
+#include "sql/migration/build_keys.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
@@ -191,6 +193,11 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
   NoteLocks(keys, lock);
   const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);
   std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? keys : std::vector<txn::Key>();
+  // An explicit lock is held when its statement returns, and so is any lock at the weaker levels.
+  if (lock == RowLock::kExclusive && !frame_.has_locking_clause() &&
+      isolation() == Isolation::kSerializable) {
+    lock = RowLock::kForWrite;
+  }
   return Read(rows_->Get(std::move(keys), lock), hold, std::move(listed));
 }
 
@@ -254,6 +261,31 @@ Task<absl::StatusOr<storage::VersionPage>> LoopRows::ScanVersions(storage::Versi
 void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
   const runtime::OnLoop on_loop;
   rows_->Foresee(std::move(locks));
+}
+
+absl::Status LoopRows::Reach(TableId table) {
+  const runtime::OnLoop on_loop;
+  return rows_->Reach(table);
+}
+
+bool LoopRows::AsksAtOnce(const std::vector<const Table*>& partitions) const {
+  const runtime::OnLoop on_loop;
+  const Forwarder& forwarder = frame_.session().database.forwarder();
+  const Catalog& catalog = *frame_.stored_catalog();
+  // Update locks are taken in order, like exclusive ones. After a schema change of the transaction,
+  // the partitions may be read in different ways (TX-ALTERED).
+  if (!forwarder.active() || rows_->reads_for_update() || catalog.is_draft()) return false;
+  bool distant = false;
+  for (const Table* partition : partitions) {
+    const Table* const table = catalog.FindTable(partition->id);
+    // A read that spans a table with local reads and others would lock it at its leader.
+    if (table == nullptr || HasLocalReads(catalog, table->id)) return false;
+    const Table& root = RootOf(catalog, *table);
+    const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
+    distant = distant || !leader ||
+              forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
+  }
+  return distant;
 }
 
 uint64_t LoopRows::NextMarkNumber() {

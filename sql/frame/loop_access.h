@@ -61,6 +61,8 @@ class LoopRows final : public RowAccess {
   runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) override;
   void Foresee(std::vector<txn::Lock>&& locks) override;
+  absl::Status Reach(TableId table) override;
+  bool AsksAtOnce(const std::vector<const Table*>& partitions) const override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;

@@ -95,6 +95,8 @@ enum class RowLock : uint8_t {
   kExclusiveNoWait,
   kExistence,  // These two are for single keys (TX-EXISTS).
   kDelete,
+  // In no plan. It stands for kExclusive where no locking clause has asked for the lock.
+  kForWrite,
 };
 
 inline bool IsShared(RowLock lock) { return lock == RowLock::kPlain || lock == RowLock::kShared; }

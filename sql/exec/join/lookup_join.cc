@@ -12,6 +12,7 @@
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/pacing.h"
+#include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/scan/scan_hints.h"
@@ -154,8 +155,9 @@ class LookupJoinCursor final : public Cursor {
 
   // The right table or one of its partitions, and what the current group must read there.
   struct Source {
-    Source(const ScanPlan* scan, ExecutionContext* context) : reader(scan, context) {}
+    Source(const ScanPlan* plan, ExecutionContext* context) : scan(*plan), reader(plan, context) {}
 
+    const ScanPlan& scan;
     IndexReader reader;
     std::optional<LeafRows> conversion;
     std::vector<txn::Key> keys;
@@ -167,6 +169,11 @@ class LookupJoinCursor final : public Cursor {
   absl::Status AddLookups(size_t left);
   absl::Status AddLookups(size_t left, Source* source);
   void ResetFound();
+  Task<absl::Status> LookUpGroup();
+  // Sorts the keys or ranges, and leaves each only once.
+  void PutInOrder(Source* source) const;
+  Task<absl::Status> LookUp(Source* source);
+  Task<absl::Status> Rehearse(const Source* source, ExecutionContext* context) const;
   Task<absl::Status> LookUpPoints(Source* source);
   Task<absl::Status> LookUpRanges(Source* source);
   Task<absl::Status> LookUpFirstRows(Source* source);
@@ -218,13 +225,7 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
   CO_RETURN_IF_ERROR(Guarded([&] { return ChooseGroup(); }));
   ResetFound();
   if (next_left_ == group_end_) co_return absl::OkStatus();
-  for (auto& entry : sources_) {
-    Source& source = entry.second;
-    if (!source.keys.empty()) CO_RETURN_IF_ERROR(co_await LookUpPoints(&source));
-    if (source.ranges.empty()) continue;
-    CO_RETURN_IF_ERROR(
-        co_await (right_.limit != nullptr ? LookUpFirstRows(&source) : LookUpRanges(&source)));
-  }
+  CO_RETURN_IF_ERROR(co_await LookUpGroup());
   found_.Sort();
   CountFigure(context_, &StepFigures::loops, group_end_ - next_left_);
   CountFigure(context_, &StepFigures::rows, found_.size());
@@ -236,6 +237,53 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
     group_rows_ = std::min(kBatchRows, 2 * group_rows_);
   }
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> LookupJoinCursor::LookUpGroup() {
+  std::vector<Source*> asked;
+  std::vector<const Table*> tables;
+  for (auto& [leaf, source] : sources_) {
+    if (source.keys.empty() && source.ranges.empty()) continue;
+    PutInOrder(&source);
+    asked.push_back(&source);
+    if (right_.lock == RowLock::kPlain) tables.push_back(source.scan.table);
+  }
+  const std::unique_ptr<ReadAhead> ahead = ReadAhead::OfPartitions(
+      &context_, right_.table, tables,
+      [&](size_t item, ExecutionContext* in) { return Rehearse(asked[item], in); });
+  for (size_t i = 0; i < asked.size(); ++i) {
+    Task<absl::Status> read = LookUp(asked[i]);
+    if (ahead != nullptr) read = ahead->Run(i, asked.size(), std::move(read));
+    CO_RETURN_IF_ERROR(co_await std::move(read));
+  }
+  co_return absl::OkStatus();
+}
+
+void LookupJoinCursor::PutInOrder(Source* source) const {
+  std::vector<txn::Key>& keys = source->keys;
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::vector<txn::KeyRange>& ranges = source->ranges;
+  if (right_.limit == nullptr) return Unite(&ranges);
+  std::ranges::sort(ranges, {}, &txn::KeyRange::start);
+  ranges.erase(std::unique(ranges.begin(), ranges.end()), ranges.end());
+}
+
+// A source has keys or ranges, never both.
+Task<absl::Status> LookupJoinCursor::LookUp(Source* source) {
+  if (!source->keys.empty()) return LookUpPoints(source);
+  return right_.limit != nullptr ? LookUpFirstRows(source) : LookUpRanges(source);
+}
+
+// Makes the first read of LookUp().
+Task<absl::Status> LookupJoinCursor::Rehearse(const Source* source,
+                                              ExecutionContext* context) const {
+  IndexReader reader(&source->scan, context);
+  if (!source->keys.empty()) co_return (co_await reader.Get(source->keys)).status();
+  std::vector<txn::KeyRange> ranges = source->ranges;
+  ranges.resize(std::min(ranges.size(), kScansAtOnce));
+  const size_t page_rows = right_.limit != nullptr ? 1 : kBatchRows;
+  co_return (co_await reader.Scan(std::move(ranges), false, page_rows)).status();
 }
 
 void LookupJoinCursor::ResetFound() {
@@ -299,8 +347,6 @@ absl::Status LookupJoinCursor::AddLookups(size_t left, Source* source) {
 
 Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
   std::vector<txn::Key> keys = std::exchange(source->keys, {});
-  std::sort(keys.begin(), keys.end());
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await source->reader.Get(std::move(keys)));
   CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
   if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
@@ -309,7 +355,6 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
 
 Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
   std::vector<txn::KeyRange> all = std::exchange(source->ranges, {});
-  Unite(&all);
   // Use the ranges as a stack, onto which their unread parts are pushed back.
   std::reverse(all.begin(), all.end());
   while (!all.empty()) {
@@ -331,8 +376,6 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
 // Reads each range, in growing pages, until it has a row. The ranges are equal or disjoint.
 Task<absl::Status> LookupJoinCursor::LookUpFirstRows(Source* source) {
   std::vector<txn::KeyRange> open = std::exchange(source->ranges, {});
-  std::ranges::sort(open, {}, &txn::KeyRange::start);
-  open.erase(std::unique(open.begin(), open.end()), open.end());
   for (size_t page_rows = 1; !open.empty(); page_rows = std::min(8 * page_rows, kBatchRows)) {
     const std::vector<txn::KeyRange> all = std::exchange(open, {});
     for (size_t first = 0; first < all.size(); first += kScansAtOnce) {

@@ -11,6 +11,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/open_partitions.h"
+#include "sql/exec/read_ahead.h"
 #include "sql/exec/spill/sort_rows.h"
 #include "sql/types/internal_error.h"
 
@@ -66,8 +67,10 @@ class PartitionScanCursor final : public Cursor {
     for (; left_ > 0 && !drained_.empty(); drained_.pop_back()) {
       Chain& chain = *drained_.back();
       while (chain.rows.empty() && (chain.cursor != nullptr || !chain.leaves.empty())) {
-        if (chain.cursor == nullptr) CO_RETURN_IF_ERROR(OpenNextLeaf(&chain));
-        CO_ASSIGN_OR_RETURN(chain.rows, co_await chain.cursor->Next());
+        const bool opens = chain.cursor == nullptr;
+        if (opens) CO_RETURN_IF_ERROR(OpenNextLeaf(&chain));
+        CO_ASSIGN_OR_RETURN(chain.rows,
+                            co_await (opens ? FirstRowsOf(&chain) : chain.cursor->Next()));
         if (chain.rows.empty()) chain.cursor.reset();
       }
       if (!chain.rows.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Offer(&chain); }));
@@ -78,9 +81,12 @@ class PartitionScanCursor final : public Cursor {
   void Expect(size_t rows) override { expected_ = rows; }
 
  private:
+  static constexpr uint64_t kNoLimit = std::numeric_limits<uint64_t>::max();
+
   // Leaves that are read one after the other.
   struct Chain {
     std::vector<size_t> leaves;  // Those that are still to be opened, the next one last.
+    size_t leaf = 0;             // The one that `cursor` reads.
     CursorPtr cursor = {};
     std::optional<LeafRows> conversion = {};
     Batch rows = {};
@@ -114,20 +120,56 @@ class PartitionScanCursor final : public Cursor {
       order_.push_back(
           {static_cast<size_t>(slot), plan_.table->columns[column.attribute].type, column.order});
     }
+    // Exclusive locks are taken in the order of the leaves, so that two writers do not deadlock.
+    if (plan_.lock == RowLock::kPlain && !chains_.empty()) PrepareToAskAtOnce();
     return absl::OkStatus();
   }
 
+  // A leaf that the scan may never reach is not asked. It could fail, or hold locks for nothing.
+  void PrepareToAskAtOnce() {
+    if (chains_.size() > 1) {
+      for (const Chain& chain : chains_) certain_.push_back(chain.leaves.back());
+    } else if (left_ == kNoLimit && expected_ >= kBatchRows) {
+      certain_ = chains_.front().leaves;
+    }
+    std::ranges::reverse(certain_);
+    std::vector<const Table*> tables;
+    tables.reserve(certain_.size());
+    for (const size_t leaf : certain_)
+      tables.push_back(plan_.partitions->tree().leaves()[leaf].table);
+    ahead_ = ReadAhead::OfPartitions(
+        &context_, plan_.table, tables,
+        [this](size_t item, ExecutionContext* in) { return Rehearse(certain_[item], in); });
+  }
+
+  Task<absl::Status> Rehearse(size_t leaf, ExecutionContext* context) const {
+    CO_ASSIGN_OR_RETURN(const LeafScan* const scan, plan_.partitions->PlanOf(plan_, leaf));
+    const CursorPtr cursor = OpenLeaf(*scan, context);
+    co_return (co_await cursor->Next()).status();
+  }
+
+  Task<absl::StatusOr<Batch>> FirstRowsOf(Chain* chain) {
+    if (ahead_ == nullptr || asked_ == certain_.size() || certain_[asked_] != chain->leaf)
+      return chain->cursor->Next();
+    return ahead_->Run(asked_++, certain_.size(), chain->cursor->Next());
+  }
+
   absl::Status OpenNextLeaf(Chain* chain) {
-    ASSIGN_OR_RETURN(const LeafScan* const leaf,
-                     plan_.partitions->PlanOf(plan_, chain->leaves.back()));
+    chain->leaf = chain->leaves.back();
+    ASSIGN_OR_RETURN(const LeafScan* const leaf, plan_.partitions->PlanOf(plan_, chain->leaf));
     chain->leaves.pop_back();
     chain->conversion.emplace(&plan_, leaf, context_.catalog);
-    chain->cursor = OpenPlan(*leaf->plan, &context_);
+    chain->cursor = OpenLeaf(*leaf, &context_);
+    return absl::OkStatus();
+  }
+
+  CursorPtr OpenLeaf(const LeafScan& leaf, ExecutionContext* context) const {
+    CursorPtr cursor = OpenPlan(*leaf.plan, context);
     // The chains of a merge share one batch, because each may have few of the first rows.
     constexpr size_t kFirstPageRowsMin = 16;
     const size_t share = std::max(kFirstPageRowsMin, kBatchRows / chains_.size());
-    chain->cursor->Expect(std::min<uint64_t>({share, expected_, left_}));
-    return absl::OkStatus();
+    cursor->Expect(std::min<uint64_t>({share, expected_, left_}));
+    return cursor;
   }
 
   auto ComesLater() const {
@@ -176,12 +218,16 @@ class PartitionScanCursor final : public Cursor {
   MemoryHold memory_;
   OpenPartitions* const open_;  // May be null.
   bool begun_ = false;
-  uint64_t left_ = std::numeric_limits<uint64_t>::max();
+  uint64_t left_ = kNoLimit;
   size_t expected_ = kBatchRows;
   std::vector<SortColumn> order_;
   std::deque<Chain> chains_;
   std::vector<Chain*> drained_;  // They must be read before the next row is known.
   std::vector<Chain*> ready_;    // A heap by their next rows.
+  // The leaves that are sure to be read, in the order of their opening, and how many have been.
+  std::vector<size_t> certain_;
+  size_t asked_ = 0;
+  std::unique_ptr<ReadAhead> ahead_;  // Null unless they are asked at once.
 };
 
 }  // namespace
