@@ -58,6 +58,12 @@ enum class AtConflict : uint8_t {
 // transaction. Its result may be out of date at once, so it only serves to choose the keys to lock.
 inline constexpr std::optional<LockMode> kNoLock = std::nullopt;
 
+// The values that some keys had at a timestamp.
+struct EarlierValues {
+  Values values;
+  runtime::Timestamp at;
+};
+
 // A read of either single keys or ranges.
 struct ReadQuery {
   std::vector<Key> keys = {};
@@ -76,6 +82,11 @@ struct ReadQuery {
   // In place of the values, looks for a key that another transaction has written above this
   // timestamp. Under an existence lock, only a deletion counts. It needs a cluster of level 2.
   std::optional<runtime::Timestamp> changed_since = {};
+  // The caller locks the keys only in order to write them. If it has read them under locks at a
+  // distant leader, the stronger locks may wait for the next request or the commit.
+  bool may_lock_later = false;
+  // While the transaction reads ahead, the read may return this without a request.
+  std::optional<EarlierValues> earlier = {};
 
   // --- For scans ---
 
