@@ -100,7 +100,7 @@ SupportId SupportKeeper::Receive(runtime::NodeId sender, const wire::MessageBatc
   return link.given.id;
 }
 
-void SupportKeeper::Attach(runtime::NodeId sender, SupportId rests_on, Message* message) const {
+void SupportKeeper::Attach(runtime::NodeId sender, SupportId rests_on, Message* message) {
   if (auto* const accept = std::get_if<Accept>(&message->body)) {
     if (accept->vote) accept->vote->support = rests_on;
   } else if (auto* const accepted = std::get_if<Accepted>(&message->body)) {
@@ -108,7 +108,13 @@ void SupportKeeper::Attach(runtime::NodeId sender, SupportId rests_on, Message* 
   } else if (auto* const prepare = std::get_if<Prepare>(&message->body)) {
     prepare->vote.support = rests_on;
   } else if (auto* const promise = std::get_if<Promise>(&message->body)) {
-    promise->support = Find(sender, promise->support.id);
+    const SupportId id = promise->support.id;
+    promise->support = Find(sender, id);
+    if (id == SupportId() || promise->support.expiry != nullptr) return;
+    // The next round may come too late for this candidate.
+    home_.world().experiments().Probe("paxos.promise_on_unknown_support");
+    Link& link = LinkTo(sender);
+    if (std::exchange(link.sought, id) != id) Ask(sender, link);
   }
 }
 

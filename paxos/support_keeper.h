@@ -61,7 +61,7 @@ class SupportKeeper {
   // the batch requests may rest.
   SupportId Receive(runtime::NodeId sender, const wire::MessageBatch& batch);
   // Completes a message from `sender`. `rests_on` is what Receive() returned for its batch.
-  void Attach(runtime::NodeId sender, SupportId rests_on, Message* message) const;
+  void Attach(runtime::NodeId sender, SupportId rests_on, Message* message);
   HeldSupport Find(runtime::NodeId giver, SupportId id) const;
 
   // Reports the time of a disk write. Commits take as long, and their guards must fit in a lease.
@@ -92,6 +92,7 @@ class SupportKeeper {
     bool probing = false;
     Given given;
     Taken taken;
+    SupportId sought;  // The last unknown support that a promise has named.
     runtime::RoundTrip round_trip{std::chrono::seconds(2)};
     Duration delay{};  // The slowest recent reply. It fades.
   };

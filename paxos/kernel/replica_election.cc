@@ -150,6 +150,11 @@ void Replica::Ask(const Moment& moment) {
 
 void Replica::On(ReplicaId from, const Promise& promise, const Moment& moment) {
   if (role_ != Role::kPreparing || promise.ballot != candidacy_->ballot) return;
+  // PX-SUPPORT: a vote on a support that this node does not hold now cannot count. The promise is
+  // dropped, so that Ask() repeats the request.
+  const HeldSupport& support = promise.support;
+  if (support.id != SupportId() && (!support.expiry || *support.expiry <= moment.now.latest))
+    return;
   if (from == self() && !candidacy_->promised.contains(self())) {
     // The timeout starts when disks like the local one have finished a write and saved the promise.
     // Otherwise no election would succeed on slow disks that an established leader can work with.
