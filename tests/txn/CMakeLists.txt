@@ -34,6 +34,7 @@ add_isochron_test(
     vacant_state_test.cc
     version_scan_test.cc
     near_reads_test.cc
+    existence_test.cc
   LINK txn runtime_simulated
   SLICES GatewayWalk=1-2 ShardWalk=1-50 WriteBufferWalk=1-500)
 add_subdirectory(kernel)

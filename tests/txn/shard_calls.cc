@@ -51,6 +51,7 @@ absl::StatusOr<proto::AccessReply> ShardCalls::Lock(Caller* caller, int group,
   Sign(*caller, group, &request);
   wire::Encode(locks, request.mutable_locks());
   for (Key& key : get) request.add_get(std::move(key));
+  request.set_omit_values(locks.size() == 1 && locks.front().mode == LockMode::kExistence);
   request.set_wait_max(wait_max.count());
   auto reply = Call(kAccess, cluster_.AwaitLeader(group), group, std::move(request));
   if (reply.ok()) caller->ballots[group] = wire::Decode(reply->ballot());

@@ -32,6 +32,8 @@ using runtime::Now;
 
 // The distance between a leader's epochs. No election reaches a round that high.
 constexpr uint64_t kRoundsPerEpoch = uint64_t{1} << 32;
+// How often a wait for an insert hurries the outcomes.
+constexpr Duration kInsertLook = std::chrono::milliseconds(5);
 
 LockTableOptions TableOptions(const ShardContext& context) {
   LockTableOptions options = context.options.participant.locks;
@@ -310,6 +312,7 @@ Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead 
       reply.lock_wait,
       co_await TakeLocks(group, ballot, std::move(read.attempt), std::move(read.locks),
                          read.wait_max, read.timed ? &reply.waited_for : nullptr, on_conflict));
+  if (read.existence_gets > 0) CO_RETURN_IF_ERROR(co_await AwaitInserts(group, id, ballot, &read));
   if (!proposed_.empty()) {
     const MonotonicTime granted = Now();
     CO_RETURN_IF_ERROR(co_await AwaitProposed(group, id, sees, read.wait_max));
@@ -336,6 +339,48 @@ Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead 
   CO_RETURN_IF_ERROR(group->CheckLease(ballot));
   if (const auto open = open_.find(id); open != open_.end()) open->second.heard_at = Now();
   co_return reply;
+}
+
+absl::Status Participant::CheckStillHolds(const GroupPtr& group, const TransactionId& id,
+                                          std::optional<Ballot> ballot, uint64_t changes) const {
+  if (locks_.ballot() != ballot) return NotLeading(group);
+  RETURN_IF_ERROR(CheckNotEnded(id));
+  RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+  if (locks_.table().HeldBy(id).empty()) return LocksLost(id);
+  if (changes == key_changes_) return absl::OkStatus();
+  return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
+}
+
+// TX-EXISTS: an existence lock does not wait for an insert, whose commit may be acknowledged and
+// not yet applied here. The gateway would take a shared lock on a key that it found absent, and
+// that lock would keep others from updating the row. A prepared transaction waits for no lock, so
+// this wait cannot deadlock.
+Task<absl::Status> Participant::AwaitInserts(GroupPtr group, TransactionId id, Ballot ballot,
+                                             const LockedRead* read) {
+  const auto is_written = [&group](const Key& key) {
+    return MachineOf(group).prepared().SafeTime(PointRange(key)) != Timestamp::Max();
+  };
+  const std::vector<Key>& sought = read->wanted.get;
+  std::vector<Key> keys;
+  for (size_t i = sought.size() - read->existence_gets; i < sought.size(); ++i) {
+    if (is_written(sought[i])) keys.push_back(sought[i]);
+  }
+  if (keys.empty()) co_return absl::OkStatus();
+  const uint64_t changes = key_changes_;
+  CO_RETURN_IF_ERROR(CheckStillHolds(group, id, ballot, changes));
+  CO_ASSIGN_OR_RETURN(const RowsFound found, co_await Read(group, id, {.get = keys}, keys.size()));
+  const MonotonicTime end =
+      Now() + std::min(read->wait_max, context_.options.calls.attempt_max) / 2;
+  CO_RETURN_IF_ERROR(CheckStillHolds(group, id, ballot, changes));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    while (!found.cells[i] && is_written(keys[i]) && Now() < end) {
+      context_.world.experiments().Probe("txn.existence_waits_for_insert");
+      outcomes_.Hurry();
+      CO_RETURN_IF_ERROR(co_await group->WaitForChange(std::min(end, Now() + kInsertLook)));
+      CO_RETURN_IF_ERROR(CheckStillHolds(group, id, ballot, changes));
+    }
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
@@ -470,13 +515,7 @@ Task<absl::Status> Participant::AwaitProposed(GroupPtr group, TransactionId id, 
     } else {
       co_return absl::OkStatus();
     }
-    if (locks_.ballot() != ballot) co_return NotLeading(group);
-    CO_RETURN_IF_ERROR(CheckNotEnded(id));
-    CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
-    if (locks_.table().HeldBy(id).empty()) co_return LocksLost(id);
-    if (changes != key_changes_) {
-      co_return Refuse(Refusal::Kind::kNotNow, "keys were given to another shard meanwhile");
-    }
+    CO_RETURN_IF_ERROR(CheckStillHolds(group, id, ballot, changes));
   }
 }
 

@@ -251,6 +251,14 @@ class Participant {
   // Returns none below level 2, where no lock is freed early.
   std::vector<WaitEdge> WaitersFor(const TransactionId& id) const;
   void OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
+  // After a wait: whether the transaction still has the locks that it had under `ballot`, when
+  // `key_changes_` was `changes`.
+  absl::Status CheckStillHolds(const GroupPtr& group, const TransactionId& id,
+                               std::optional<paxos::Ballot> ballot, uint64_t changes) const;
+  // Waits a limited time for the prepared transactions that insert keys which `read` seeks under
+  // existence locks.
+  runtime::Task<absl::Status> AwaitInserts(GroupPtr group, TransactionId id, paxos::Ballot ballot,
+                                           const LockedRead* read);
   // Reads the rows that a request wants into its reply.
   runtime::Task<absl::Status> ReadInto(GroupPtr group, TransactionId id, RowsWanted wanted,
                                        size_t existence_gets, LockedRows* reply);
