@@ -478,6 +478,29 @@ TEST_F(Forwarding, RunsOnceAndAnswersIfTheOtherNodeDies) {
   EXPECT_EQ(Ask("SELECT body FROM notes WHERE id = 1"), "xx\nSELECT 1\n");
 }
 
+using ForwardedWrites = RegionalCluster;
+
+// The sender names a coordinator that has no keys any more when the statement arrives.
+TEST_F(ForwardedWrites, OutlastSplitsAndMerges) {
+  Must("CREATE TABLE t_inside (id int PRIMARY KEY, n int) WITH (zones = 'eu')");
+  Must("INSERT INTO t_inside VALUES (20, 0)");
+  AwaitPlacement({"t_inside"});
+  constexpr int kUpdates = 60;
+  const std::shared_ptr<Played> writer =
+      Start({std::vector<std::string>(kUpdates, "UPDATE t_inside SET n = n + 1 WHERE id = 20")});
+  int merges = 0;
+  for (; !writer->ended; ++merges) {
+    for (const std::string change : {"split_at", "merge_at"}) {
+      ASSERT_THAT(Ask("SELECT isochron." + change + "('t_inside', '10')", 2),
+                  testing::EndsWith("SELECT 1\n"));
+      universe_.RunFor(1s);
+    }
+  }
+  EXPECT_GE(merges, 2);
+  EXPECT_GT(CountOf("txn.coordinator_without_keys"), 0);
+  EXPECT_EQ(Ask("SELECT n FROM t_inside"), absl::StrCat(kUpdates, "\nSELECT 1\n")) << writer->all;
+}
+
 // --- Bounded staleness ---
 
 using BoundedStaleness = RegionalCluster;

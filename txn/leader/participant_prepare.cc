@@ -93,6 +93,14 @@ absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group,
   if (HoldsBesides(id, writes)) {
     ASSIGN_OR_RETURN(guarded_until, Guard(group, context_.options.participant.guard_length));
   }
+  // TX-FORWARD: the sender of a statement may have named a coordinator in which its guest could
+  // lock nothing, such as a shard that a merge has emptied.
+  if (writes.empty() && !prepare.participants.empty() && locks_.table().HeldBy(id).empty()) {
+    RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    return Refuse(Refusal::Kind::kAborted,
+                  absl::StrCat("transaction ", ToText(id), " holds no lock in group ",
+                               group_.value(), ", which was to coordinate it"));
+  }
   RETURN_IF_ERROR(BeginCommit(id, writes));
   Open& open = open_.at(id);
   // A coordinator is prepared until the outcome, even if it has no writes (TX-FORWARD).
