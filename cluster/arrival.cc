@@ -98,6 +98,9 @@ Task<absl::StatusOr<Identity>> Join(runtime::World* world, ArrivalOptions option
   absl::Status last;
   while (runtime::Executor::Current().Now() < deadline) {
     for (size_t i = 0; i < options.join.size(); ++i) {
+      // A try is not interrupted: the cluster may already have given this node its number.
+      if (options.stopped())
+        co_return absl::CancelledError("the node was stopped before it joined");
       const NodeId node = Introduce(world, i, options.join[i]);
       const absl::StatusOr<Joined> joined =
           co_await AskToJoin(&world->network(), node, 5 * kNodeTimeout);

@@ -7,6 +7,7 @@
 #ifndef CLUSTER_ARRIVAL_H_
 #define CLUSTER_ARRIVAL_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ struct ArrivalOptions {
   // The numbers of shards and of replicas per shard, used only when founding a cluster.
   int shards = 6;
   int replicas = 3;
+  // Polled between the tries to join. If it returns true, Arrive() fails with CANCELLED.
+  std::function<bool()> stopped = [] { return false; };
 };
 
 // `world` must have node number 0 and must not listen for connections.

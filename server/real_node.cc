@@ -91,7 +91,8 @@ absl::StatusOr<cluster::Identity> Identify(const RealNodeOptions& options,
                                                              .address = address,
                                                              .join = options.join,
                                                              .shards = options.shards,
-                                                             .replicas = options.replicas}));
+                                                             .replicas = options.replicas,
+                                                             .stopped = options.stopped}));
 }
 
 absl::Status CheckSizes(const RealNodeOptions& options) {
@@ -171,8 +172,28 @@ void LeaveOutSelf(const std::string& address, std::vector<std::string>* join) {
 
 Task<absl::StatusOr<std::string>> AnswerYes(NodeId, std::string) { co_return ""; }
 
+// `*open` says whether the node must be closed. Node::Open() may succeed although it is cancelled.
+Task<absl::Status> OpenAndNote(Node* node, bool* open) {
+  const absl::Status opened = co_await node->Open();
+  *open = opened.ok();
+  co_return opened;
+}
+
+// Returns the result of the task that ends first. The other one is cancelled.
+Task<absl::Status> FirstOf(Task<absl::Status> one, Task<absl::Status> other) {
+  std::vector<Task<absl::Status>> both;
+  both.push_back(std::move(one));
+  both.push_back(std::move(other));
+  co_return (co_await runtime::WhenAny(std::move(both))).second;
+}
+
 Task<absl::Status> WaitForNode(Node* node, runtime::Duration timeout) {
   co_return co_await runtime::WithTimeout(timeout, node->WaitUntilServing());
+}
+
+Task<absl::Status> WaitForStop(std::function<bool()> stopped) {
+  while (!stopped()) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
+  co_return absl::CancelledError("the node was stopped before all shards answered");
 }
 
 Task<std::string> Describe(truetime::TrueTime* truetime, bool fixed) {
@@ -432,7 +453,7 @@ Task<absl::Status> RealNode::WaitUnlessClaimed(std::function<bool()> done) {
     if (done()) co_return absl::OkStatus();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookEvery));
   }
-  co_return absl::CancelledError("the node was stopped before its clock was synchronized");
+  co_return absl::CancelledError("the node was stopped before it had opened its data");
 }
 
 Task<absl::Status> RealNode::PassProbation() {
@@ -501,10 +522,10 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   node->node_->directory().Learn(news);
   Front& front = node->node_->front();
   if (node->http_ != nullptr) front.ServeHttp(node->http_.get());
-  std::vector<Task<absl::Status>> first;
-  first.push_back(node->node_->Open());
-  first.push_back(node->WaitUnlessClaimed([] { return false; }));
-  const absl::Status opened = (co_await runtime::WhenAny(std::move(first))).second;
+  bool open = false;
+  const absl::Status opened = co_await FirstOf(OpenAndNote(node->node_.get(), &open),
+                                               node->WaitUnlessClaimed([] { return false; }));
+  if (open && !opened.ok()) co_await node->node_->Close(Node::Leaving::kWithAll);
   if (opened.ok() && node->sql_ != nullptr && !node->claimed()) front.ServeSql(node->sql_.get());
   if (!opened.ok()) node->node_.reset();
   if (opened.ok() && node->options_.tls.enabled()) {
@@ -518,7 +539,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
 
 absl::Status RealNode::WaitUntilServing(runtime::Duration timeout) {
   if (node_ == nullptr) return absl::UnavailableError(refusal());
-  return world_->RunUntilDone(WaitForNode(node_.get(), timeout));
+  return world_->RunUntilDone(
+      FirstOf(WaitForNode(node_.get(), timeout), WaitForStop(options_.stopped)));
 }
 
 std::string RealNode::DescribeTime() {

@@ -147,11 +147,15 @@ int DemoCommand::Run() {
     options_.nodes = std::max(options_.nodes, static_cast<int>(geography->regions().size()));
   real::SurviveBrokenStreams();
   WatchForInterrupts();
-  const absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =
+  absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =
       server::PrepareLocalCluster(options_);
   if (!nodes.ok()) return Refuse(nodes.status());
+  for (server::RealNodeOptions& node : *nodes) node.stopped = Interrupted;
   const absl::StatusOr<int> ran = processes_ ? RunInProcesses(*nodes) : RunHere(*nodes);
-  return ran.ok() ? *ran : Refuse(ran.status());
+  if (ran.ok()) return *ran;
+  // A start that a signal has cut short is an orderly stop, unless a script was to run.
+  const bool stopped = Interrupted() && absl::IsCancelled(ran.status()) && script_.empty();
+  return stopped ? kExitOk : Refuse(ran.status());
 }
 
 }  // namespace

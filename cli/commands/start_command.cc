@@ -418,6 +418,11 @@ int StartCommand::Init() const {
   return kExitOk;
 }
 
+// A start that a signal has cut short is an orderly stop, and no failure.
+int EndOfStart(const absl::Status& why) {
+  return Interrupted() && absl::IsCancelled(why) ? kExitOk : Refuse(why);
+}
+
 int StartCommand::Run() {
   real::SurviveBrokenStreams();
   // The flags are checked first, so that a later error belongs to a line of the file.
@@ -439,18 +444,20 @@ int StartCommand::Run() {
   if (node.ok() || !IsMissingOrEmpty(options_.data)) {
     if (auto warning = ProtectData(options_.data, is_new)) warnings_.push_back(*std::move(warning));
   }
-  if (!node.ok()) return Refuse(WithConfigLine(node.status()));
+  if (!node.ok()) return EndOfStart(WithConfigLine(node.status()));
   for (const std::string& warning : warnings_) {
     (*node)->world().log().Write(runtime::Severity::kWarning, "server.configuration",
                                  {{"warning", warning}});
   }
   TellSystemd("STATUS=Waiting for the clock and opening the data");
-  if (const absl::Status opened = (*node)->Open({}); !opened.ok()) return Refuse(opened);
+  if (const absl::Status opened = (*node)->Open({}); !opened.ok()) return EndOfStart(opened);
   const bool serving = (*node)->WaitUntilServing(kServingMax).ok();
-  real::FlushOutput();  // The log of the start precedes the banner.
-  PrintBanner(node->get(), serving);
-  // Readiness does not depend on the other nodes, which may be started only after this one.
-  TellSystemd("READY=1\nSTATUS=Running");
+  if (!Interrupted()) {
+    real::FlushOutput();  // The log of the start precedes the banner.
+    PrintBanner(node->get(), serving);
+    // Readiness does not depend on the other nodes, which may be started only after this one.
+    TellSystemd("READY=1\nSTATUS=Running");
+  }
   const absl::Status over = Serve(node->get());
   TellSystemd("STOPPING=1\nSTATUS=Stopping");
   (*node)->Close(over.ok() ? server::Node::Leaving::kHandsOver : server::Node::Leaving::kWithAll);

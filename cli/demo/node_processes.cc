@@ -1,6 +1,7 @@
 #include "cli/demo/node_processes.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
@@ -49,11 +51,16 @@ absl::StatusOr<pid_t> Spawn(std::vector<std::string> arguments, int* output) {
   return absl::ResourceExhaustedError(absl::StrCat("no process: ", std::strerror(error)));
 }
 
-// Waits for the child's startup banner. Returns false if the child exits first.
-bool IsRunning(int output) {
+// Waits for the child's startup banner. Returns false if the child exits first, or if `stopped` is
+// given and returns true.
+bool IsRunning(int output, bool (*stopped)() = nullptr) {
+  constexpr int kLookMilliseconds = 50;
   std::string said;
   char bytes[512];
   while (!absl::StrContains(said, "is running")) {
+    if (stopped != nullptr && stopped()) return false;
+    pollfd watched{output, POLLIN, 0};
+    if (poll(&watched, 1, kLookMilliseconds) <= 0) continue;
     const ssize_t count = read(output, bytes, sizeof(bytes));
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) return false;
@@ -72,8 +79,10 @@ absl::StatusOr<std::unique_ptr<NodeProcesses>> NodeProcesses::Start(
     ASSIGN_OR_RETURN(process.pid, Spawn(one, &process.output));
   }
   for (const Process& process : processes->processes_) {
+    if (IsRunning(process.output, Interrupted)) continue;
+    if (Interrupted()) return absl::CancelledError("the demo was stopped before its nodes ran");
     // The child has printed the reason to standard error.
-    if (!IsRunning(process.output)) return absl::UnavailableError("a node did not start");
+    return absl::UnavailableError("a node did not start");
   }
   return processes;
 }

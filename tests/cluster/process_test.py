@@ -8,6 +8,7 @@ import os
 import pty
 import re
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -142,6 +143,37 @@ class Process(unittest.TestCase):
         script = f'mount --bind {group} {mount[1]} && exec "$@"'
         self.stop(self.start(prefix=[*isolated, "sh", "-c", script, "sh"]))
         self.assertIn("cores=1 sql_loops=1 sql_memory_mb=128", self.log.read_text())
+
+    def stop_at(self, event, *flags):
+        """Starts the node, and stops it as soon as it has logged `event`."""
+        command = self.node.command(*flags)
+        del command[command.index("--log"):command.index("--log") + 2]
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE, text=True) as process:
+            self.addCleanup(process.kill)
+            self.assertTrue(any(event in line for line in process.stderr), event)
+            process.terminate()
+            rest = process.stderr.read()
+            self.assertEqual(0, process.wait(LIMIT), rest)
+
+    def test_sigterm_during_the_start(self):
+        process = self.start()
+        self.node.sql("CREATE TABLE t AS SELECT 7 AS n")
+        self.stop(process)
+        for event in ("server.resources", "state=synchronised", "log.opened", "paxos.lead_gained"):
+            with self.subTest(event):
+                self.stop_at(event)
+        self.start()
+        self.assertEqual(["7"], self.node.sql("TABLE t"))
+
+    def test_sigterm_while_the_node_tries_to_join(self):
+        with socket.create_server((self.node.host, 0)) as cluster:
+            cluster.settimeout(LIMIT)
+            command = self.node.command("--join", f"{self.node.host}:{cluster.getsockname()[1]}")
+            process = self.enterContext(subprocess.Popen(command, stdin=subprocess.DEVNULL))
+            self.addCleanup(process.kill)
+            cluster.accept()[0].close()
+        self.stop(process)
 
     def test_a_zone_that_is_not_utf8(self):
         self.node.zone = "z\udcfcrich"
