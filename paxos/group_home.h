@@ -39,6 +39,7 @@ struct GroupPlace {
   std::optional<runtime::MonotonicTime> alarm;  // When the group's timer next calls Drive().
   bool asked_to_stand = false;                  // The group is queued for an election.
   bool standing = false;                        // The group counts towards candidacies_max.
+  uint64_t leads_lost = 0;                      // The replica's count after the last Drive().
   // The latest run of messages that another host forwarded.
   runtime::MonotonicTime forwarded_since = runtime::MonotonicTime::Min();
   runtime::MonotonicTime forwarded_at = runtime::MonotonicTime::Min();

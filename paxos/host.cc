@@ -123,7 +123,7 @@ Host::Core::Core(runtime::World* world, truetime::TrueTime* truetime, StateMachi
       disk_(world, &options_, this, &scope_),
       turn_(this),
       ticker_(this),
-      support_(this, this, &scope_),
+      support_(this, options_, this, &scope_),
       batcher_(&world->network(), &support_, &instruments_, options_.number),
       installs_(options_.snapshots_in_max),
       copy_pace_(options_.copied_bytes_per_second),
@@ -153,6 +153,8 @@ Moment Host::Core::Now() const {
   moment.time_safe = truetime_.TimeSafe();
   moment.monotonic = executor_.Now();
   moment.round_trip = support_.round_trip();
+  moment.lease_slack = support_.lease_slack();
+  moment.election_slack = support_.election_slack();
   return moment;
 }
 
@@ -218,6 +220,7 @@ void Host::Core::EndTurn() {
     for (const std::shared_ptr<Group>& group : due) {
       group->place().due = false;
       group->Drive(moment);
+      WatchLease(group.get(), moment);
       WatchCandidacy(group);
       SetAlarm(group.get());
     }
@@ -227,6 +230,19 @@ void Host::Core::EndTurn() {
   // these saves are still held in the outboxes (PX-DURABLE).
   batcher_.Flush();
   saves_->Flush();
+}
+
+void Host::Core::WatchLease(Group* group, const Moment& moment) {
+  const Replica& replica = group->replica();
+  const uint64_t lost = replica.counts().leads_lost;
+  if (std::exchange(group->place().leads_lost, lost) == lost) return;
+  // More time would not have helped a leader with a bad clock or a lost state, or a removed one.
+  // A lone voter leads again at once.
+  const Configuration& members = replica.configuration();
+  if (moment.time_safe && replica.installed() && members.IsVoter(replica.self()) &&
+      members.voters() > 1) {
+    support_.NoteLostLease();
+  }
 }
 
 void Host::Core::WatchCandidacy(const std::shared_ptr<Group>& group) {

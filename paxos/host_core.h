@@ -125,6 +125,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   void SetAlarm(Group* group);
   void ClearAlarm(Group* group);
   void RingAlarms();
+  // Tells `support_` if the group has lost its lease since the last call.
+  void WatchLease(Group* group, const Moment& moment);
   // Queue and start elections, within the limit of candidacies_max.
   void WatchCandidacy(const std::shared_ptr<Group>& group);
   void LetStand(const Moment& moment);

@@ -45,6 +45,8 @@ struct HostOptions {
   // Failover waits for the support to expire. With a length of 0 it waits for the whole lease.
   Duration support_length = std::chrono::milliseconds(900);
   Duration support_every = std::chrono::milliseconds(200);
+  // The most that a node adds to its leases and supports after it has lost some (PX-SLACK).
+  Duration slack_max = std::chrono::seconds(6);
 
   // Timers more than two periods away are rounded to the end of a period, so that the messages of
   // all groups share a batch. 0 selects a thirtieth of the lease.

@@ -67,8 +67,8 @@ void Host::Core::RenewTogether() {
   std::erase_if(asked_, [&](const auto& one) { return one.second.expiry <= moment.now.latest; });
   // PX-STALL: if the last record is still unsaved, each group renews alone and detects the stall.
   if (!moment.time_safe || counting_own_) return;
-  const JointRequest request{{moment.now.earliest + options_.replica.lease, options_.replica.lease},
-                             moment.now.latest - Duration(1)};
+  const Duration lease = options_.replica.lease + moment.lease_slack;
+  const JointRequest request{{moment.now.earliest + lease, lease}, moment.now.latest - Duration(1)};
   std::map<runtime::NodeId, wire::MessageBatch> batches;
   const auto send = [&](runtime::NodeId node, wire::MessageBatch* batch) {
     support_.Sign(node, batch);

@@ -10,6 +10,7 @@
 #include "paxos/routing.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
+#include "runtime/format.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/world.h"
@@ -29,6 +30,14 @@ runtime::Task<absl::StatusOr<std::string>> AnswerProbe(runtime::NodeId, std::str
 }
 
 }  // namespace
+
+SupportKeeper::SupportKeeper(GroupHome* home, const HostOptions& options, Listener* listener,
+                             runtime::TaskScope* scope)
+    : home_(*home),
+      listener_(*listener),
+      scope_(*scope),
+      own_slack_(options.replica.lease, options.slack_max),
+      peer_slack_(own_slack_) {}
 
 runtime::Network::Registration SupportKeeper::Start(uint64_t incarnation) {
   incarnation_ = incarnation;
@@ -65,14 +74,30 @@ runtime::Task<void> SupportKeeper::RunRounds() {
     if (!(co_await runtime::SleepUntil(due)).ok()) co_return;
     own_delay_ = fade(std::max(own_delay_, runtime::Now() - due));
     round_trip_ = {};
+    Duration delay = own_delay_;
     for (auto& [node, link] : links_) {
       link.delay = fade(link.delay);
       Watch(node, &link);
       if (!link.is_peer) continue;
       round_trip_ = std::max(round_trip_, link.round_trip.value());
+      delay = std::max(delay, link.delay - link.round_trip.value());
       Ask(node, link);
     }
+    peer_slack_.NoteDelay(delay, runtime::Now());
+    if (own_slack_.NoteDelay(delay, runtime::Now())) LogSlack("paxos.slack_shrunk");
   }
+}
+
+void SupportKeeper::NoteLostLease() {
+  // Only the rounds can shrink the slack again.
+  if (home_.options().support_length == Duration(0)) return;
+  if (own_slack_.NoteLoss(runtime::Now())) LogSlack("paxos.slack_grown");
+}
+
+void SupportKeeper::LogSlack(const char* event) {
+  home_.world().log().Write(runtime::Severity::kInfo, event,
+                            {{"slack", runtime::FormatDuration(own_slack_.value())}});
+  home_.world().experiments().Probe(event);
 }
 
 void SupportKeeper::Send(runtime::NodeId node, const wire::MessageBatch& batch) {
@@ -134,7 +159,7 @@ void SupportKeeper::Ask(runtime::NodeId node, const Link& link) {
   if (!moment.time_safe) return;
   const Duration delay = std::min(std::max(link.delay, own_delay_), options.replica.lease);
   const Duration length =
-      options.support_length + (moment.now.latest - moment.now.earliest) + delay;
+      options.support_length + (moment.now.latest - moment.now.earliest) + delay + lease_slack();
   wire::MessageBatch batch;
   wire::SupportRequest& request = *batch.mutable_support_request();
   request.mutable_vote()->set_expiry((moment.now.earliest + length).nanoseconds());
@@ -174,6 +199,7 @@ void SupportKeeper::Hear(runtime::NodeId node, uint64_t incarnation, Link* link)
   } else if (given.id == SupportId()) {
     // The peer was taken for dead, and was only slow. Wait longer next time.
     link->delay = std::max(link->delay, now - given.heard_at);
+    peer_slack_.NoteLoss(now);
   }
   // A new support counts for nothing until the peer asks for its renewal.
   while (given.id == SupportId()) {

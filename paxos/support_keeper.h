@@ -5,6 +5,8 @@
 //              groups. It writes nothing: a support only shortens votes that are on disk.
 // Length:      a node asks for `support_length`, plus the width of its clock's interval and the
 //              longest recent delay. So its leases stay usable at any distance, load and epsilon.
+// Slack:       a node that has lost a lease asks for longer supports and votes for a while. One
+//              that has taken a living peer for dead gives its candidates more time (PX-SLACK).
 // Withdrawal:  a node withdraws its support when the peer has restarted or refuses connections. A
 //              peer that is only silent keeps it for longer, the more so the longer the recent
 //              delays were. When a support is withdrawn affects only how soon an election starts.
@@ -26,6 +28,7 @@
 #include "paxos/kernel/message.h"
 #include "paxos/kernel/support.h"
 #include "paxos/paxos.pb.h"
+#include "paxos/slack.h"
 #include "runtime/network.h"
 #include "runtime/round_trip.h"
 #include "runtime/task.h"
@@ -47,8 +50,8 @@ class SupportKeeper {
   };
 
   // The arguments must outlive the keeper. Its tasks run in `scope`.
-  SupportKeeper(GroupHome* home, Listener* listener, runtime::TaskScope* scope)
-      : home_(*home), listener_(*listener), scope_(*scope) {}
+  SupportKeeper(GroupHome* home, const HostOptions& options, Listener* listener,
+                runtime::TaskScope* scope);
 
   // `incarnation` is random, and tells this process from the node's earlier ones.
   [[nodiscard]] runtime::Network::Registration Start(uint64_t incarnation);
@@ -67,8 +70,14 @@ class SupportKeeper {
   // Reports the time of a disk write. Commits take as long, and their guards must fit in a lease.
   void NoteWrite(Duration taken) { own_delay_ = std::max(own_delay_, taken); }
 
+  // Reports that a leader on this node has lost its lease.
+  void NoteLostLease();
+
   // The round trip to the farthest peer.
   Duration round_trip() const { return round_trip_; }
+  // The values for a Moment. A candidate's votes have no slack, so it gets only half.
+  Duration lease_slack() const { return own_slack_.value(); }
+  Duration election_slack() const { return std::max(own_slack_.value(), peer_slack_.value()) / 2; }
 
  private:
   // The support that this node gives to a peer.
@@ -100,6 +109,7 @@ class SupportKeeper {
   Link& LinkTo(runtime::NodeId node);
   void AddPeer(runtime::NodeId node, Link* link);
   runtime::Task<void> RunRounds();
+  void LogSlack(const char* event);
   void Send(runtime::NodeId node, const wire::MessageBatch& batch);
 
   void Ask(runtime::NodeId node, const Link& link);
@@ -121,6 +131,8 @@ class SupportKeeper {
   std::map<runtime::NodeId, Link> links_;  // Never erased: probes point into it.
   Duration own_delay_{};                   // The slowest recent round or disk write. It fades.
   Duration round_trip_{};
+  Slack own_slack_;   // It grows with the leases that this node loses.
+  Slack peer_slack_;  // It grows with the supports that this node takes from living peers.
 };
 
 }  // namespace paxos

@@ -42,6 +42,7 @@ add_floor(
           transactions/shard_operator.cc transactions/shard_watcher.cc
           transactions/transaction_client.cc transactions/transaction_cluster.cc
           transactions/transaction_node.cc
+          scenarios/paxos_slow_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)

@@ -18,6 +18,10 @@ struct Moment {
   MonotonicTime monotonic;
   // The measured round trip to the farthest peer. Timeouts grow with it (NET-DISTANCE).
   Duration round_trip{};
+  // What a leader adds to the leases that it asks for, and what a candidate may add to its timeout.
+  // Both are 0 unless leases were lost recently (PX-SLACK).
+  Duration lease_slack{};
+  Duration election_slack{};
 };
 
 }  // namespace paxos

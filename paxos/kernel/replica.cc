@@ -78,7 +78,9 @@ Duration Replica::CandidacyMax(const Moment& moment) const {
 
 bool Replica::Stalled(const Moment& moment) const {
   const std::optional<MonotonicTime> since = outbox_.saving_since();
-  return !options_.without.stall && since && moment.monotonic - *since > options_.stall_max;
+  // On a slow processor every write looks slow (PX-SLACK).
+  const Duration limit = options_.stall_max + moment.lease_slack / 2;
+  return !options_.without.stall && since && moment.monotonic - *since > limit;
 }
 
 void Replica::Saved(SaveId id, const Moment& moment) {

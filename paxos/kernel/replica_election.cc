@@ -28,8 +28,8 @@ void Replica::TickElection(const Moment& moment) {
   if (candidacy_) {
     // The Prepares leave only when the ballot is saved, which may queue behind another write.
     const bool saving = !candidacy_->canvassing && !candidacy_->promised.contains(self());
-    const MonotonicTime end =
-        candidacy_->since + CandidacyMax(moment) + (saving ? options_.stall_max : Duration(0));
+    const MonotonicTime end = candidacy_->since + CandidacyMax(moment) + moment.election_slack +
+                              (saving ? options_.stall_max : Duration(0));
     if (moment.monotonic >= end) return GiveUp(Jitter(), moment);
     if (moment.monotonic >= candidacy_->ask_again_at) Ask(moment);
     if (candidacy_) WakeBy(std::min(end, candidacy_->ask_again_at));

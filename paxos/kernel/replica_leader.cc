@@ -70,9 +70,17 @@ void Replica::Renew(const Moment& moment) {
   }
   if (!leader.second_wave.entries.empty()) TellChosen(moment);
   Accept accept = NewAccept();
-  accept.vote = VoteRequest{moment.now.earliest + options_.lease, options_.lease};
+  const auto ask_for = [&](Duration length) {
+    accept.vote = {moment.now.earliest + length, length};
+  };
   leader.MarkAnnounced(chosen_through());
-  SendToOthers(accept);
+  for (const Member& member : configuration().members()) {
+    // PX-SLACK: a learner may lose its disk and join again under its id. It then assumes that its
+    // forgotten vote had no slack.
+    ask_for(options_.lease + (member.learner() ? Duration(0) : moment.lease_slack));
+    if (member.replica != self()) outbox_.Send(member.replica, accept);
+  }
+  ask_for(options_.lease + moment.lease_slack);
   if (!AcceptOwn(accept, moment)) LoseLead();
 }
 

@@ -28,6 +28,11 @@ bool Replica::IsQuiet(const Moment& moment) const {
 std::optional<Renewal> Replica::RenewTogether(const JointRequest& request, const Moment& moment) {
   // PX-WITHIN-LEASE: IsQuiet() ensures that the lease extends past the joint promise.
   if (!IsQuiet(moment)) return std::nullopt;
+  // PX-SLACK: only Renew() can ask a learner for a shorter vote than the others.
+  if (request.vote.length > options_.lease &&
+      std::ranges::any_of(configuration().members(), &Member::learner)) {
+    return std::nullopt;
+  }
   const Renewal renewal{leadership_->ballot, chosen_through()};
   if (!Extend(renewal, request, moment)) return std::nullopt;
   leadership_->last_timestamp = std::max(leadership_->last_timestamp, request.promise);

@@ -15,6 +15,8 @@ paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   host.replica.renew_every = lease / 4;
   host.support_length = lease / 2;
   host.support_every = lease / 6;
+  // The checks of liveness allow three leases of this length. Scenario paxos-slow has the slack.
+  host.slack_max = {};
   host.replica.stall_max = lease / 4;
   host.replica.tell_after = OneOf<Duration>(random, {0ms, 2ms, 50ms});
   host.replica.candidacy_max = lease / 6;

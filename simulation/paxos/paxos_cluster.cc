@@ -80,6 +80,15 @@ void PaxosCluster::DrawOptions() {
   value_bytes_max_ = OneOf<int64_t>(&random, {0, 50, 1'000});
   node_options_.of_host.compares_clocks = !options_.clocks_lie || random.Chance(0.5);
   node_options_.of_host.host.log_given_bytes_max = OneOf<size_t>(&random, {0, 4 << 10, 1 << 30});
+  if (!options_.slow) return;
+  const paxos::HostOptions real;
+  paxos::HostOptions& host = node_options_.of_host.host;
+  host.replica = real.replica;
+  host.support_length = real.support_length;
+  host.support_every = real.support_every;
+  host.slack_max = real.slack_max;
+  host.call_timeout = real.call_timeout;
+  node_options_.scrub_every = 30s;
 }
 
 void PaxosCluster::AddGroups() {
@@ -115,6 +124,10 @@ RegisterClientOptions PaxosCluster::ClientOptions(uint64_t id) const {
   options.id = id;
   options.nodes = nodes_;
   options.value_bytes_max = value_bytes_max_;
+  if (options_.slow && id < kProverIds) {
+    options.rest = 1s;
+    options.call_timeout = kRegisterClientsEnd;
+  }
   return options;
 }
 

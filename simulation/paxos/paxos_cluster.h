@@ -32,6 +32,8 @@ struct PaxosClusterOptions {
   bool clocks_lie = false;
   // Whether the groups begin as TwoDataCentres(). A sixth node is for witnesses too.
   bool roles = false;
+  // Whether the nodes will be slow. They then have the timers of a real node, and patient clients.
+  bool slow = false;
 };
 
 class PaxosCluster {

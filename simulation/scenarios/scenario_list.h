@@ -19,6 +19,7 @@ void RunPaxosScenario(simulated::Universe* universe);
 void RunPaxosReconfigScenario(simulated::Universe* universe);
 void RunPaxosWitnessScenario(simulated::Universe* universe);
 void RunPaxosLiarScenario(simulated::Universe* universe);
+void RunPaxosSlowScenario(simulated::Universe* universe);
 void RunBankScenario(simulated::Universe* universe);
 void RunAppendScenario(simulated::Universe* universe);
 void RunHotRowScenario(simulated::Universe* universe);

@@ -45,6 +45,10 @@ std::vector<Scenario> LowerScenarios() {
        {"simulation.members_changed", "simulation.read_as_of"}},
       {"paxos-liar", "clocks exceed their error bounds: reads may be stale, but replicas agree",
        RunPaxosLiarScenario},
+      {"paxos-slow",
+       "distant nodes with slow processors keep their leaders, and leases shrink again",
+       RunPaxosSlowScenario,
+       {"paxos.slack_grown", "paxos.slack_shrunk"}},
   };
 }
 

@@ -1,9 +1,10 @@
-// Tests how soon a dead leader is replaced, that a slow one is not (PX-SUPPORT), and timers at a
-// distance (NET-DISTANCE).
+// Tests how soon a dead leader is replaced, that a slow one is not (PX-SUPPORT, PX-SLACK), and
+// timers at a distance (NET-DISTANCE).
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
 #include "paxos/host.h"
+#include "paxos/slack.h"
 #include "tests/paxos/cluster.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
@@ -123,6 +124,33 @@ TEST(SupportTest, ASilentLeaderCostsHalfASecondMoreAndFollowsItsSuccessor) {
   }
 }
 
+uint64_t PromisesOnUnknownSupports(Trio* trio) {
+  const auto& probes = trio->universe().probes();
+  const auto found = probes.find("paxos.promise_on_unknown_support");
+  return found == probes.end() ? 0 : found->second;
+}
+
+TEST(SupportTest, ASuccessorThatHoldsNoSupportYetWinsItsElection) {
+  Trio trio(1);
+  const int leader = trio.Leader();
+  const int successor = leader % 3 + 1;
+  // The successor restarts, and its first requests for support are lost.
+  for (const uint32_t to : {1, 2, 3}) {
+    const NodeId from = trio.world(successor).node();
+    if (NodeId(to) != from) trio.universe().link(from, NodeId(to)).cut = true;
+  }
+  trio.world(successor).Restart();
+  ASSERT_TRUE(trio.RunUntil([&] { return trio.group(successor) != nullptr; }));
+  trio.RunFor(220ms);
+  trio.universe().Heal();
+  const Replica& replica = trio.group(successor)->replica();
+  const uint64_t before = PromisesOnUnknownSupports(&trio);
+  EXPECT_EQ(trio.Await(leader, trio.group(leader)->Abdicate(replica.self())), absl::OkStatus());
+  EXPECT_EQ(trio.AwaitLeader(), successor);
+  EXPECT_GT(PromisesOnUnknownSupports(&trio), before);
+  EXPECT_EQ(replica.counts().elections_lost, 0);
+}
+
 // Every message, disk write and timer is an event of the simulator.
 TEST(SupportTest, ManyGroupsNeedNoMoreMessagesOrSyncsThanFew) {
   const auto cost = [](uint64_t groups) {
@@ -214,6 +242,72 @@ TEST(SupportTest, TheLeaseLeavesRoomForAGuardAtAnyEpsilonAndDistance) {
     return trio.group(leader)->lease_end() - trio.program(leader)->truetime().Now().latest < 650ms;
   };
   EXPECT_FALSE(trio.RunUntil(is_short, 10s));
+}
+
+// --- Slack ---
+
+TEST(SlackTest, EachLossRaisesItAndEachCalmPeriodLowersIt) {
+  Slack slack(/*lease=*/3s, /*limit=*/6s);
+  MonotonicTime now;
+  for (const Duration expected : {1s, 3s, 6s, 6s}) {
+    now = now + 10s;
+    slack.NoteLoss(now);
+    EXPECT_FALSE(slack.NoteLoss(now + 2s)) << "another group, in the same stall";
+    EXPECT_EQ(slack.value(), expected);
+  }
+  now = now + 60s;
+  EXPECT_FALSE(slack.NoteDelay(1500ms, now));
+  for (const Duration expected : {2500ms, 750ms, 0ms}) {
+    EXPECT_FALSE(slack.NoteDelay(10ms, now + 29s));
+    now = now + 30s;
+    EXPECT_TRUE(slack.NoteDelay(10ms, now));
+    EXPECT_EQ(slack.value(), expected);
+  }
+}
+
+TEST(SlackTest, LeadersThatKeepStallingSoonKeepTheirLeases) {
+  Trio trio(1);
+  for (int stalls = 0; stalls < 20; ++stalls) {
+    trio.Stall({trio.AwaitLeader()}, 3500ms);
+    trio.RunFor(3s);
+  }
+  EXPECT_LE(trio.LeadsLost(), 2 * 3) << "a node needs two losses for a slack of 3 s";
+  trio.RunFor(110s);
+  trio.world(trio.Leader()).Crash();
+  EXPECT_LT(trio.TimeToCommit(), 1100ms);
+}
+
+TEST(SlackTest, AHealthyLeaderIsReplacedAsSoonAsEver) {
+  Trio trio(1);
+  const int slow = trio.Leader();
+  trio.Stall({slow}, 3500ms);
+  trio.RunFor(28s);
+  ASSERT_NE(trio.Leader(), slow);
+  ASSERT_TRUE(trio.universe().probes().contains("paxos.slack_grown"));
+  trio.world(trio.Leader()).Crash();
+  EXPECT_LT(trio.TimeToCommit(), 1200ms);
+}
+
+TEST(SlackTest, ALearnersVoteHasNone) {
+  Cluster cluster(4);
+  cluster.CreateGroup(3);
+  const auto held_for = [&cluster](int node) {
+    return cluster.group(node)->replica().hard_state().vote.expiry - cluster.universe().true_time();
+  };
+  // Each stall gives one more node a slack, so one of them soon leads.
+  for (int stalls = 0; stalls < 3; ++stalls) {
+    const int leader = cluster.AwaitLeader();
+    cluster.world(leader).Pause();
+    cluster.RunFor(5s);
+    cluster.world(leader).Resume();
+    cluster.RunFor(2s);
+  }
+  const int leader = cluster.AwaitLeader();
+  ASSERT_TRUE(cluster.Await(leader, cluster.group(leader)->AddLearner(NodeId(4))).has_value());
+  ASSERT_TRUE(cluster.AwaitEqual({leader, 4}));
+  EXPECT_TRUE(cluster.RunUntil([&] { return held_for(leader % 3 + 1) > 3500ms; }, 3s));
+  EXPECT_FALSE(cluster.RunUntil([&] { return held_for(4) > 3100ms; }, 5s));
+  EXPECT_GT(held_for(4), 1s);
 }
 
 // --- Safety ---
