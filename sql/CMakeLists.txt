@@ -1,6 +1,7 @@
 add_subdirectory(types)
 add_subdirectory(syntax)
 add_subdirectory(catalog)
+add_subdirectory(liveness)
 add_subdirectory(history)
 add_subdirectory(jobs)
 add_subdirectory(audit)

@@ -40,7 +40,7 @@ enum class SystemRows : uint8_t {
   kTables = 2,           // One row per catalog object.
   kTableIds = 3,         // One row per part: the last table id assigned.
   kRemovals = 4,         // Dropped indexes whose entries are still to be deleted.
-  kClaims = 5,           // One row per claim on a pending schema change: its expiry time.
+  kClaims = 5,           // One row per claim on a pending schema change: its lease.
   kRoles = 6,            // One row per role, until the takeover (legacy_rows.h).
   kComments = 8,         // One row per comment, until the takeover.
   kAdvisoryLocks = 10,   // The holders of advisory locks.
@@ -63,6 +63,7 @@ enum class SystemRows : uint8_t {
   kEndedJobs = 25,       // The most recent jobs that have ended.
   kBackups = 30,         // One row per finished backup.
   kRestores = 31,        // The fences of running restores, and the objects that they load.
+  kLiveness = 50,        // One row per recent incarnation of a node: its last renewal.
   // The audit trail can be large. It comes last, so that a split within it parts no other rows.
   kNewAuditRecords = 240,  // The records of changes that are not yet in a node's file.
   kAuditRecords = 241,     // All other records, by time.

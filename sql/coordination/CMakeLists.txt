@@ -3,5 +3,5 @@ add_floor(
   SOURCES advisory_locks.cc advisory_queue.cc held_locks.cc sequence_counter.cc sequences.cc
           notification_log.cc
   PROTOS sequences.proto
-  FLOORS runtime truetime storage txn sql/types sql/catalog
+  FLOORS runtime truetime storage txn sql/types sql/catalog sql/liveness
   PACKAGES absl::status absl::statusor absl::strings)

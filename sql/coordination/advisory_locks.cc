@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "runtime/backoff.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/random.h"
@@ -13,8 +14,8 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
+#include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
-#include "storage/coding.h"
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -26,17 +27,20 @@ using runtime::Task;
 using runtime::Timestamp;
 
 struct AdvisoryLocks::Lease {
-  uint64_t id = 0;
+  Lease(uint64_t its_id, NodeLiveness* liveness, txn::Gateway* gateway)
+      : id(its_id), row(liveness, gateway, kTerms) {}
+
+  static constexpr LeaseTerms kTerms{.length = kLease, .renewal = std::chrono::seconds(2)};
+
+  const uint64_t id;
   size_t tickets = 0;
-  runtime::Event written;  // Set once the row exists.
-  // Sessions on other loops read these two.
-  std::atomic<int64_t> until = 0;
+  // Sessions on other loops read `row.until()` and `revoked`.
+  NodeLease row;
   std::atomic<bool> revoked = false;
 };
 
 namespace {
 
-constexpr Duration kRenewEvery = std::chrono::seconds(2);
 constexpr Duration kPollMin = std::chrono::milliseconds(4);
 constexpr Duration kPollMax = std::chrono::milliseconds(100);
 constexpr Duration kDeadlockCheckEvery = std::chrono::seconds(1);
@@ -69,26 +73,34 @@ std::set<uint64_t> LeasesOf(const AdvisoryQueue& queue) {
   return leases;
 }
 
-absl::StatusOr<bool> HasExpired(const std::optional<std::string>& lease,
-                                const truetime::TrueTime& truetime) {
-  if (!lease) return true;
-  storage::Decoder record(*lease);
-  const Timestamp until(static_cast<int64_t>(record.TakeFixed64()));
-  RETURN_IF_ERROR(record.Finish("the lease of advisory locks"));
-  return truetime.After(until);
+Task<absl::StatusOr<bool>> HasExpired(txn::Gateway* gateway, const truetime::TrueTime* truetime,
+                                      std::optional<std::string> lease) {
+  if (!lease) co_return true;
+  CO_ASSIGN_OR_RETURN(const LeaseMark mark, DecodeLeaseMark(*lease));
+  co_return co_await HasLeaseEnded(gateway, truetime, mark, AdvisoryLocks::Lease::kTerms);
 }
 
 void EraseLease(uint64_t lease, AdvisoryQueue* queue) {
   std::erase_if(*queue, [lease](const AdvisoryRequest& request) { return request.lease == lease; });
 }
 
-// Removes the requests under expired leases from `queue`, and deletes these leases.
-Task<absl::Status> RevokeExpired(txn::Transaction* transaction, const truetime::TrueTime* truetime,
+std::vector<storage::Key> LeaseKeys(const std::set<uint64_t>& leases) {
+  std::vector<storage::Key> keys;
+  keys.reserve(leases.size());
+  for (const uint64_t lease : leases) keys.push_back(LeaseKey(lease));
+  return keys;
+}
+
+// Deletes those of `leases` that have expired, and removes their requests from `queue`.
+Task<absl::Status> RevokeExpired(txn::Transaction* transaction, txn::Gateway* gateway,
+                                 const truetime::TrueTime* truetime, std::set<uint64_t> leases,
                                  AdvisoryQueue* queue) {
-  for (const uint64_t lease : LeasesOf(*queue)) {
-    CO_ASSIGN_OR_RETURN(const txn::Values rows,
-                        co_await transaction->Get({LeaseKey(lease)}, txn::LockMode::kShared));
-    CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(rows.front(), *truetime));
+  if (leases.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const txn::Values rows,
+                      co_await transaction->Get(LeaseKeys(leases), txn::LockMode::kShared));
+  size_t next = 0;
+  for (const uint64_t lease : leases) {
+    CO_ASSIGN_OR_RETURN(const bool expired, co_await HasExpired(gateway, truetime, rows[next++]));
     if (!expired) continue;
     CO_RETURN_IF_ERROR(transaction->Delete(LeaseKey(lease)));
     EraseLease(lease, queue);
@@ -96,14 +108,16 @@ Task<absl::Status> RevokeExpired(txn::Transaction* transaction, const truetime::
   co_return absl::OkStatus();
 }
 
-// Like RevokeExpired(), but changes nothing that is stored.
-Task<absl::Status> HideExpired(txn::ReadOnly* reads, const truetime::TrueTime* truetime,
-                               AdvisoryQueues* queues) {
+// Like RevokeExpired() for all leases, but changes nothing that is stored.
+Task<absl::Status> HideExpired(txn::ReadOnly* reads, txn::Gateway* gateway,
+                               const truetime::TrueTime* truetime, AdvisoryQueues* queues) {
   std::set<uint64_t> leases;
   for (const auto& [key, queue] : *queues) leases.merge(LeasesOf(queue));
+  if (leases.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get(LeaseKeys(leases)));
+  size_t next = 0;
   for (const uint64_t lease : leases) {
-    CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await reads->Get({LeaseKey(lease)}));
-    CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(rows.front(), *truetime));
+    CO_ASSIGN_OR_RETURN(const bool expired, co_await HasExpired(gateway, truetime, rows[next++]));
     if (!expired) continue;
     for (auto& [key, queue] : *queues) EraseLease(lease, &queue);
   }
@@ -124,7 +138,7 @@ Task<absl::StatusOr<AdvisoryQueues>> ReadQueues(txn::Gateway* gateway,
     }
     rest = page.rest;
   }
-  CO_RETURN_IF_ERROR(co_await HideExpired(reads.get(), truetime, &queues));
+  CO_RETURN_IF_ERROR(co_await HideExpired(reads.get(), gateway, truetime, &queues));
   co_return queues;
 }
 
@@ -138,38 +152,38 @@ Task<absl::Status> Withdraw(txn::Transaction* transaction,
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Purge(txn::Transaction* transaction, const truetime::TrueTime* truetime,
-                         AdvisoryKey key) {
+Task<absl::Status> Purge(txn::Transaction* transaction, txn::Gateway* gateway,
+                         const truetime::TrueTime* truetime, AdvisoryKey key) {
   CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, key));
-  CO_RETURN_IF_ERROR(co_await RevokeExpired(transaction, truetime, &queue));
+  CO_RETURN_IF_ERROR(
+      co_await RevokeExpired(transaction, gateway, truetime, LeasesOf(queue), &queue));
   co_return WriteQueue(transaction, key, queue);
 }
 
-// An expired lease can still be renewed as long as no other node has revoked it.
-Task<absl::Status> Renew(txn::Transaction* transaction, AdvisoryLocks::Lease* lease,
-                         Timestamp until) {
+// An expired lease can still be written again as long as no other node has revoked it.
+Task<absl::Status> PutLease(AdvisoryLocks::Lease* lease, LeaseMark mark,
+                            txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
                       co_await transaction->Get({LeaseKey(lease->id)}, txn::LockMode::kExclusive));
-  if (lease->written.is_set() && !rows.front()) {
+  if (lease->row.written().is_set() && !rows.front()) {
     lease->revoked = true;
     co_return absl::FailedPreconditionError("the lease was revoked");
   }
-  std::string record;
-  storage::AppendFixed64(static_cast<uint64_t>(until.nanoseconds()), &record);
-  co_return transaction->Put(LeaseKey(lease->id), std::move(record));
+  co_return transaction->Put(LeaseKey(lease->id), EncodeLeaseMark(mark));
 }
 
 }  // namespace
 
 std::optional<Timestamp> AdvisoryLocks::Ticket::HeldUntil() const {
-  return lease->revoked ? std::nullopt : std::optional(Timestamp(lease->until));
+  return lease->revoked ? std::nullopt : std::optional(lease->row.until());
 }
 
 AdvisoryLocks::AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime,
-                             txn::Gateway* gateway)
+                             txn::Gateway* gateway, NodeLiveness* liveness)
     : world_(*world),
       truetime_(*truetime),
       gateway_(*gateway),
+      liveness_(*liveness),
       home_(runtime::Executor::Current()),
       scope_(home_) {}
 
@@ -190,8 +204,7 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
 Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::AcquireAtHome(
     Wanted wanted) {
   if (lease_ == nullptr || lease_->revoked) {
-    lease_ = std::make_shared<Lease>();
-    lease_->id = world_.random().Next();
+    lease_ = std::make_shared<Lease>(world_.random().Next(), &liveness_, &gateway_);
     scope_.Spawn(KeepLease(lease_));
     scope_.Spawn(Sweep());
   }
@@ -217,8 +230,8 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
 }
 
 Task<absl::StatusOr<bool>> AdvisoryLocks::Obtain(const Ticket* ticket, bool wait) {
-  const absl::Status leased =
-      co_await runtime::WithTimeout(gateway_.options().call_max, WaitFor(&ticket->lease->written));
+  const absl::Status leased = co_await runtime::WithTimeout(gateway_.options().call_max,
+                                                            WaitFor(&ticket->lease->row.written()));
   if (absl::IsDeadlineExceeded(leased)) {
     co_return absl::UnavailableError("the shard that stores advisory locks does not answer");
   }
@@ -239,7 +252,12 @@ Task<absl::Status> AdvisoryLocks::Request(txn::Transaction* transaction, const T
   const auto is_own = std::bind_front(&AdvisoryRequest::Is, ticket->request);
   CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, ticket->key));
   if (std::ranges::none_of(queue, is_own)) queue.push_back(ticket->request);
-  CO_RETURN_IF_ERROR(co_await RevokeExpired(transaction, &truetime_, &queue));
+  // Only the leases in the way matter, and this node's own if it may have expired.
+  std::set<uint64_t> doubtful = LeasesOf(BlockersOf(ticket->request, queue));
+  doubtful.insert(ticket->lease->id);
+  if (truetime_.Before(ticket->lease->row.until())) doubtful.erase(ticket->lease->id);
+  CO_RETURN_IF_ERROR(
+      co_await RevokeExpired(transaction, &gateway_, &truetime_, std::move(doubtful), &queue));
   const auto own = std::ranges::find_if(queue, is_own);
   if (own == queue.end())
     co_return absl::UnavailableError("this node's lease for advisory locks has expired");
@@ -250,8 +268,8 @@ Task<absl::Status> AdvisoryLocks::Request(txn::Transaction* transaction, const T
 
 Task<absl::Status> AdvisoryLocks::WaitForTurn(const Ticket* ticket) {
   runtime::MonotonicTime checked = home_.Now();
-  for (Duration pause = kPollMin;; pause = std::min(2 * pause, kPollMax)) {
-    (co_await runtime::WithTimeout(pause, WaitFor(&released_))).IgnoreError();
+  for (runtime::Backoff backoff(kPollMin, kPollMax);;) {
+    (co_await runtime::WithTimeout(backoff.Next(), WaitFor(&released_))).IgnoreError();
     CO_RETURN_IF_ERROR(co_await runtime::Yield());  // Reports a cancellation.
     CO_ASSIGN_OR_RETURN(AdvisoryQueues queues,
                         co_await ReadQueues(&gateway_, &truetime_, EncodeAdvisoryKey(ticket->key)));
@@ -316,19 +334,15 @@ Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::ListAtHome() {
 // --- The lease ---
 
 Task<void> AdvisoryLocks::KeepLease(std::shared_ptr<Lease> lease) {
-  while (lease->tickets > 0 && !lease->revoked) {
-    const Timestamp until = std::max(Timestamp(lease->until), truetime_.Now().latest + kLease);
-    const absl::StatusOr<Timestamp> renewed = co_await gateway_.Run(
-        [&](txn::Transaction* transaction) { return Renew(transaction, lease.get(), until); });
-    if (renewed.ok()) {
-      lease->until = until.nanoseconds();
-      lease->written.Set();
-    }
-    if (!(co_await runtime::SleepFor(renewed.ok() ? kRenewEvery : kPollMax)).ok()) co_return;
+  const auto wanted = [&lease] { return lease->tickets > 0 && !lease->revoked; };
+  // A request may arrive before this task resumes.
+  while (wanted()) {
+    if (!(co_await lease->row.KeepWhile(wanted, std::bind_front(PutLease, lease.get()))).ok())
+      co_return;
   }
   if (lease->revoked) world_.experiments().Probe("sql.advisory_lease_revoked");
   if (lease_ == lease) lease_ = nullptr;
-  (co_await EndLease(lease->id)).IgnoreError();
+  lease->row.End((co_await EndLease(lease->id)).ok());
 }
 
 Task<absl::Status> AdvisoryLocks::EndLease(uint64_t id) {
@@ -343,7 +357,7 @@ Task<void> AdvisoryLocks::Sweep() {
   for (const auto& lock : *queues) {
     if (!lock.second.empty()) continue;
     const txn::Gateway::Body purge = [&](txn::Transaction* transaction) {
-      return Purge(transaction, &truetime_, lock.first);
+      return Purge(transaction, &gateway_, &truetime_, lock.first);
     };
     if (!(co_await gateway_.Run(purge)).ok()) co_return;
   }

@@ -2,8 +2,8 @@
 //
 // Storage:     a lock's queue is a row, changed in separate transactions. Unlike a row lock, an
 //              advisory lock therefore survives a change of leader and is never wounded.
-// Lease:       while a node has requests, it renews one lease row. Another node that finds the
-//              lease expired deletes that row, which revokes all its locks for good.
+// Lease:       while a node has requests, it keeps one row with a lease (sql/liveness). Another
+//              node that finds it expired deletes that row, which revokes all its locks for good.
 // Fencing:     a revocation commits after the lease's end. A holder commits only up to that time
 //              (Ticket::HeldUntil()), so its writes come before those of the next holder.
 // Waiting:     first come, first served. Waiters poll the row; a local release wakes them at once.
@@ -38,6 +38,8 @@ class Transaction;
 
 namespace sql {
 
+class NodeLiveness;
+
 class AdvisoryLocks {
  public:
   static constexpr runtime::Duration kLease = std::chrono::seconds(15);
@@ -60,7 +62,8 @@ class AdvisoryLocks {
   };
 
   // The arguments must outlive this object.
-  AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway);
+  AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+                NodeLiveness* liveness);
   runtime::Task<void> Close();
 
   // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a
@@ -93,6 +96,7 @@ class AdvisoryLocks {
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
+  NodeLiveness& liveness_;
   runtime::Executor& home_;
   std::shared_ptr<Lease> lease_;  // Null while the node has no requests.
   uint64_t requests_made_ = 0;

@@ -14,9 +14,10 @@ namespace sql {
 
 class Coordination {
  public:
-  Coordination(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway)
+  Coordination(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
+               NodeLiveness* liveness)
       : sequences_(world, truetime, gateway),
-        advisory_locks_(world, truetime, gateway),
+        advisory_locks_(world, truetime, gateway, liveness),
         notifications_(gateway) {}
 
   runtime::Task<void> Close() {

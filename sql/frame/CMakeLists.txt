@@ -59,5 +59,5 @@ add_floor(
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
-         sql/history sql/jobs sql/audit sql/print
+         sql/liveness sql/history sql/jobs sql/audit sql/print
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -22,10 +22,7 @@ using runtime::Timestamp;
 namespace {
 
 constexpr Duration kIntervalMax = std::chrono::seconds(5);
-// How long the hold for a node's snapshots outlasts the node.
-constexpr Duration kOwnHoldLength = std::chrono::minutes(2);
-constexpr Duration kOwnHoldRenewal = std::chrono::seconds(20);
-// The time that a node may take to store that hold, once it has noticed a snapshot.
+// The time that a node may take to store its hold, once it has noticed a snapshot.
 constexpr Duration kStoreAllowance = std::chrono::seconds(2);
 
 double InSeconds(Duration length) { return std::chrono::duration<double>(length).count(); }
@@ -51,10 +48,11 @@ Task<absl::StatusOr<HistoryState>> ReadHistoryState(txn::Gateway* gateway,
 }
 
 HistoryKeeper::HistoryKeeper(txn::Gateway* gateway, VersionedCatalog* catalogs,
-                             HistoryOptions options, HistoryRulesOf rules_of,
-                             OldestSnapshot oldest_snapshot)
+                             NodeLiveness* liveness, HistoryOptions options,
+                             HistoryRulesOf rules_of, OldestSnapshot oldest_snapshot)
     : gateway_(*gateway),
       catalogs_(*catalogs),
+      liveness_(*liveness),
       options_(std::move(options)),
       rules_of_(std::move(rules_of)),
       oldest_snapshot_(std::move(oldest_snapshot)),
@@ -80,20 +78,23 @@ Task<absl::Status> HistoryKeeper::HoldOpenSnapshots() {
   if (!rules_ || !world.level().Allows(runtime::feature::kHistoryHolds)) co_return absl::OkStatus();
   const Timestamp now = catalogs_.truetime().Now().earliest;
   const Timestamp oldest = co_await oldest_snapshot_(now - rules_->longest());
-  const HistoryHold hold{.name = absl::StrCat("node ", world.node().value()),
-                         .kind = "snapshot",
-                         .at = oldest,
-                         .expires = now + kOwnHoldLength};
+  const HistoryHold hold{
+      .name = absl::StrCat("node ", world.node().value()), .kind = "snapshot", .at = oldest};
   // The retention protects a young snapshot, so short statements cause no write.
   if (oldest > now - Interval()) {
-    if (std::exchange(own_hold_, std::nullopt))
-      co_return co_await ReleaseHold(&gateway_, hold.name);
-  } else if (!own_hold_ || own_hold_->at != oldest ||
-             own_hold_->expires + kOwnHoldRenewal < hold.expires) {
+    if (!own_lease_) co_return absl::OkStatus();
     own_hold_.reset();
-    CO_RETURN_IF_ERROR(co_await SetHold(&gateway_, hold));
-    own_hold_ = hold;
+    own_lease_->End((co_await ReleaseHold(&gateway_, hold.name)).ok());
+    own_lease_.reset();
+    co_return absl::OkStatus();
   }
+  if (!own_lease_) own_lease_.emplace(&liveness_, &gateway_, kNodeHoldTerms);
+  const bool lasts = own_lease_->kept() ||
+                     own_lease_->until() + kNodeHoldTerms.renewal >= now + kNodeHoldTerms.length;
+  if (lasts && own_hold_ && own_hold_->at == oldest) co_return absl::OkStatus();
+  own_hold_.reset();
+  CO_RETURN_IF_ERROR(co_await own_lease_->Write(std::bind_front(PutLeasedHold, hold)));
+  own_hold_ = hold;
   co_return absl::OkStatus();
 }
 
@@ -105,6 +106,10 @@ Task<absl::Status> HistoryKeeper::MoveBound() {
     stays_until_ = std::max(stays_until_, state.now + 2 * Interval() + kStoreAllowance);
   }
   rules_ = state.rules;
+  // If an operator has released the hold of snapshots that are still open, it is stored again.
+  if (own_hold_ && std::ranges::count(state.holds, own_hold_->name, &HistoryHold::name) == 0) {
+    own_hold_.reset();
+  }
   const HistoryHold* const oldest = state.OldestHold();
   oldest_hold_gauge_.Set(oldest == nullptr ? 0 : InSeconds(state.now - oldest->at));
   hold_limit_gauge_.Set(InSeconds(state.rules.longest()));

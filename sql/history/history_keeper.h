@@ -21,6 +21,7 @@
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/history/history_options.h"
 #include "sql/history/holds.h"
+#include "sql/liveness/node_lease.h"
 
 namespace sql {
 
@@ -54,8 +55,8 @@ class HistoryKeeper {
   // Returns txn::OpenSnapshots::OldestFrom() over all loops of the node.
   using OldestSnapshot = std::function<runtime::Task<runtime::Timestamp>(runtime::Timestamp)>;
 
-  HistoryKeeper(txn::Gateway* gateway, VersionedCatalog* catalogs, HistoryOptions options,
-                HistoryRulesOf rules_of, OldestSnapshot oldest_snapshot);
+  HistoryKeeper(txn::Gateway* gateway, VersionedCatalog* catalogs, NodeLiveness* liveness,
+                HistoryOptions options, HistoryRulesOf rules_of, OldestSnapshot oldest_snapshot);
 
   runtime::Task<void> Close() { return scope_.Close(); }
 
@@ -68,6 +69,7 @@ class HistoryKeeper {
 
   txn::Gateway& gateway_;
   VersionedCatalog& catalogs_;
+  NodeLiveness& liveness_;
   const HistoryOptions options_;
   const HistoryRulesOf rules_of_;
   const OldestSnapshot oldest_snapshot_;
@@ -77,7 +79,8 @@ class HistoryKeeper {
   std::optional<HistoryRules> rules_;  // As last read.
   // After the retention was shortened, the bound stays until every node has learned of that.
   runtime::Timestamp stays_until_ = runtime::Timestamp::Min();
-  std::optional<HistoryHold> own_hold_;
+  std::optional<NodeLease> own_lease_;   // Set while the node may have a hold.
+  std::optional<HistoryHold> own_hold_;  // Set if that hold is known to be stored.
   bool disk_is_low_ = false;
   runtime::TaskScope scope_{runtime::Executor::Current()};
 };

@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "runtime/status_macros.h"
 #include "sql/catalog/system_scan.h"
 #include "sql/history/holds.pb.h"
 
@@ -21,7 +22,8 @@ absl::StatusOr<HistoryHold> DecodeHold(const std::string& bytes) {
   return HistoryHold{.name = stored.name(),
                      .kind = stored.kind(),
                      .at = Timestamp(stored.at()),
-                     .expires = Timestamp(stored.expires())};
+                     .expires = Timestamp(stored.expires()),
+                     .incarnation = stored.incarnation()};
 }
 
 Task<absl::Status> TrySetHold(const HistoryHold* hold, txn::Transaction* transaction) {
@@ -45,11 +47,20 @@ absl::Status PutHold(const HistoryHold& hold, txn::Transaction* transaction) {
   stored.set_kind(hold.kind);
   stored.set_at(hold.at.nanoseconds());
   stored.set_expires(hold.expires.nanoseconds());
+  stored.set_incarnation(hold.incarnation);
   return transaction->Put(HoldKey(hold.name), stored.SerializeAsString());
 }
 
 absl::Status DeleteHold(const std::string& name, txn::Transaction* transaction) {
   return transaction->Delete(HoldKey(name));
+}
+
+Task<absl::Status> PutLeasedHold(HistoryHold hold, LeaseMark mark, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(
+      (co_await transaction->Get({HoldKey(hold.name)}, txn::LockMode::kExclusive)).status());
+  hold.expires = mark.until;
+  hold.incarnation = mark.incarnation;
+  co_return PutHold(hold, transaction);
 }
 
 Task<absl::Status> SetHold(txn::Gateway* gateway, HistoryHold hold) {
@@ -61,7 +72,15 @@ Task<absl::Status> ReleaseHold(txn::Gateway* gateway, std::string name, Timestam
 }
 
 Task<absl::StatusOr<std::vector<HistoryHold>>> ReadHolds(txn::ReadOnly* snapshot) {
-  return DecodeSystemRows(snapshot, SystemRows::kHolds, DecodeHold);
+  CO_ASSIGN_OR_RETURN(std::vector<HistoryHold> holds,
+                      co_await DecodeSystemRows(snapshot, SystemRows::kHolds, DecodeHold));
+  std::vector<LeaseMark> marks;
+  marks.reserve(holds.size());
+  for (const HistoryHold& hold : holds) marks.push_back({hold.expires, hold.incarnation});
+  CO_ASSIGN_OR_RETURN(const std::vector<Timestamp> ends,
+                      co_await ReadLeaseEnds(snapshot, std::move(marks), kNodeHoldTerms));
+  for (size_t i = 0; i < holds.size(); ++i) holds[i].expires = ends[i];
+  co_return holds;
 }
 
 }  // namespace sql

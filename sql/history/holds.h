@@ -10,6 +10,8 @@
 #ifndef SQL_HISTORY_HOLDS_H_
 #define SQL_HISTORY_HOLDS_H_
 
+#include <chrono>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -17,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "sql/liveness/liveness_rows.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
@@ -26,11 +29,19 @@ struct HistoryHold {
   std::string kind;  // For the operator, such as "backup" or "stream".
   runtime::Timestamp at;
   runtime::Timestamp expires = runtime::Timestamp::Max();
+  uint64_t incarnation = 0;  // Unless it is 0, this incarnation of a node postpones the expiry.
 };
+
+// The lease of the hold for a node's snapshots.
+inline constexpr LeaseTerms kNodeHoldTerms{.length = std::chrono::minutes(2),
+                                           .renewal = std::chrono::seconds(20)};
 
 // These take effect when the transaction commits. A hold replaces one of the same name.
 absl::Status PutHold(const HistoryHold& hold, txn::Transaction* transaction);
 absl::Status DeleteHold(const std::string& name, txn::Transaction* transaction);
+// PutHold() for a NodeLease, whose mark becomes the hold's expiry.
+runtime::Task<absl::Status> PutLeasedHold(HistoryHold hold, LeaseMark mark,
+                                          txn::Transaction* transaction);
 
 // The same, in transactions of their own. They can be repeated after any error.
 runtime::Task<absl::Status> SetHold(txn::Gateway* gateway, HistoryHold hold);
@@ -38,7 +49,8 @@ runtime::Task<absl::Status> SetHold(txn::Gateway* gateway, HistoryHold hold);
 runtime::Task<absl::Status> ReleaseHold(txn::Gateway* gateway, std::string name,
                                         runtime::Timestamp expired_by = runtime::Timestamp::Max());
 
-// Returns the holds by name, including those that have expired or passed the limit.
+// Returns the holds by name, including those that have expired or passed the limit. `expires`
+// includes the renewals of a hold's incarnation.
 runtime::Task<absl::StatusOr<std::vector<HistoryHold>>> ReadHolds(txn::ReadOnly* snapshot);
 
 }  // namespace sql

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/jobs/job_run.h"
+#include "sql/liveness/node_lease.h"
 
 namespace sql {
 
@@ -21,14 +22,19 @@ Task<void> AttachedJob::Record(std::shared_ptr<AttachedJob> self, Jobs* jobs, Jo
                 .attached = true,
                 .created = jobs->Now(),
                 .run = 1,
-                .node = jobs->world().node(),
-                .lease_end = jobs->Now() + kJobLease};
-  if (!(co_await jobs->gateway().Run(std::bind_front(InsertJob, &job))).ok()) co_return;
+                .node = jobs->world().node()};
+  NodeLease lease(&jobs->liveness(), &jobs->gateway(), kJobTerms);
+  const NodeLease::Store insert = [&job](LeaseMark mark, txn::Transaction* transaction) {
+    job.lease = mark;
+    return InsertJob(&job, transaction);
+  };
+  if (!(co_await lease.Write(insert)).ok()) co_return;
   self->id_ = job.id;
-  JobRun run(jobs, std::move(job));
-  while (absl::IsDeadlineExceeded(co_await runtime::WithTimeout(kJobRenewal, self->AwaitEnd()))) {
+  JobRun run(jobs, std::move(job), &lease);
+  while (
+      absl::IsDeadlineExceeded(co_await runtime::WithTimeout(kJobReportEvery, self->AwaitEnd()))) {
     run.progress() = self->progress_;
-    const absl::StatusOr<JobState> state = co_await run.Renew();
+    const absl::StatusOr<JobState> state = co_await run.Report();
     // If another node has recorded the job as failed, the work must not go on.
     if (absl::IsCancelled(state.status())) {
       self->state_ = JobState::kFailed;
@@ -38,7 +44,7 @@ Task<void> AttachedJob::Record(std::shared_ptr<AttachedJob> self, Jobs* jobs, Jo
   }
   run.progress() = self->progress_;
   if (self->ended_.is_set()) {
-    std::ignore = co_await run.Store(std::bind_front(&AttachedJob::Conclude, self.get()));
+    std::ignore = co_await run.End(std::bind_front(&AttachedJob::Conclude, self.get()));
   }
 }
 
@@ -54,7 +60,8 @@ void AttachedJob::Conclude(JobRecord* job) const {
 }
 
 Task<absl::Status> AttachedJob::Proceed() {
-  while (state_ == JobState::kPaused) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kJobRenewal));
+  while (state_ == JobState::kPaused)
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kJobReportEvery));
   if (state_ == JobState::kFailed) {
     co_return absl::AbortedError("another node ended the job because this node stopped responding");
   }

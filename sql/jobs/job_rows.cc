@@ -43,7 +43,8 @@ std::string EncodeJob(const JobRecord& job) {
   stored.set_finished(job.finished.nanoseconds());
   stored.set_run(job.run);
   stored.set_node(job.node.value());
-  stored.set_lease_end(job.lease_end.nanoseconds());
+  stored.set_lease_end(job.lease.until.nanoseconds());
+  stored.set_incarnation(job.lease.incarnation);
   stored.set_result(job.result);
   if (!job.error.ok()) {
     const ErrorReport report = ReportOf(job.error);
@@ -72,7 +73,7 @@ absl::StatusOr<JobRecord> DecodeJob(const std::string& bytes) {
                 .finished = Timestamp(stored.finished()),
                 .run = stored.run(),
                 .node = runtime::NodeId(stored.node()),
-                .lease_end = Timestamp(stored.lease_end()),
+                .lease = {Timestamp(stored.lease_end()), stored.incarnation()},
                 .result = stored.result()};
   // A statement that waits for the job must not take this for an abort of its own.
   if (!stored.sqlstate().empty()) {

@@ -16,7 +16,10 @@
 namespace sql {
 
 inline constexpr runtime::Duration kJobLease = std::chrono::seconds(10);
-inline constexpr runtime::Duration kJobRenewal = std::chrono::milliseconds(500);
+// How often a run stores its progress and learns its job's state.
+inline constexpr runtime::Duration kJobReportEvery = std::chrono::milliseconds(500);
+// A report that stores progress extends the lease too, so a busy job needs no further renewal.
+inline constexpr LeaseTerms kJobTerms{.length = kJobLease, .renewal = 2 * kJobReportEvery};
 
 inline txn::Key JobKey(SystemRows kind, JobId id) {
   return SystemKey(kind, static_cast<uint64_t>(id));

@@ -43,7 +43,7 @@ Task<absl::Status> JobRun::SaveCheckpoint(std::string checkpoint) {
 }
 
 Task<absl::Status> JobRun::Succeed(std::string result, txn::Transaction* transaction) {
-  // To upgrade the lock of Fence() could deadlock with a renewal.
+  // To upgrade the lock of Fence() could deadlock with a report.
   CO_RETURN_IF_ERROR((co_await LockOwn(txn::LockMode::kExclusive, transaction)).status());
   CO_RETURN_IF_ERROR(co_await Fence(transaction));
   co_return co_await Update([&result](JobRecord* job) { job->Succeed(result); }, transaction);
@@ -58,17 +58,35 @@ Task<absl::Status> JobRun::Update(std::function<void(JobRecord*)> update,
   co_return PutJob(job, transaction);
 }
 
-Task<absl::Status> JobRun::Store(std::function<void(JobRecord*)> update) {
-  co_return (co_await jobs_.gateway().Run(std::bind_front(&JobRun::Update, this, update))).status();
+Task<absl::Status> JobRun::End(std::function<void(JobRecord*)> conclude) {
+  const std::function<void(JobRecord*)> end = [&conclude](JobRecord* job) {
+    job->lease = {};
+    conclude(job);
+  };
+  const absl::Status ended =
+      (co_await jobs_.gateway().Run(std::bind_front(&JobRun::Update, this, end))).status();
+  lease_.End(/*row_is_clear=*/ended.ok() || absl::IsCancelled(ended));
+  co_return ended;
 }
 
-Task<absl::StatusOr<JobState>> JobRun::Renew() {
+Task<absl::StatusOr<JobState>> JobRun::Report() {
+  if (lease_.kept() && record_.progress == reported_) {
+    CO_ASSIGN_OR_RETURN(const JobRecord job, co_await jobs_.Find(id()));
+    if (!job.ended() && job.run == record_.run) co_return job.state;
+    co_return absl::CancelledError("the job has ended, or has a later run");
+  }
   JobState state = record_.state;
-  const auto renew = [this, &state](JobRecord* job) {
-    job->lease_end = jobs_.Now() + kJobLease;
-    state = job->state;
+  JobProgress progress;
+  const NodeLease::Store store = [&](LeaseMark mark, txn::Transaction* transaction) {
+    const auto report = [mark, &state, &progress](JobRecord* job) {
+      job->lease = mark;
+      state = job->state;
+      progress = job->progress;
+    };
+    return Update(report, transaction);
   };
-  CO_RETURN_IF_ERROR(co_await Store(renew));
+  CO_RETURN_IF_ERROR(co_await lease_.Write(store));
+  reported_ = std::move(progress);
   co_return state;
 }
 

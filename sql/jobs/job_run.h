@@ -15,12 +15,15 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/jobs/jobs.h"
+#include "sql/liveness/node_lease.h"
 
 namespace sql {
 
 class JobRun {
  public:
-  JobRun(Jobs* jobs, JobRecord record) : jobs_(*jobs), record_(std::move(record)) {}
+  // `lease` is the one in the job's row. It must outlive the run.
+  JobRun(Jobs* jobs, JobRecord record, NodeLease* lease)
+      : jobs_(*jobs), record_(std::move(record)), lease_(*lease), reported_(record_.progress) {}
 
   JobId id() const { return record_.id; }
   const JobSpec& spec() const { return record_.spec; }
@@ -42,11 +45,12 @@ class JobRun {
 
   // --- For the owner of the run ---
 
-  // Extends the lease, stores the progress, and returns the job's state. Fails with CANCELLED if
-  // the job has ended or has a later run.
-  runtime::Task<absl::StatusOr<JobState>> Renew();
-  // Stores the progress and what `update` changes. It calls `update` once in each attempt.
-  runtime::Task<absl::Status> Store(std::function<void(JobRecord*)> update);
+  // Stores the progress and the lease if they need it, and returns the job's state. Fails with
+  // CANCELLED if the job has ended or has a later run.
+  runtime::Task<absl::StatusOr<JobState>> Report();
+  // Ends the run and its lease. It stores the progress and what `conclude` changes, which it calls
+  // once in each attempt.
+  runtime::Task<absl::Status> End(std::function<void(JobRecord*)> conclude);
 
  private:
   // Returns the stored record, if this run is its latest.
@@ -57,6 +61,8 @@ class JobRun {
 
   Jobs& jobs_;
   JobRecord record_;
+  NodeLease& lease_;
+  JobProgress reported_;
 };
 
 }  // namespace sql

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/system_scan.h"
 #include "sql/jobs/job_rows.h"
+#include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
 #include "storage/faults.h"
 #include "txn/gateway/session_errors.h"
@@ -36,27 +37,29 @@ constexpr size_t kJobsOfAllUsersMax = 64;
 // From this run on, every error is final.
 constexpr int64_t kRunsMax = 100;
 
-bool NeedsRunner(const JobRecord& job, Timestamp now) {
-  return job.lease_end < now && (job.attached || job.state != JobState::kPaused);
+Task<absl::StatusOr<bool>> NeedsRunner(Jobs* jobs, const JobRecord* job) {
+  if (!job->attached && job->state == JobState::kPaused) co_return false;
+  co_return co_await HasLeaseEnded(&jobs->gateway(), &jobs->truetime(), job->lease, kJobTerms);
 }
 
 // Begins the next run. It leaves `adopted` empty if the job needs none.
 Task<absl::Status> TryAdopt(Jobs* jobs, JobId id, std::optional<JobRecord>* adopted,
-                            txn::Transaction* transaction) {
+                            LeaseMark lease, txn::Transaction* transaction) {
   adopted->reset();
   CO_ASSIGN_OR_RETURN(std::optional<JobRecord> job,
                       co_await LockJob(id, txn::LockMode::kExclusive, transaction));
-  const Timestamp now = jobs->Now();
-  if (!job || !NeedsRunner(*job, now)) co_return absl::OkStatus();
+  if (!job) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool needed, co_await NeedsRunner(jobs, &*job));
+  if (!needed) co_return absl::OkStatus();
   if (job->attached) {
     job->state = JobState::kFailed;
-    job->finished = now;
+    job->finished = jobs->Now();
     job->error =
         SqlError(sqlstate::kConnectionFailure, "the node of its session stopped responding");
   } else {
     ++job->run;
     job->node = jobs->world().node();
-    job->lease_end = now + kJobLease;
+    job->lease = lease;
     *adopted = job;
   }
   co_return PutJob(*job, transaction);
@@ -79,10 +82,10 @@ Task<absl::Status> TryStartScheduled(std::string name, Timestamp now,
   co_return PutJobSchedule(schedule, transaction);
 }
 
-// Renews the lease, and cancels `body` when the run must stop.
-Task<void> KeepLease(JobRun* run, runtime::CancelScope* body) {
-  while ((co_await runtime::SleepFor(kJobRenewal)).ok()) {
-    const absl::StatusOr<JobState> state = co_await run->Renew();
+// Reports regularly, and cancels `body` when the run must stop.
+Task<void> KeepReporting(JobRun* run, runtime::CancelScope* body) {
+  while ((co_await runtime::SleepFor(kJobReportEvery)).ok()) {
+    const absl::StatusOr<JobState> state = co_await run->Report();
     if (state.ok() ? *state != run->record().state : absl::IsCancelled(state.status())) {
       body->Cancel();
     }
@@ -105,10 +108,9 @@ bool MayPass(const absl::Status& error) {
 // Gives the job its state after a run that began in the state `began`.
 void Conclude(JobState began, const absl::StatusOr<std::string>& result, Timestamp now,
               JobRecord* job) {
-  job->lease_end = Timestamp::Min();
   if (absl::IsCancelled(result.status())) return;
   if (MayPass(result.status()) && job->run < kRunsMax) {
-    job->lease_end = now + kRetryPause;
+    job->lease.until = now + kRetryPause;
     if (began == JobState::kRunning) job->error = result.status();
   } else if (began != JobState::kRunning) {
     job->state = began == JobState::kFailing ? JobState::kFailed : JobState::kCancelled;
@@ -166,18 +168,24 @@ Task<absl::Status> JobRunner::Poll() {
         job.run == 0 && job.schedule.empty() && jobs_.Now() < job.created + kJobLease;
     if (offered && job.node != jobs_.world().node()) continue;
     const bool known = job.attached || kinds_.contains(job.spec.kind);
-    if (known && NeedsRunner(job, jobs_.Now()) && running_.insert(job.id).second) {
-      ++of_user;
-      scope_.Spawn(Adopt(job.id));
-    }
+    if (!known || running_.contains(job.id)) continue;
+    CO_ASSIGN_OR_RETURN(const bool needed, co_await NeedsRunner(&jobs_, &job));
+    if (!needed || scope_.closed()) continue;
+    running_.insert(job.id);
+    ++of_user;
+    scope_.Spawn(Adopt(job.id));
   }
   co_return absl::OkStatus();
 }
 
 Task<void> JobRunner::Adopt(JobId id) {
   std::optional<JobRecord> job;
-  if ((co_await jobs_.gateway().Run(std::bind_front(TryAdopt, &jobs_, id, &job))).ok() && job) {
-    JobRun run(&jobs_, *std::move(job));
+  NodeLease lease(&jobs_.liveness(), &jobs_.gateway(), kJobTerms);
+  const bool tried = (co_await lease.Write(std::bind_front(TryAdopt, &jobs_, id, &job))).ok();
+  if (!job) {
+    lease.End(/*row_is_clear=*/true);
+  } else if (tried) {
+    JobRun run(&jobs_, *std::move(job), &lease);
     co_await Drive(&run);
     woken_->Set();  // The job may need to be cleaned up.
   }
@@ -186,12 +194,12 @@ Task<void> JobRunner::Adopt(JobId id) {
 
 Task<void> JobRunner::Drive(JobRun* run) {
   runtime::CancelScope body(&scope_.cancel_scope());
-  runtime::TaskScope lease(loop_, &scope_.cancel_scope());
-  lease.Spawn(KeepLease(run, &body));
+  runtime::TaskScope reports(loop_, &scope_.cancel_scope());
+  reports.Spawn(KeepReporting(run, &body));
   absl::StatusOr<std::string> result =
       co_await runtime::Under(&body, RunOrCleanUp(&kinds_.at(run->spec().kind), run));
   if (!result.ok() && body.cancelled()) result = absl::CancelledError("the run was stopped");
-  co_await lease.Close();
+  co_await reports.Close();
   if (!result.ok() && !absl::IsCancelled(result.status())) {
     jobs_.world().log().Write(runtime::Severity::kWarning, "sql.job_run_failed",
                               {{"job", absl::StrCat(run->id())},
@@ -199,7 +207,7 @@ Task<void> JobRunner::Drive(JobRun* run) {
                                {"why", result.status().message()}});
   }
   Task<absl::Status> store =
-      run->Store(std::bind_front(Conclude, run->record().state, result, jobs_.Now()));
+      run->End(std::bind_front(Conclude, run->record().state, result, jobs_.Now()));
   if (scope_.closed()) {
     std::ignore = co_await runtime::Shielded(runtime::WithTimeout(kGiveUpMax, std::move(store)));
   } else {

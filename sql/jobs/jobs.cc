@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/backoff.h"
 #include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -72,13 +73,13 @@ Task<absl::StatusOr<JobId>> Jobs::Start(JobSpec spec) {
 
 Task<absl::StatusOr<std::string>> Jobs::Await(JobId id) {
   constexpr runtime::Duration kPauseMax = std::chrono::milliseconds(100);
-  for (runtime::Duration pause = kPauseMax / 16;; pause = std::min(2 * pause, kPauseMax)) {
+  for (runtime::Backoff backoff(kPauseMax / 16, kPauseMax);;) {
     const absl::StatusOr<JobRecord> job = co_await Find(id);
     if (!job.ok() && !absl::IsUnavailable(job.status())) co_return job.status();
     if (job.ok() && job->state == JobState::kSucceeded) co_return job->result;
     if (job.ok() && job->state == JobState::kCancelled) co_return JobCancelled(id);
     if (job.ok() && job->state == JobState::kFailed) co_return job->error;
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
   }
 }
 

@@ -22,10 +22,13 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "runtime/world.h"
+#include "sql/liveness/liveness_rows.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
+
+class NodeLiveness;
 
 using JobId = int64_t;
 
@@ -40,6 +43,8 @@ struct JobProgress {
   std::string phase = {};
   int64_t done = 0;
   int64_t total = 0;  // 0 if unknown.
+
+  friend bool operator==(const JobProgress&, const JobProgress&) = default;
 };
 
 // The numbers are stored. A job that is cancelling or failing is being cleaned up.
@@ -71,10 +76,10 @@ struct JobRecord {
   JobProgress progress = {};
   runtime::Timestamp created = runtime::Timestamp::Min();
   runtime::Timestamp finished = runtime::Timestamp::Min();
-  // The number of the latest run, its node, and the time after which another may begin.
+  // The number of the latest run, its node, and the lease after which another may begin.
   int64_t run = 0;
   runtime::NodeId node = {};
-  runtime::Timestamp lease_end = runtime::Timestamp::Min();
+  LeaseMark lease = {};
   std::string result = {};
   absl::Status error = {};
 };
@@ -98,8 +103,12 @@ class Jobs {
  public:
   // `wake` tells this node's runner that there is work.
   Jobs(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-       std::function<void()> wake)
-      : world_(*world), truetime_(*truetime), gateway_(*gateway), wake_(std::move(wake)) {}
+       NodeLiveness* liveness, std::function<void()> wake)
+      : world_(*world),
+        truetime_(*truetime),
+        gateway_(*gateway),
+        liveness_(*liveness),
+        wake_(std::move(wake)) {}
 
   // Requires level 2, and fails with 55000 below it.
   runtime::Task<absl::StatusOr<JobId>> Start(JobSpec spec);
@@ -122,6 +131,8 @@ class Jobs {
 
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
+  truetime::TrueTime& truetime() { return truetime_; }
+  NodeLiveness& liveness() { return liveness_; }
   runtime::Timestamp Now() const { return truetime_.Now().middle(); }
 
  private:
@@ -130,6 +141,7 @@ class Jobs {
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
+  NodeLiveness& liveness_;
   const std::function<void()> wake_;
 };
 

@@ -5,5 +5,5 @@ add_floor(
           transaction_catalog.cc sorted_entries.cc table_pages.cc expiry_schedules.cc
           library_watch.cc stored_keys.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
-         sql/plan sql/exec sql/define sql/jobs
+         sql/plan sql/exec sql/define sql/liveness sql/jobs
   PACKAGES absl::cleanup absl::inlined_vector absl::status absl::statusor absl::strings)

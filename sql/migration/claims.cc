@@ -4,12 +4,10 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "storage/coding.h"
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -17,15 +15,19 @@
 namespace sql {
 
 using runtime::Task;
-using runtime::Timestamp;
 
 namespace {
 
-absl::StatusOr<bool> HasExpired(const std::string& claim, const truetime::TrueTime& truetime) {
-  storage::Decoder record(claim);
-  const Timestamp until(static_cast<int64_t>(record.TakeFixed64()));
-  RETURN_IF_ERROR(record.Finish("a claim of a pending change"));
-  return truetime.After(until);
+Task<absl::StatusOr<bool>> HasExpired(txn::Gateway* gateway, const truetime::TrueTime* truetime,
+                                      std::string claim) {
+  CO_ASSIGN_OR_RETURN(const LeaseMark mark, DecodeLeaseMark(claim));
+  co_return co_await HasLeaseEnded(gateway, truetime, mark, kClaimTerms);
+}
+
+Task<absl::Status> PutClaim(uint64_t claim, LeaseMark mark, txn::Transaction* transaction) {
+  const txn::Key key = SystemKey(SystemRows::kClaims, claim);
+  CO_RETURN_IF_ERROR((co_await transaction->Get({key}, txn::LockMode::kExclusive)).status());
+  co_return transaction->Put(key, EncodeLeaseMark(mark));
 }
 
 Task<absl::Status> DeleteUnchanged(const txn::ScannedRow* row, txn::Transaction* transaction) {
@@ -36,14 +38,7 @@ Task<absl::Status> DeleteUnchanged(const txn::ScannedRow* row, txn::Transaction*
 
 }  // namespace
 
-Task<absl::Status> RenewClaim(txn::Gateway* gateway, truetime::TrueTime* truetime, uint64_t claim) {
-  std::string until;
-  storage::AppendFixed64(
-      static_cast<uint64_t>((truetime->Now().latest + kClaimLength).nanoseconds()), &until);
-  const std::unique_ptr<txn::Transaction> transaction = gateway->Begin();
-  CO_RETURN_IF_ERROR(transaction->Put(SystemKey(SystemRows::kClaims, claim), std::move(until)));
-  co_return (co_await transaction->Commit()).status();
-}
+NodeLease::Store StoreOfClaim(uint64_t claim) { return std::bind_front(PutClaim, claim); }
 
 Task<absl::Status> GiveUpClaim(txn::Gateway* gateway, uint64_t claim) {
   const std::unique_ptr<txn::Transaction> transaction = gateway->Begin();
@@ -57,7 +52,7 @@ Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* 
   CO_ASSIGN_OR_RETURN(const txn::Values values,
                       co_await reads->Get({SystemKey(SystemRows::kClaims, claim)}));
   if (!values.front()) co_return false;
-  CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(*values.front(), *truetime));
+  CO_ASSIGN_OR_RETURN(const bool expired, co_await HasExpired(gateway, truetime, *values.front()));
   if (expired) gateway->experiments().Probe("sql.claim_expired");
   co_return !expired;
 }
@@ -69,7 +64,7 @@ Task<absl::Status> DeleteExpiredClaims(txn::Gateway* gateway, truetime::TrueTime
     CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
     rest = page.rest;
     for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(const bool expired, HasExpired(row.value, *truetime));
+      CO_ASSIGN_OR_RETURN(const bool expired, co_await HasExpired(gateway, truetime, row.value));
       if (!expired) continue;
       CO_RETURN_IF_ERROR((co_await gateway->Run(std::bind_front(DeleteUnchanged, &row))).status());
     }

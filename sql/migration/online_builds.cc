@@ -11,7 +11,6 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
-#include "sql/migration/claims.h"
 #include "sql/migration/commits.h"
 
 namespace sql {
@@ -60,12 +59,8 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
   CO_ASSIGN_OR_RETURN(std::unique_ptr<RowAccess> locks, co_await job->context().lock_tables());
   if (claim_ == 0) {
     const uint64_t claim = random->Next() | 1;
-    const absl::Status made =
-        co_await RenewClaim(&service_.gateway(), &service_.catalogs().truetime(), claim);
-    if (absl::IsUnknown(made)) co_return absl::AbortedError("the build could not record its claim");
-    CO_RETURN_IF_ERROR(made);
+    CO_ASSIGN_OR_RETURN(released_, co_await service_.Hold(claim));
     claim_ = claim;
-    released_ = service_.Hold(claim);
   }
   std::set<TableId> roots;
   for (const Table* input : job->inputs()) roots.insert(RootOf(*catalog_.current(), *input).id);

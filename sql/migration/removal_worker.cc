@@ -1,15 +1,16 @@
 #include "sql/migration/removal_worker.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "runtime/backoff.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/removals.h"
+#include "sql/liveness/node_lease.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/claims.h"
 #include "sql/rows/row_codec.h"
@@ -117,13 +118,13 @@ Task<absl::Status> RemovalWorker::TakeOver() {
 }
 
 Task<void> RemovalWorker::KeepClaim() {
-  while ((co_await runtime::SleepFor(kClaimLength / 5)).ok()) {
-    (co_await RenewClaim(&gateway_, &truetime_, kRemovalClaim)).IgnoreError();
-  }
+  if (!(co_await runtime::SleepFor(kClaimTerms.renewal)).ok()) co_return;
+  NodeLease lease(&liveness_, &gateway_, kClaimTerms);
+  (co_await lease.KeepWhile([] { return true; }, StoreOfClaim(kRemovalClaim))).IgnoreError();
 }
 
 Task<void> RemovalWorker::Run() {
-  Duration pause = kPauseMin;
+  runtime::Backoff backoff(kPauseMin, kPauseMax);
   for (int failures = 0; again_ && failures < kFailuresMax;) {
     again_ = false;
     runtime::TaskScope claiming(runtime::Executor::Current());
@@ -133,8 +134,7 @@ Task<void> RemovalWorker::Run() {
     if (removed.ok()) continue;
     again_ = true;
     ++failures;
-    if (!(co_await runtime::SleepFor(pause)).ok()) break;
-    pause = std::min(2 * pause, kPauseMax);
+    if (!(co_await runtime::SleepFor(backoff.Next())).ok()) break;
   }
   running_ = false;
 }

@@ -19,11 +19,16 @@ class Gateway;
 
 namespace sql {
 
+class NodeLiveness;
+
 class RemovalWorker {
  public:
   // The arguments must outlive the worker.
-  RemovalWorker(txn::Gateway* gateway, truetime::TrueTime* truetime)
-      : gateway_(*gateway), truetime_(*truetime), scope_(runtime::Executor::Current()) {}
+  RemovalWorker(txn::Gateway* gateway, truetime::TrueTime* truetime, NodeLiveness* liveness)
+      : gateway_(*gateway),
+        truetime_(*truetime),
+        liveness_(*liveness),
+        scope_(runtime::Executor::Current()) {}
 
   // Makes the worker check for unfinished removals.
   void Wake();
@@ -38,6 +43,7 @@ class RemovalWorker {
 
   txn::Gateway& gateway_;
   truetime::TrueTime& truetime_;
+  NodeLiveness& liveness_;
   bool running_ = false;
   bool again_ = false;  // Wake() was called since the last check.
   runtime::TaskScope scope_;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -21,7 +20,10 @@ namespace {
 constexpr runtime::Duration kServicePause = std::chrono::seconds(1);
 constexpr runtime::Duration kServiceSweepInterval = 2 * kClaimLength;
 
-Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event->Wait(); }
+Task<void> KeepWrittenClaim(uint64_t claim, NodeLease* lease) {
+  if (!(co_await runtime::SleepFor(kClaimTerms.renewal)).ok()) co_return;
+  (co_await lease->KeepWhile([] { return true; }, StoreOfClaim(claim))).IgnoreError();
+}
 
 Task<absl::Status> ClearClaim(uint64_t claim, TransactionCatalog* catalog,
                               txn::Transaction* transaction) {
@@ -45,29 +47,36 @@ Task<absl::Status> TakeOverLegacyRows(TransactionCatalog* catalog, txn::Transact
 
 }  // namespace
 
-SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, Jobs* jobs,
-                             TableShards* shards)
+SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs,
+                             NodeLiveness* liveness, Jobs* jobs, TableShards* shards)
     : gateway_(*gateway),
       catalogs_(*catalogs),
+      liveness_(*liveness),
       jobs_(*jobs),
       shards_(shards),
       table_ids_(gateway),
-      removals_(gateway, &catalogs->truetime()),
+      removals_(gateway, &catalogs->truetime(), liveness),
       scope_(runtime::Executor::Current()) {}
 
-std::shared_ptr<runtime::Event> SchemaService::Hold(uint64_t claim) {
+Task<absl::StatusOr<std::shared_ptr<runtime::Event>>> SchemaService::Hold(uint64_t claim) {
+  auto lease = std::make_unique<NodeLease>(&liveness_, &gateway_, kClaimTerms);
+  const absl::Status made = co_await lease->Write(StoreOfClaim(claim));
+  if (absl::IsUnknown(made)) co_return absl::AbortedError("the build could not record its claim");
+  CO_RETURN_IF_ERROR(made);
   auto released = std::make_shared<runtime::Event>();
   watched_.insert(claim);
-  if (!scope_.closed()) scope_.Spawn(RunHold(claim, released));
-  return released;
+  if (!scope_.closed()) scope_.Spawn(RunHold(claim, std::move(lease), released));
+  co_return released;
 }
 
-Task<void> SchemaService::RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released) {
-  while (absl::IsDeadlineExceeded(
-      co_await runtime::WithTimeout(kClaimLength / 5, AwaitEvent(released.get())))) {
-    (co_await RenewClaim(&gateway_, &catalogs_.truetime(), claim)).IgnoreError();
-  }
+Task<void> SchemaService::RunHold(uint64_t claim, std::unique_ptr<NodeLease> lease,
+                                  std::shared_ptr<runtime::Event> released) {
+  runtime::TaskScope keeping(runtime::Executor::Current());
+  keeping.Spawn(KeepWrittenClaim(claim, lease.get()));
+  (co_await released->Wait()).IgnoreError();
+  co_await keeping.Close();
   co_await Revoke(claim);
+  lease->End(/*row_is_clear=*/!watched_.contains(claim));
 }
 
 std::shared_ptr<AttachedJob> SchemaService::Attach(JobSpec spec) {

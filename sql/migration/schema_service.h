@@ -13,12 +13,14 @@
 #include <set>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "sql/catalog/table_ids.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/jobs/attached_job.h"
+#include "sql/liveness/node_lease.h"
 #include "sql/migration/removal_worker.h"
 
 namespace sql {
@@ -29,7 +31,8 @@ class TableShards;
 class SchemaService {
  public:
   // If `shards` is null, tables cannot have dedicated shards or a placement.
-  SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, Jobs* jobs, TableShards* shards);
+  SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, NodeLiveness* liveness,
+                Jobs* jobs, TableShards* shards);
 
   txn::Gateway& gateway() { return gateway_; }
   VersionedCatalog& catalogs() { return catalogs_; }
@@ -37,8 +40,8 @@ class SchemaService {
   TableIds& table_ids() { return table_ids_; }
   RemovalWorker& removals() { return removals_; }
 
-  // Renews a claim until the caller sets the returned event, and then revokes it.
-  std::shared_ptr<runtime::Event> Hold(uint64_t claim);
+  // Records a claim, keeps it until the caller sets the returned event, and then revokes it.
+  runtime::Task<absl::StatusOr<std::shared_ptr<runtime::Event>>> Hold(uint64_t claim);
   // Lists a build as a job until the caller ends it.
   std::shared_ptr<AttachedJob> Attach(JobSpec spec);
   // Watches another transaction's claim, and revokes it if it expires.
@@ -50,7 +53,8 @@ class SchemaService {
   runtime::Task<void> Close();
 
  private:
-  runtime::Task<void> RunHold(uint64_t claim, std::shared_ptr<runtime::Event> released);
+  runtime::Task<void> RunHold(uint64_t claim, std::unique_ptr<NodeLease> lease,
+                              std::shared_ptr<runtime::Event> released);
   runtime::Task<void> RunSupervision(uint64_t claim);
   runtime::Task<void> SweepForever();
   runtime::Task<absl::Status> Sweep(LibraryWatch* libraries);
@@ -60,6 +64,7 @@ class SchemaService {
 
   txn::Gateway& gateway_;
   VersionedCatalog& catalogs_;
+  NodeLiveness& liveness_;
   Jobs& jobs_;
   TableShards* const shards_;
   TableIds table_ids_;

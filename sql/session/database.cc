@@ -124,6 +124,7 @@ Task<void> Database::Close() {
   if (StatisticsKeeper* const keeper = core_->own_keeper()) co_await keeper->Close();
   co_await core_->schema().Close();
   if (core_->options().primary == nullptr) co_await core_->coordination().Close();
+  if (core_->options().primary == nullptr) co_await core_->liveness().Close();
   co_await core_->catalogs().Close();
   if (core_->options().primary == nullptr && core_->schema_lease() != nullptr) {
     co_await core_->schema_lease()->Close();

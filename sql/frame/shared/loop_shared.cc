@@ -14,7 +14,7 @@ namespace sql {
 using runtime::Task;
 
 void LoopShared::StartHistoryKeeper() {
-  history_keeper_.emplace(&gateway_, &catalogs_, options_.history,
+  history_keeper_.emplace(&gateway_, &catalogs_, &liveness(), options_.history,
                           std::bind_front(ClusterHistoryRules, options_.history.retention),
                           std::bind_front(&NodeShared::OldestSnapshot, shared_.get()));
 }

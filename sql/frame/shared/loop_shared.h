@@ -29,6 +29,7 @@
 #include "sql/frame/shared/temporary_schemas.h"
 #include "sql/history/history_keeper.h"
 #include "sql/jobs/job_runner.h"
+#include "sql/liveness/node_liveness.h"
 #include "sql/migration/schema_service.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
@@ -53,9 +54,11 @@ class LoopShared {
         long_texts_(world, options.workspace),
         own_schema_lease_(MakeSchemaLease(builtins)),
         catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
-        jobs_(world, truetime, gateway,
+        own_liveness_(primary == nullptr ? std::make_unique<NodeLiveness>(world, truetime, gateway)
+                                         : nullptr),
+        jobs_(world, truetime, gateway, &liveness(),
               [this] { (primary_ != nullptr ? primary_ : this)->job_runner_->Wake(); }),
-        schema_(gateway, &catalogs_, &jobs_, options.table_shards),
+        schema_(gateway, &catalogs_, &liveness(), &jobs_, options.table_shards),
         own_keeper_(MakeKeeper()),
         sizes_(primary != nullptr ? primary->own_keeper_.get() : own_keeper_.get()),
         temporary_schemas_(this, std::move(drop_schema)),
@@ -67,7 +70,7 @@ class LoopShared {
     if (primary != nullptr) return;
     schema_.StartSweeping();
     temporary_schemas_.StartSweeping();
-    own_coordination_.emplace(world, truetime, gateway);
+    own_coordination_.emplace(world, truetime, gateway, &liveness());
     job_runner_.emplace(&jobs_);
     if (options.history.bound != nullptr) StartHistoryKeeper();
   }
@@ -79,6 +82,7 @@ class LoopShared {
     return (primary_ != nullptr ? *primary_ : *this).own_schema_lease_.get();
   }
   VersionedCatalog& catalogs() { return catalogs_; }
+  NodeLiveness& liveness() { return *(primary_ != nullptr ? *primary_ : *this).own_liveness_; }
   SchemaService& schema() { return schema_; }
   Jobs& jobs() { return jobs_; }
   // Only the primary Database has these two. Otherwise they are null.
@@ -159,6 +163,7 @@ class LoopShared {
   LongTexts long_texts_;
   const std::unique_ptr<SchemaLease> own_schema_lease_;
   VersionedCatalog catalogs_;
+  const std::unique_ptr<NodeLiveness> own_liveness_;
   Jobs jobs_;
   std::optional<JobRunner> job_runner_;
   std::optional<HistoryKeeper> history_keeper_;

@@ -13,6 +13,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/liveness/node_lease.h"
 #include "sql/migration/claims.h"
 
 namespace sql {
@@ -22,7 +23,7 @@ using runtime::Task;
 namespace {
 
 // A claim must be expired in two sweeps in a row. After an outage of the whole cluster, that gives
-// its node the time to renew it.
+// its node the time to write it again.
 constexpr runtime::Duration kSweepInterval = 2 * kClaimLength;
 
 // Returns 0 unless the schema is temporary.
@@ -49,12 +50,13 @@ void TemporarySchemas::Release(TableId database, std::string name) {
 }
 
 Task<void> TemporarySchemas::KeepClaim() {
-  while (in_use_ > 0) {
-    (co_await RenewClaim(&database_.gateway(), &database_.catalogs().truetime(), claim_))
-        .IgnoreError();
-    if (!(co_await runtime::SleepFor(kClaimLength / 5)).ok()) co_return;
+  NodeLease lease(&database_.liveness(), &database_.gateway(), kClaimTerms);
+  const auto in_use = [this] { return in_use_ > 0; };
+  // A session may acquire a name before this task resumes.
+  while (in_use()) {
+    if (!(co_await lease.KeepWhile(in_use, StoreOfClaim(claim_))).ok()) co_return;
   }
-  (co_await GiveUpClaim(&database_.gateway(), std::exchange(claim_, 0))).IgnoreError();
+  lease.End((co_await GiveUpClaim(&database_.gateway(), std::exchange(claim_, 0))).ok());
 }
 
 Task<void> TemporarySchemas::DropReleased(TableId database, std::string name) {

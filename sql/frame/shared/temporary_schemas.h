@@ -1,6 +1,6 @@
 // TemporarySchemas: names the temporary schemas of one loop's sessions, and drops them afterwards.
 //
-// A name has the form pg_temp_CLAIM_NUMBER. The loop renews the claim (sql/migration/claims.h)
+// A name has the form pg_temp_CLAIM_NUMBER. The loop keeps the claim (sql/migration/claims.h)
 // while any of its schemas is in use. Each node sweeps the catalog for the schemas of expired
 // claims, so a crash leaves nothing behind.
 //
