@@ -9,6 +9,7 @@
 #include "cluster/neighbours.h"
 #include "cluster/records.h"
 #include "runtime/addressee.h"
+#include "runtime/backoff.h"
 #include "runtime/deadline.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
@@ -269,12 +270,11 @@ Task<absl::Status> ShardDirectory::Refresh(GroupId group, uint64_t generation) {
 
 Task<void> ShardDirectory::LookUp(Search* search, NodeId node, runtime::Duration delay, int tries) {
   if (delay > runtime::Duration(0) && !(co_await runtime::SleepFor(delay)).ok()) co_return;
-  for (runtime::Duration pause = kRefreshPauseMin; tries > 0; --tries) {
+  for (runtime::Backoff backoff(kRefreshPauseMin, kRefreshPauseMax); tries > 0; --tries) {
     world_.experiments().Probe("cluster.shard_looked_up");
     const bool answered = (co_await Ask(node, search->request)).ok();
-    if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(backoff.Next())).ok()) co_return;
     if (answered && !std::exchange(search->answered, true)) changed_.Set();
-    pause = std::min(2 * pause, kRefreshPauseMax);
   }
 }
 

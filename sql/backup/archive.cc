@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "runtime/backoff.h"
 #include "runtime/blocking.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -56,6 +57,7 @@ Task<absl::Status> Archive::EnsureKey(std::string unique) {
 
 Task<absl::Status> Archive::Try(const char* verb, std::string name,
                                 std::function<absl::Status()> call) {
+  runtime::Backoff backoff(kFirstStorePause, runtime::Duration::max());
   for (int tries = 1;; ++tries) {
     const absl::Status status =
         co_await runtime::RunBlocking(&world_->blocking(), call, runtime::Blocks::kLong);
@@ -65,7 +67,7 @@ Task<absl::Status> Archive::Try(const char* verb, std::string name,
                          absl::StrCat("could not ", verb, " \"", NameOfPlace(place_), "/", name,
                                       "\": ", status.message()));
     }
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kFirstStorePause * (1 << (tries - 1))));
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/backoff.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/event.h"
@@ -179,17 +180,16 @@ Task<void> SchemaLease::Holder::RenewForever() {
     if (truetime_.TimeSafe()) inherited_ = now + kLeaseReach;
     if (!truetime_.TimeSafe() && !(co_await runtime::SleepFor(kRenewalPause)).ok()) co_return;
   }
-  for (Duration pause = kRenewalPause; !scope_.closed();) {
+  for (runtime::Backoff backoff(kRenewalPause, kRenewalPauseMax); !scope_.closed();) {
     if (runtime::Now() < NextRenewal()) {
       wake_.Reset();
       co_await runtime::WithDeadline(NextRenewal(), AwaitWake());
     } else if (!world_.level().Allows(runtime::feature::kSchemaLeases)) {
       if (!(co_await runtime::SleepFor(kRenewalPauseMax)).ok()) co_return;
     } else if ((co_await Renew()).ok()) {
-      pause = kRenewalPause;
-    } else {
-      if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
-      pause = std::min(2 * pause, kRenewalPauseMax);
+      backoff.Reset();
+    } else if (!(co_await runtime::SleepFor(backoff.Next())).ok()) {
+      co_return;
     }
   }
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/backoff.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
@@ -50,12 +51,12 @@ class Sender {
   // Returns only with an error.
   Task<absl::Status> SendWindows() {
     CO_RETURN_IF_ERROR(co_await SendKeepalive());
-    for (Duration pause = kPauseMin;;) {
+    for (runtime::Backoff idle(2 * kPauseMin, kPauseMax);;) {
       CO_RETURN_IF_ERROR(co_await ReadWindow());
       CO_ASSIGN_OR_RETURN(const size_t sent, co_await SendMessages());
       CO_RETURN_IF_ERROR(co_await SendKeepalive());
-      pause = sent > 0 ? kPauseMin : std::min(2 * pause, kPauseMax);
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
+      if (sent > 0) idle.Reset();
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(sent > 0 ? kPauseMin : idle.Next()));
     }
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/backoff.h"
 #include "runtime/blocking.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
@@ -246,7 +247,7 @@ std::shared_ptr<const std::string> LogCommitter::MakePayload(
 
 runtime::Task<absl::Status> LogCommitter::WriteUntilDurable(
     std::shared_ptr<const std::string> payload) {
-  runtime::Duration backoff = kBackoffMin;
+  runtime::Backoff backoff(kBackoffMin, kBackoffMax);
   while (true) {
     const absl::Status written = co_await WriteOnce(payload, nullptr);
     if (written.ok() || state_ == LogState::kDamaged || closing_.is_set()) {
@@ -256,8 +257,7 @@ runtime::Task<absl::Status> LogCommitter::WriteUntilDurable(
       co_return written;
     }
     SetState(absl::IsResourceExhausted(written) ? LogState::kFull : LogState::kStalled, written);
-    (co_await runtime::WithTimeout(backoff, WaitFor(&closing_))).IgnoreError();
-    backoff = std::min(2 * backoff, kBackoffMax);
+    (co_await runtime::WithTimeout(backoff.Next(), WaitFor(&closing_))).IgnoreError();
   }
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/backoff.h"
 #include "runtime/blocking.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
@@ -239,13 +240,12 @@ void Store::RefuseQueued(const absl::Status& why) {
 
 // The writer task: writes queued batches while the store is open, and otherwise reopens it.
 Task<void> Store::RunWrites() {
-  Duration pause = options_.retry_pause_min;
+  runtime::Backoff backoff(options_.retry_pause_min, options_.retry_pause_max);
   while (state_ != StoreState::kDamaged && state_ != StoreState::kClosed) {
     if (state_ != StoreState::kOpen) {
-      if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
-      pause = std::min(2 * pause, options_.retry_pause_max);
+      if (!(co_await runtime::SleepFor(backoff.Next())).ok()) co_return;
       co_await Reopen();
-      if (state_ == StoreState::kOpen && database_->in_memory()) pause = options_.retry_pause_min;
+      if (state_ == StoreState::kOpen && database_->in_memory()) backoff.Reset();
     } else if (to_compact_) {
       co_await BeginCompaction();
     } else if (queue_.empty()) {
@@ -258,7 +258,7 @@ Task<void> Store::RunWrites() {
       if (!(co_await runtime::SleepFor(std::chrono::milliseconds(1))).ok()) co_return;
     } else {
       co_await WriteQueued();
-      if (state_ == StoreState::kOpen) pause = options_.retry_pause_min;
+      if (state_ == StoreState::kOpen) backoff.Reset();
     }
   }
 }

@@ -62,10 +62,9 @@ Task<GroupCaller::Next> GroupCaller::Judge(GroupId group, NodeId asked, absl::St
   if (tries->hurried) co_return Next{.again = true};
   const bool seeks_leader = !refusal || refusal->kind == Refusal::Kind::kNotLeader;
   if (seeks_leader && ++tries->failures < kElectionTries) {
-    tries->backoff = std::min(tries->backoff, options_.backoff_max / 4);
+    tries->backoff.ShortenTo(options_.backoff_max / 4);
   }
-  const Duration pause = world_.random().Uniform(tries->backoff / 2, tries->backoff);
-  tries->backoff = std::min(2 * tries->backoff, options_.backoff_max);
+  const Duration pause = tries->backoff.NextWithJitter(world_.random());
   const MonotonicTime now = runtime::Executor::Current().Now();
   absl::Status slept = co_await runtime::SleepUntil(std::min(now + pause, deadline));
   if (!slept.ok()) co_return Next{.end = std::move(slept)};

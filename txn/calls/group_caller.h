@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "runtime/backoff.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
@@ -96,7 +97,7 @@ class GroupCaller {
   };
   // The retry state of one call.
   struct Tries {
-    runtime::Duration backoff;
+    runtime::Backoff backoff;
     int failures = 0;
     bool hurried = false;  // The last try followed a redirection without a pause.
     absl::Status last = {};
@@ -166,7 +167,7 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::Try(runtime::Method<Request, R
                                                       MonotonicTime deadline, Repeat repeat,
                                                       runtime::Duration attempt_max) {
   request.set_group(group.value());
-  Tries tries{.backoff = options_.backoff_min};
+  Tries tries{.backoff = {options_.backoff_min, options_.backoff_max}};
   while (true) {
     const runtime::Duration left = deadline - runtime::Executor::Current().Now();
     if (left <= runtime::Duration(0)) co_return Late(group, tries);

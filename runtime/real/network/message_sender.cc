@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/backoff.h"
 #include "runtime/deadline.h"
 #include "runtime/real/network/shared_call.h"
 #include "runtime/real/network/wire.h"
@@ -26,13 +27,6 @@ constexpr Duration kRetryDelayMax = std::chrono::seconds(1);
 
 // Bytes charged per message or request, beyond its payload, for the queue entry and framing.
 constexpr size_t kMessageOverhead = 64;
-
-// The delay before attempt number `failures` + 1, before jitter.
-Duration RetryDelay(int failures) {
-  Duration delay = kRetryDelayMin;
-  for (int i = 1; i < failures && delay < kRetryDelayMax; ++i) delay *= 2;
-  return std::min(delay, kRetryDelayMax);
-}
 
 Task<absl::Status> WaitUntilSet(runtime::Event* event) { co_return co_await event->Wait(); }
 
@@ -138,7 +132,7 @@ void MessageSender::Forget(const SharedCall& call) {
 }
 
 Task<void> MessageSender::Run() {
-  while (true) {
+  for (runtime::Backoff backoff(kRetryDelayMin, kRetryDelayMax);;) {
     const std::string address = address_;
     reconnect_now_.Reset();
     {
@@ -148,8 +142,8 @@ Task<void> MessageSender::Run() {
       attempt_ = nullptr;
       Ended(address, std::string(reason.message()));
     }
-    const Duration delay = RetryDelay(failures_);
-    const Duration drawn = loop_->random().Uniform(delay / 2, delay);
+    if (failures_ <= 1) backoff.Reset();
+    const Duration drawn = backoff.NextWithJitter(loop_->random());
     const absl::Status woken = co_await runtime::WithTimeout(drawn, WaitUntilSet(&reconnect_now_));
     if (!woken.ok() && !absl::IsDeadlineExceeded(woken)) co_return;
     unreachable_.clear();
