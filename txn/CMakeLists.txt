@@ -24,6 +24,7 @@ add_floor(
           leader/stager.cc shard/part.cc shard/shard_state_stage.cc shard/staging_area.cc
           gateway/read_write_programs.cc shard/vacant_state.cc leader/deadlock_detector.cc
           leader/proposed_commits.cc gateway/unlocked_reads.cc leader/locked_read.cc
+          gateway/attempts.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor

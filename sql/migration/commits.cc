@@ -1,14 +1,14 @@
 #include "sql/migration/commits.h"
 
-#include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
 #include "sql/migration/transaction_catalog.h"
+#include "txn/gateway/attempts.h"
 
 namespace sql {
 
@@ -42,40 +42,57 @@ namespace {
 
 using AttemptEnded = std::function<void(const absl::StatusOr<runtime::Timestamp>&)>;
 
-Task<absl::Status> RunAttempts(txn::Gateway* gateway, txn::Gateway::Body body,
-                               std::optional<txn::Age> age, AttemptEnded ended) {
-  runtime::Duration pause = gateway->options().backoff_min;
-  for (int attempt = 1;; ++attempt) {
-    std::unique_ptr<txn::Transaction> transaction = gateway->Begin(age);
-    age = transaction->age();
-    absl::Status status = co_await body(transaction.get());
-    // An error of the body's own would only happen again.
-    if (!status.ok() && !transaction->lost()) co_return status;
-    if (status.ok()) {
-      gateway->experiments().Probe("sql.wait.build_step");
-      absl::StatusOr<runtime::Timestamp> committed = co_await transaction->Commit();
-      if (absl::IsUnknown(committed.status())) {
-        gateway->experiments().Probe("sql.build_step_unknown");
-        committed = co_await ConcludeCommit(gateway, transaction.get(), committed.status());
-      }
-      if (ended != nullptr) ended(committed);
-      status = committed.status();
-    }
-    // The client's own transaction has certainly not committed.
-    if (absl::IsUnknown(status))
-      co_return absl::AbortedError("a step of the schema change was lost");
-    if (!absl::IsAborted(status) || attempt >= gateway->options().attempts_max) co_return status;
-    transaction.reset();
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
-    pause = std::min(2 * pause, gateway->options().backoff_max);
+// The attempts of one internal transaction of a schema change.
+class BuildStepAttempts final : public txn::Attempts {
+ public:
+  BuildStepAttempts(txn::Gateway* gateway, txn::Gateway::Body body, std::optional<txn::Age> age,
+                    AttemptEnded ended)
+      : Attempts(gateway, gateway->options().attempts_max),
+        body_(std::move(body)),
+        age_(age),
+        ended_(std::move(ended)) {}
+
+  Task<absl::Status> Try() override;
+
+ private:
+  std::optional<std::string> Obstacle() const override { return obstacle_; }
+
+  const txn::Gateway::Body body_;
+  std::optional<txn::Age> age_;
+  const AttemptEnded ended_;
+  std::optional<std::string> obstacle_;
+};
+
+Task<absl::Status> BuildStepAttempts::Try() {
+  const std::unique_ptr<txn::Transaction> transaction = BeginWith(&age_);
+  absl::Status status = co_await body_(transaction.get());
+  if (!status.ok() && !transaction->lost()) {
+    obstacle_ = "an error of the body's own would only happen again";
+    co_return status;
   }
+  if (status.ok()) {
+    gateway().experiments().Probe("sql.wait.build_step");
+    absl::StatusOr<runtime::Timestamp> committed = co_await transaction->Commit();
+    if (absl::IsUnknown(committed.status())) {
+      gateway().experiments().Probe("sql.build_step_unknown");
+      committed = co_await ConcludeCommit(&gateway(), transaction.get(), committed.status());
+    }
+    if (ended_ != nullptr) ended_(committed);
+    status = committed.status();
+  }
+  if (!absl::IsUnknown(status)) co_return status;
+  obstacle_ = "the step may still commit";
+  // The client's own transaction has certainly not committed.
+  co_return absl::AbortedError("a step of the schema change was lost");
 }
 
 }  // namespace
 
 Task<absl::Status> RunExactlyOnce(txn::Gateway* gateway, txn::Gateway::Body body,
                                   std::optional<txn::Age> age) {
-  return RunAttempts(gateway, std::move(body), age, nullptr);
+  BuildStepAttempts attempts(gateway, std::move(body), age, nullptr);
+  absl::Status first = co_await attempts.Try();
+  co_return co_await attempts.RepeatAfter(std::move(first));
 }
 
 Task<absl::Status> RunChangeExactlyOnce(txn::Gateway* gateway, VersionedCatalog* catalogs,
@@ -88,7 +105,9 @@ Task<absl::Status> RunChangeExactlyOnce(txn::Gateway* gateway, VersionedCatalog*
   const AttemptEnded ended = [&catalog](const absl::StatusOr<runtime::Timestamp>& committed) {
     catalog->AfterCommit(committed);
   };
-  co_return co_await RunAttempts(gateway, attempt, age, ended);
+  BuildStepAttempts attempts(gateway, attempt, age, ended);
+  absl::Status first = co_await attempts.Try();
+  co_return co_await attempts.RepeatAfter(std::move(first));
 }
 
 }  // namespace sql

@@ -1,11 +1,11 @@
 #include "txn/gateway/gateway.h"
 
-#include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
-#include "runtime/random.h"
-#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/attempts.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/newest_nearby.h"
 #include "txn/gateway/read_write.h"
@@ -17,6 +17,34 @@ namespace txn {
 using runtime::Duration;
 using runtime::Task;
 using runtime::Timestamp;
+
+namespace {
+
+// The attempts of one Gateway::Run().
+class BodyAttempts final : public Attempts {
+ public:
+  BodyAttempts(Gateway* gateway, const Gateway::Body* body, std::optional<Age>* age)
+      : Attempts(gateway, gateway->options().attempts_max), body_(*body), age_(age) {}
+
+  Task<absl::Status> Try() override {
+    const std::unique_ptr<Transaction> transaction = BeginWith(age_);
+    absl::Status outcome = co_await body_(transaction.get());
+    if (outcome.ok()) {
+      committed_ = co_await transaction->Commit();
+      outcome = committed_.status();
+    }
+    if (!outcome.ok()) co_await transaction->Rollback();
+    co_return outcome;
+  }
+  const absl::StatusOr<Timestamp>& committed() const { return committed_; }
+
+ private:
+  const Gateway::Body& body_;
+  std::optional<Age>* const age_;
+  absl::StatusOr<Timestamp> committed_ = Timestamp::Min();
+};
+
+}  // namespace
 
 Gateway::Gateway(runtime::World* world, truetime::TrueTime* truetime, ShardMap* map,
                  ShardServer* local, GatewayOptions options)
@@ -73,24 +101,11 @@ Task<absl::StatusOr<ScanPage>> Gateway::ScanReplica(NodeId node, storage::GroupI
 }
 
 Task<absl::StatusOr<Timestamp>> Gateway::Run(Body body, std::optional<Age>* age) {
-  Duration backoff = options().backoff_min;
   std::optional<Age> own_age;
-  if (age == nullptr) age = &own_age;
-  for (int attempt = 1;; ++attempt) {
-    const std::unique_ptr<Transaction> transaction = Begin(*age);
-    *age = transaction->age();
-    absl::Status failed = co_await body(transaction.get());
-    if (failed.ok()) {
-      absl::StatusOr<Timestamp> committed = co_await transaction->Commit();
-      if (committed.ok()) co_return committed;
-      failed = std::move(committed).status();
-    }
-    co_await transaction->Rollback();
-    if (!absl::IsAborted(failed) || attempt >= options().attempts_max) co_return failed;
-    const Duration pause = core_->world().random().Uniform(backoff / 2, backoff);
-    backoff = std::min(2 * backoff, options().backoff_max);
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(pause));
-  }
+  BodyAttempts attempts(this, &body, age != nullptr ? age : &own_age);
+  absl::Status outcome = co_await attempts.Try();
+  if (!outcome.ok()) CO_RETURN_IF_ERROR(co_await attempts.RepeatAfter(std::move(outcome)));
+  co_return attempts.committed();
 }
 
 Task<absl::StatusOr<Outcome>> Gateway::Conclude(TransactionId id, storage::GroupId coordinator) {

@@ -44,7 +44,7 @@ class GatewayCore {
   runtime::Task<void> Close();
 
   const std::map<TransactionId, ReadWrite*>& transactions() const { return open_; }
-  runtime::World& world() { return world_; }
+  runtime::World& world() const { return world_; }
   ShardMap& map() { return map_; }
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
