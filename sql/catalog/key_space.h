@@ -51,6 +51,7 @@ enum class SystemRows : uint8_t {
   kHomes = 65,           // One row: the tables that have all their voters in one region.
   kStatistics = 15,      // The statistics of tables, for the planner.
   kSlots = 40,           // One row per replication slot.
+  kLearnedLocks = 45,    // One row: the kinds of SELECT that lock for update.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.

@@ -17,6 +17,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/learned_locks_keeper.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/session/check_job.h"
 #include "sql/session/session.h"
@@ -106,6 +107,9 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
     RegisterStatementJobs(this, runner);
     RegisterCheckJob(this, runner);
   }
+  if (options.primary != nullptr) return;
+  learned_locks_keeper_ =
+      std::make_unique<LearnedLocksKeeper>(world, gateway, &core_->shared().learned_locks());
 }
 
 Database::~Database() = default;
@@ -118,6 +122,7 @@ Task<void> Database::Close() {
   CHECK(part.sessions.empty());
   part.sizes = nullptr;
   part.gateway = nullptr;
+  if (learned_locks_keeper_ != nullptr) co_await learned_locks_keeper_->Close();
   if (slot_keeper_ != nullptr) co_await slot_keeper_->Close();
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();

@@ -34,6 +34,7 @@ class Gateway;
 namespace sql {
 
 class Catalog;
+class LearnedLocksKeeper;
 class LoopShared;
 struct CountedLogin;
 struct SessionOptions;
@@ -86,7 +87,8 @@ class Database {
 
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   const std::unique_ptr<LoopShared> core_;
-  const std::unique_ptr<changes::SlotKeeper> slot_keeper_;  // Null unless it is the primary.
+  const std::unique_ptr<changes::SlotKeeper> slot_keeper_;    // Null unless it is the primary.
+  std::unique_ptr<LearnedLocksKeeper> learned_locks_keeper_;  // Likewise.
   std::vector<std::weak_ptr<const CountedLogin>> counted_logins_;
 };
 

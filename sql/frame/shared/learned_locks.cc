@@ -1,6 +1,7 @@
 #include "sql/frame/shared/learned_locks.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/ascii.h"
 
@@ -82,6 +83,22 @@ bool LearnedLocks::Blame(StatementKind kind) {
   slot = SlotValue(kind, suspected ? kCreditMax : 0);
   if (suspected) used_ = true;
   return suspected && CreditIn(before) == 0;
+}
+
+void LearnedLocks::Adopt(StatementKind kind) {
+  if (IsLearned(kind) || CreditIn(static_cast<uint64_t>(kind)) != 0) return;
+  slots_[SlotFor(kind)] = SlotValue(kind, kCreditMax / 2);
+  used_ = true;
+}
+
+std::set<StatementKind> LearnedLocks::Learned() const {
+  std::set<StatementKind> kinds;
+  if (empty()) return kinds;
+  for (const std::atomic<uint64_t>& each : slots_) {
+    const uint64_t slot = each;
+    if (CreditIn(slot) > 0) kinds.insert(StatementKind{slot & ~kCreditMask});
+  }
+  return kinds;
 }
 
 void LearnedLocks::Report(StatementKind kind, Use use) {

@@ -6,6 +6,7 @@
 //
 // Learning:    a kind is learned at the second conflict that is blamed on it.
 // Unlearning:  a kind has credit, which falls with each block that reads and does not write.
+// Sharing:     learned_locks_keeper.h passes the kinds on to other nodes, and to the next start.
 // Safety:      both modes keep writers out, so a wrong guess costs only time.
 // Bounds:      kSlots kinds. A new one replaces a neighbour with the least credit.
 // Concurrency: any loop. Of two updates at the same moment, one may be lost.
@@ -16,6 +17,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 
 #include "absl/strings/string_view.h"
 
@@ -40,6 +42,11 @@ class LearnedLocks {
   // The outcome of an update lock that was taken for a learned kind.
   enum class Use : uint8_t { kWritten, kNotWritten, kNotGranted };
   void Report(StatementKind kind, Use use);
+
+  // Takes over a kind that was learned elsewhere, with half the credit. So one that nobody uses any
+  // more is the first to be replaced.
+  void Adopt(StatementKind kind);
+  std::set<StatementKind> Learned() const;
 
  private:
   // Returns the kind's slot, or else the one that it may take.
