@@ -56,6 +56,10 @@ add_floor(
     transaction/kept_values.cc
     auditing.cc
     transaction/lock_marks.cc
+    running_step.cc
+    transaction/remedies.cc
+    transaction/void_steps.cc
+    shared/learned_locks_keeper.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination

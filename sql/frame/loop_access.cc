@@ -65,7 +65,7 @@ LoopRows::Hold LoopRows::HoldOf(const txn::Key& key, RowLock lock) const {
 
 void LoopRows::NoteFound(absl::string_view key, absl::string_view value, Hold hold) const {
   StepInputs& inputs = frame_.session().inputs;
-  // A table that the block has created gets another id in each attempt.
+  // A table that the block has created may get another id in each attempt.
   constexpr size_t kTableIdBytes = 4;
   inputs.NoteRow(absl::ClippedSubstr(key, kTableIdBytes), value);
   if (hold == Hold::kTheirKeys) inputs.NoteLockedRow(txn::Key(key));

@@ -2,15 +2,22 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
 
-#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/results/held_results.h"
+#include "sql/frame/running_step.h"
 #include "sql/frame/transaction/kept_values.h"
+#include "sql/frame/transaction/void_steps.h"
 #include "sql/types/error.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
@@ -22,17 +29,11 @@ using StepKind = BlockStep::Kind;
 
 namespace {
 
-constexpr char kWhyPayload[] = "isochron.replay.why";
-constexpr char kWeakDeadlockPayload[] = "isochron.replay.deadlock";
-
-bool AsksForReplay(const absl::Status& status) {
-  return absl::IsAborted(status) && !status.GetPayload(kWhyPayload);
-}
-
 // Whether the error comes from a timeout, a fault or a conflict, and so tells nothing about the
 // data. The step's writes are undone before the block goes on, so a replay can leave it out.
-bool IsAccident(const absl::Status& error) {
-  if (absl::IsInvalidArgument(error)) return false;  // RAISE gives this code with any SQLSTATE.
+bool IsAccident(const absl::Status& error, runtime::Experiments* experiments) {
+  // RAISE gives this code with any SQLSTATE.
+  if (absl::IsInvalidArgument(error) && !experiments->Without("TX-REPLAY/errors")) return false;
   constexpr std::array kPrefixes = {"08", "40", "53", "55P03", "57", "58", "72", "XX"};
   const std::string state = ReportOf(error).sqlstate;
   return std::ranges::any_of(kPrefixes, [&](const char* each) { return state.starts_with(each); });
@@ -72,6 +73,19 @@ bool HasSteps(BlockLog* log) {
                              [](const LoggedStep& step) { return !step.action.apply; });
 }
 
+// Returns currval() of each sequence from which the step has drawn. That of lastval() comes last.
+LoggedStep::CurrentValues CurrentValuesAfter(const LoggedStep& step,
+                                             const SessionSequences& sequences) {
+  LoggedStep::CurrentValues values;
+  for (const auto& [sequence, drawn] : sequences.drawn) {
+    const auto& recorded = step.inputs.sequence_values;
+    if (std::ranges::count(recorded, sequence, &StepInputs::SequenceValue::sequence) == 0) continue;
+    values.emplace(sequence == sequences.last ? values.end() : values.begin(), sequence,
+                   drawn.value);
+  }
+  return values;
+}
+
 // A read that fails or is cancelled ends the attempt, although a savepoint may catch the error. The
 // next step then begins with a replay.
 Task<void> RestartIfEnded(TransactionBlock* block) {
@@ -84,256 +98,233 @@ Task<void> RestartIfEnded(TransactionBlock* block) {
 
 }  // namespace
 
-std::optional<std::string> Attempts::Count(const TracedResults& results,
-                                           const StepInputs::Record& inputs) {
-  if (!inputs.obstacle.empty()) return inputs.obstacle;
-  if (!results.is_whole()) {
-    return absl::StrCat("its results exceed ", BlockLog::kResultBytesMax >> 20, " MB");
-  }
-  // The command tag has taken the notices with it, and they would be sent twice.
-  if (results.completed()) return "it has sent the results of a whole statement";
-  if (++made_ < database_.options().attempts_max) return std::nullopt;
-  return absl::StrCat("it was aborted ", made_, " times");
-}
-
-Task<absl::Status> Attempts::Pause() {
-  const runtime::Duration pause = database_.world().random().Uniform(pause_ / 2, pause_);
-  pause_ = std::min(2 * pause_, database_.gateway().options().backoff_max);
-  co_return co_await runtime::SleepFor(pause);
-}
-
-absl::Status GiveUp(absl::Status cause, absl::string_view why, Isolation isolation) {
-  if (isolation != Isolation::kSerializable && txn::IsDeadlock(cause)) {
-    cause.SetPayload(kWeakDeadlockPayload, absl::Cord());
-  }
-  cause.SetPayload(kWhyPayload, absl::Cord(why));
-  return cause;
-}
-
-absl::Status WithReplayOutcome(absl::Status error, const absl::Status& original) {
-  const std::string why(original.GetPayload(kWhyPayload).value_or(absl::Cord()));
-  const bool deadlock = original.GetPayload(kWeakDeadlockPayload).has_value();
-  if (why.empty() && !deadlock) return error;
-  ErrorReport report = ReportOf(error);
-  if (!why.empty()) {
-    absl::StrAppend(&report.detail, "\nThe node could not repeat the transaction: ", why, ".");
-  }
-  if (deadlock) {
-    report.sqlstate = sqlstate::kDeadlockDetected;
-    report.message = "deadlock detected";
-  }
-  return SqlError(std::move(report));
-}
-
-// --- Replayer ---
-
 // The step that the client waits for.
-struct Replayer::Current {
-  Frame* caller;
-  LoggedStep step;
-  size_t notices;  // The number of notices from before the step.
-  bool begun;      // The block had begun before the step.
-  TracedResults traced;
-  Attempts attempts;
-  HeldResults held{&traced, kHeldBytesMax};
-  StepInputs::Summary summary = {};
-};
+class Replayer::StepOfBlock final : public RunningStep {
+ public:
+  // The pointers must outlive this object.
+  StepOfBlock(Frame* caller, LoggedStep* step, ResultSink* sink, size_t traced_bytes)
+      : RunningStep(caller, &step->inputs, sink, traced_bytes), step_(*step) {
+    step_.settings = old_settings();
+    if (!HasSteps(&block_.log())) session().sequences.BeginAttempt();
+  }
 
-SqlTransaction& Replayer::transaction() const { return *session_.block.transaction(); }
+  Task<absl::Status> Try() override {
+    return block_.loss().ok() ? RunOnce(&step_, &held_, &traced(), &summary_) : ReplayAndTry();
+  }
+  Task<absl::Status> Release() { return held_.Release(); }
+  // Adds the step, which has ended with `status`, to the block's log.
+  void Log(const absl::Status& status);
+
+ private:
+  std::optional<std::string> Obstacle() const override {
+    return block_.log().obstacle() ? block_.log().obstacle() : RunningStep::Obstacle();
+  }
+  void Undo(const absl::Status& cause) override;
+  absl::Status GiveUp(const absl::Status& cause, absl::string_view why) override {
+    counters().impossible.Add();
+    return RunningStep::GiveUp(cause, why);
+  }
+  Isolation isolation() const override { return transaction().isolation(); }
+  Remedy RemedyForConflict() override { return RemedyForBlock(&block_.log(), step_); }
+
+  // Runs this step or a logged one. `summary` receives all that it did besides results and writes.
+  Task<absl::Status> RunOnce(LoggedStep* step, ResultSink* sink, const TracedResults* results,
+                             StepInputs::Summary* summary);
+  Task<absl::Status> ReplayAndTry();
+  // These two fail with ABORTED, which is final if an outcome differs.
+  Task<absl::Status> RepeatSteps();
+  Task<absl::Status> Repeat(LoggedStep* step, KeptValues* values, VoidSteps* void_steps);
+  // Does only what a rollback has left of the step.
+  Task<absl::Status> LeaveOut(const LoggedStep* step);
+  void Restore(const LoggedStep& step) const;
+
+  SqlTransaction& transaction() const { return *block_.transaction(); }
+  runtime::Experiments& experiments() const { return gateway().experiments(); }
+  const ReplayCounters& counters() const { return session().database.shared().replay_counters(); }
+
+  TransactionBlock& block_ = session().block;
+  LoggedStep& step_;
+  const bool had_begun_ = block_.begun();
+  HeldResults held_{&traced(), kHeldBytesMax};
+  StepInputs::Summary summary_;
+};
 
 void Replayer::NotePlan(const PlannedStatement& plan) {
   if (plan.writes && !plan.changes_rows) session_.inputs.NoteUntracedLock();
   if (running_ != nullptr) LockLearner::NoteTables(plan, running_);
 }
 
-absl::Status Replayer::Stop(absl::Status cause, absl::string_view why) const {
-  return GiveUp(std::move(cause), session_.settings.effects().replay ? why : "",
-                transaction().isolation());
-}
-
 Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink) {
   TransactionBlock& block = session_.block;
+  SqlTransaction* const attempt = block.transaction();
+  const bool commits = step.kind == StepKind::kCommit;
   // No conflict aborts a snapshot once it has its timestamp.
-  if (transaction().is_snapshot() && (transaction().begun() || step.kind == StepKind::kCommit)) {
-    Frame frame(caller, step.statement, &transaction());
+  if (attempt->is_snapshot() && (attempt->begun() || commits)) {
+    Frame frame(caller, step.statement, attempt);
     co_return co_await step.work(&frame, sink);
   }
-  const bool replays = session_.settings.effects().replay && !transaction().is_snapshot();
+  const bool replays = session_.settings.effects().replay && !attempt->is_snapshot();
   if (!replays && block.begun()) block.log().Drop("isochron.replay was off");
-  const bool commits = step.kind == StepKind::kCommit;
   const bool traces = replays || step.kind == StepKind::kPortal;
-  Current current{.caller = caller,
-                  .step = {.step = std::move(step),
-                           .settings = session_.settings.Save(),
-                           .statement_start = session_.request.statement_start,
-                           .read_only = transaction().read_only()},
-                  .notices = session_.notices.size(),
-                  .begun = block.begun(),
-                  .traced = TracedResults(sink, traces ? block.log().result_bytes_left() : 0),
-                  .attempts = Attempts(&session_.database)};
-  session_.locks.BeginAttempt();
-  if (!HasSteps(&block.log())) session_.sequences.BeginAttempt();
-  absl::Status cause = block.loss();
-  absl::Status status = cause;
-  do {
-    if (!status.ok()) {
-      cause = status;
-      status = co_await Replay(&current, cause);
-      if (!status.ok()) continue;
-    }
-    status = co_await Try(caller, &current.step, &current.held, &current.traced, /*finished=*/false,
-                          &current.summary);
-    if (!absl::IsAborted(status) && !current.traced.caught_up()) {
-      status = Stop(cause, kSentRowsChanged);
-    }
-  } while (AsksForReplay(status));
-  if (status.ok()) status = co_await current.held.Release();
-  Log(&current, status);
+  LoggedStep logged{.step = std::move(step),
+                    .statement_start = session_.request.statement_start,
+                    .read_only = attempt->read_only()};
+  StepOfBlock current(caller, &logged, sink, traces ? block.log().result_bytes_left() : 0);
+  // An attempt that was lost before this step counts as its first.
+  absl::Status status = block.loss();
+  if (status.ok()) status = co_await current.Try();
+  if (absl::IsAborted(status)) status = co_await current.RepeatAfter(std::move(status));
+  if (status.ok()) status = co_await current.Release();
+  current.Log(status);
   if (!status.ok() && replays && !absl::IsAborted(status) && !commits) {
     co_await runtime::Shielded(RestartIfEnded(&block));
   }
   co_return status;
 }
 
-Task<absl::Status> Replayer::Try(Frame* caller, LoggedStep* step, ResultSink* sink,
-                                 const TracedResults* results, bool finished,
-                                 StepInputs::Summary* summary) {
-  TransactionBlock& block = session_.block;
-  const std::vector<ErrorReport>& notices = session_.notices;
-  const size_t old_notices = notices.size();
-  StepInputs& inputs = session_.inputs;
-  const bool may_learn = session_.settings.effects().replay && !block.log().obstacle();
+Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* sink,
+                                                  const TracedResults* results,
+                                                  StepInputs::Summary* summary) {
+  SessionState& state = session();
+  const bool finished = step != &step_;
+  const size_t old_notices = state.notices.size();
+  const bool may_learn = state.settings.effects().replay && !block_.log().obstacle();
   using Mode = StepInputs::Mode;
   const Mode first_run = may_learn ? Mode::kLogged : Mode::kUnlogged;
-  inputs.Begin(&step->inputs, finished ? Mode::kRepetition : first_run);
+  state.inputs.Begin(&step->inputs, finished ? Mode::kRepetition : first_run);
   if (!step->inputs.has_values())
-    step->drawn_after = session_.database.catalogs().truetime().Now().earliest;
-  running_ = step;
-  Frame frame(caller, step->step.statement, &transaction());
+    step->drawn_after = state.database.catalogs().truetime().Now().earliest;
+  state.replayer.running_ = step;
+  Frame frame(finished ? &caller().base() : &caller(), step->step.statement, &transaction());
   absl::Status status =
-      co_await (may_learn ? block.learner().Run(step, &frame, &transaction(), sink, results)
+      co_await (may_learn ? block_.learner().Run(step, &frame, &transaction(), sink, results)
                           : step->step.work(&frame, sink));
-  running_ = nullptr;
-  if (status.ok()) status = inputs.CheckLastingCalls();
-  *summary = inputs.End();
-  for (size_t i = old_notices; i < notices.size(); ++i) summary->effects.Add(notices[i]);
+  state.replayer.running_ = nullptr;
+  if (status.ok()) status = state.inputs.CheckLastingCalls();
+  *summary = state.inputs.End();
+  for (size_t i = old_notices; i < state.notices.size(); ++i)
+    summary->effects.Add(state.notices[i]);
+  if (finished) state.notices.resize(std::min(old_notices, state.notices.size()));
   // A commit has reconsidered its error already, and only it knows whether it had an effect.
   if (status.ok() || step->step.kind == StepKind::kCommit) co_return status;
   co_return co_await transaction().Reconsider(std::move(status));
 }
 
-Task<absl::Status> Replayer::Replay(Current* current, absl::Status cause) {
-  TransactionBlock& block = session_.block;
-  const ReplayCounters& counters = session_.database.shared().replay_counters();
-  std::optional<std::string> obstacle = block.log().obstacle();
-  if (!obstacle) obstacle = current->attempts.Count(current->traced, current->step.inputs);
-  if (obstacle) {
-    counters.impossible.Add();
-    co_return Stop(std::move(cause), *obstacle);
-  }
-  if (transaction().isolation() == Isolation::kSerializable &&
+void Replayer::StepOfBlock::Undo(const absl::Status& cause) {
+  if (isolation() == Isolation::kSerializable &&
       (txn::IsDeadlock(cause) || txn::ExplainsConflict(cause.message()))) {
-    block.learner().BlameConflict(&block.log(), current->step);
+    block_.learner().BlameConflict(&block_.log(), step_);
   }
-  current->held.Forget();
-  current->traced.StartOver();
-  session_.notices.resize(std::min(current->notices, session_.notices.size()));
-  session_.locks.UndoAttempt();
-  session_.sequences.UndoAttempt();
-  block.Restart(cause);
-  absl::Status status = co_await current->attempts.Pause();
-  if (status.ok()) status = co_await RepeatSteps(current, cause);
-  Restore(current->step);
-  if (!status.ok()) {
-    // Free the locks of the incomplete attempt. The next one inherits its age.
-    std::ignore = co_await transaction().Reconsider(cause);
-    block.Restart(cause);
-    co_return status;
-  }
-  block.Recovered();
-  counters.same.Add();
-  ++session_.record.replays;
-  co_return absl::OkStatus();
+  held_.Forget();
+  RunningStep::Undo(cause);
+  block_.Restart(cause);
 }
 
-Task<absl::Status> Replayer::RepeatSteps(Current* current, absl::Status cause) {
-  TransactionBlock& block = session_.block;
-  runtime::Experiments& experiments = session_.database.world().experiments();
-  KeptValues values(&session_.database, &block.log(), &current->step);
+Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
+  const absl::Status replayed = co_await RepeatSteps();
+  Restore(step_);
+  if (!replayed.ok()) {
+    // Free the locks of the incomplete attempt. The next one inherits its age.
+    std::ignore = co_await transaction().Reconsider(cause());
+    block_.Restart(cause());
+    co_return replayed;
+  }
+  block_.Recovered();
+  counters().same.Add();
+  ++session().record.replays;
+  co_return CheckCaughtUp(co_await RunOnce(&step_, &held_, &traced(), &summary_));
+}
+
+Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {
+  KeptValues values(&session().database, &block_.log(), &step_);
+  VoidSteps void_steps(&block_.log(), &values, &transaction());
   // Nothing is logged during a replay, so the steps stay in place.
-  for (LoggedStep& step : block.log().steps()) {
+  for (LoggedStep& step : block_.log().steps()) {
     if (step.action.apply) {
       step.action.apply(&transaction());
       continue;
     }
     values.BeginStep();
     Restore(step);
-    TracedResults results(nullptr, BlockLog::kResultBytesMax);
-    StepInputs::Summary summary;
-    const absl::Status status = co_await Try(&current->caller->base(), &step, &results, &results,
-                                             /*finished=*/true, &summary);
-    session_.notices.resize(std::min(current->notices, session_.notices.size()));
-    const bool same = results.is_whole() &&
-                      OutcomeOf(status, results, summary.effects) == step.outcome &&
-                      (!status.ok() || session_.settings.AreAsAt(step.settings_after));
-    absl::Status stopped = co_await runtime::Yield();
-    if (stopped.ok() && absl::IsAborted(status)) stopped = status;
-    const absl::StatusOr<KeptValues::Verdict> verdict =
-        co_await values.EndStep(std::move(stopped), std::move(summary), &transaction());
-    CO_RETURN_IF_ERROR(verdict.status());
-    if (*verdict == KeptValues::Verdict::kTooOld) co_return cause;
-    if (same && *verdict == KeptValues::Verdict::kRight) {
-      experiments.Probe("sql.replay.step_repeated");
-      continue;
-    }
-    experiments.Probe("sql.replay.result_changed");
-    session_.database.shared().replay_counters().changed.Add();
-    if (transaction().isolation() == Isolation::kSerializable) {
-      block.learner().BlameChange(&block.log(), step, current->step);
-    }
-    co_return GiveUp(std::move(cause), DescribeChange(step.step, status),
-                     transaction().isolation());
+    CO_ASSIGN_OR_RETURN(const bool is_void, co_await void_steps.MayLeaveOut(&step));
+    CO_RETURN_IF_ERROR(co_await (is_void ? LeaveOut(&step) : Repeat(&step, &values, &void_steps)));
   }
   values.BeginStep();
   co_return absl::OkStatus();
 }
 
-void Replayer::Restore(const LoggedStep& step) const {
-  session_.settings.RollBackTo(step.settings);
-  session_.ApplySettings();
-  session_.request.statement_start = step.statement_start;
+Task<absl::Status> Replayer::StepOfBlock::Repeat(LoggedStep* step, KeptValues* values,
+                                                 VoidSteps* void_steps) {
+  TracedResults results(nullptr, BlockLog::kResultBytesMax);
+  StepInputs::Summary summary;
+  const absl::Status status = co_await RunOnce(step, &results, &results, &summary);
+  const bool same = results.is_whole() &&
+                    OutcomeOf(status, results, summary.effects) == step->outcome &&
+                    (!status.ok() || session().settings.AreAsAt(step->settings_after) ||
+                     experiments().Without("TX-REPLAY/settings"));
+  absl::Status stopped = co_await runtime::Yield();
+  if (stopped.ok() && absl::IsAborted(status)) stopped = status;
+  void_steps->NoteRepeated(*step, summary);
+  CO_ASSIGN_OR_RETURN(
+      const KeptValues::Verdict verdict,
+      co_await values->EndStep(std::move(stopped), std::move(summary), &transaction()));
+  if (verdict == KeptValues::Verdict::kTooOld) co_return cause();
+  if (same && verdict == KeptValues::Verdict::kRight) {
+    experiments().Probe("sql.replay.step_repeated");
+    co_return absl::OkStatus();
+  }
+  experiments().Probe("sql.replay.result_changed");
+  counters().changed.Add();
+  if (isolation() == Isolation::kSerializable)
+    block_.learner().BlameChange(&block_.log(), *step, step_);
+  co_return Stop(cause(), DescribeChange(step->step, status));
+}
+
+Task<absl::Status> Replayer::StepOfBlock::LeaveOut(const LoggedStep* step) {
+  SessionSequences& sequences = session().sequences;
+  for (const auto& [sequence, value] : step->current_values)
+    sequences.Change(sequences.last = sequence).value = value;
+  // The first query of such a block fixes the snapshot of all others.
+  if (isolation() != Isolation::kRepeatableRead || !step->snapshot) co_return absl::OkStatus();
+  co_return (co_await transaction().BeginQuery()).status();
+}
+
+void Replayer::StepOfBlock::Restore(const LoggedStep& step) const {
+  session().settings.RollBackTo(step.settings);
+  session().ApplySettings();
+  session().request.statement_start = step.statement_start;
   transaction().RefuseWrites(step.read_only);
   transaction().RepeatStatementAt(step.snapshot);
 }
 
-void Replayer::Log(Current* current, const absl::Status& status) const {
-  TransactionBlock& block = session_.block;
-  BlockLog& log = block.log();
-  LoggedStep& step = current->step;
-  const StepKind kind = step.step.kind;
+void Replayer::StepOfBlock::Log(const absl::Status& status) {
+  const SessionState& state = session();
+  BlockLog& log = block_.log();
+  const StepKind kind = step_.step.kind;
   if (log.obstacle() || kind == StepKind::kLookup || kind == StepKind::kCommit) return;
   if (transaction().is_snapshot() && transaction().begun()) return;
   // Such a step has left nothing in the transaction, and relies on none of its locks.
   // But a replay takes back all sequence values since the first logged step.
-  const bool drew = !step.inputs.sequence_values.empty() || !step.inputs.calls.empty();
-  if (!block.begun() && kind != StepKind::kPortal && !(drew && HasSteps(&log))) return;
-  if (!status.ok() && current->traced.seen()) {
+  const bool drew = !step_.inputs.sequence_values.empty() || !step_.inputs.calls.empty();
+  if (!block_.begun() && kind != StepKind::kPortal && !(drew && HasSteps(&log))) return;
+  if (!status.ok() && traced().seen()) {
     log.Drop("a statement failed after it had sent rows");
-  } else if (!status.ok() && IsAccident(status)) {
+  } else if (!status.ok() && IsAccident(status, &experiments())) {
     return;
   } else if (kind == StepKind::kUnrepeatable) {
-    log.Drop(absl::StrCat("it ran ", QuoteStatement(session_.record.query)));
-  } else if (!session_.settings.effects().replay && block.begun()) {
+    log.Drop(absl::StrCat("it ran ", QuoteStatement(state.record.query)));
+  } else if (!state.settings.effects().replay && block_.begun()) {
     log.Drop("isochron.replay was off");
   } else {
     // A snapshot that follows a lock must show all that the lock's earlier holders have written.
-    if (!current->begun) step.snapshot = transaction().statement_snapshot();
-    Digest& effects = current->summary.effects;
-    step.settings_after = session_.settings.Save();
-    step.shows_values = !status.ok() || current->traced.has_values() || effects != Digest() ||
-                        !session_.settings.AreAsAt(step.settings);
-    step.outcome = OutcomeOf(status, current->traced, std::move(effects));
-    log.Add(std::move(step), current->traced.bytes());
+    if (!had_begun_) step_.snapshot = transaction().statement_snapshot();
+    step_.ran_after = step_.drawn_after;
+    if (block_.has_savepoints()) step_.current_values = CurrentValuesAfter(step_, state.sequences);
+    step_.settings_after = state.settings.Save();
+    step_.shows_values = !status.ok() || traced().has_values() || summary_.effects != Digest() ||
+                         !state.settings.AreAsAt(step_.settings);
+    step_.outcome = OutcomeOf(status, traced(), std::move(summary_.effects));
+    log.Add(std::move(step_), traced().bytes());
   }
 }
 

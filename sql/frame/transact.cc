@@ -1,13 +1,15 @@
 #include "sql/frame/transact.h"
 
-#include <algorithm>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "runtime/status_macros.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/results/held_results.h"
+#include "sql/frame/running_step.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 
@@ -84,91 +86,107 @@ Task<absl::Status> ConfirmResults(const SessionState* session, SqlTransaction* t
   co_return co_await transaction->ConfirmReads();
 }
 
-// Makes one attempt of a forwarded statement. The guest holds the results, and retries.
-Task<absl::Status> RunAsGuest(Frame* caller, BlockStep step, SqlTransactionOptions options,
-                              ResultSink* sink) {
-  SessionState& session = caller->session();
-  Route& route = *session.route;
-  if (RouteFor(*caller, options) == nullptr) co_return route.StayHome();
-  if (route.delegation()) options = session.DefaultOptions();
-  options.route = &route;
-  options.delegation = route.delegation();
-  SqlTransaction transaction(&session.database.schema(), options);
-  Frame frame(caller, step.statement, &transaction);
-  const RecordedAttempt recorded(&session.inputs, &route.inputs());
-  const absl::Status status = co_await step.work(&frame, sink);
-  if (options.one_query && HasState(status, sqlstate::kReadOnlyTransaction))
-    co_return route.StayHome();
-  co_return co_await (status.ok() ? CommitTransactionOf(&frame, nullptr)
-                                  : transaction.Reconsider(status));
-}
+// A step outside a block. Each attempt has a transaction of its own, and commits it. For a guest,
+// the route brings the ids, and the sink holds the results (TX-FORWARD).
+class LoneStep final : public RunningStep {
+ public:
+  // `route` may be null. The pointers must outlive this object.
+  LoneStep(Frame* caller, const BlockStep* step, SqlTransactionOptions* options, Route* route,
+           StepInputs::Record* inputs, ResultSink* sink)
+      : RunningStep(caller, inputs, sink,
+                    caller->settings().effects().replay ? BlockLog::kResultBytesMax : 0),
+        step_(*step),
+        options_(*options),
+        route_(route),
+        sink_(sink) {
+    session().sequences.BeginAttempt();
+  }
 
-Task<absl::Status> RunInOwnTransaction(Frame* caller, BlockStep step, SqlTransactionOptions options,
-                                       ResultSink* sink) {
-  SessionState& session = caller->session();
-  Settings& settings = session.settings;
-  Attempts attempts(&session.database);
-  session.locks.BeginAttempt();
-  session.sequences.BeginAttempt();
-  const Settings::Mark old_settings = settings.Save();  // A query may call set_config().
-  const size_t old_notices = caller->notices().size();
-  Route* const route = RouteFor(*caller, options);
-  StepInputs::Record own_inputs;
-  StepInputs::Record& inputs = route != nullptr ? route->inputs() : own_inputs;
-  TracedResults traced(sink, settings.effects().replay ? BlockLog::kResultBytesMax : 0);
-  absl::Status cause;
-  while (true) {
+  Task<absl::Status> Try() override;
+
+ private:
+  std::optional<std::string> Obstacle() const override {
+    return is_over_ ? std::string() : RunningStep::Obstacle();
+  }
+  void Undo(const absl::Status& cause) override {
+    RunningStep::Undo(cause);
+    if (session().is_guest) route_->NextAttempt();
+  }
+  Isolation isolation() const override { return Served(options_.isolation); }
+  Remedy RemedyForConflict() override { return Remedy::kLockInOrder; }
+
+  // Ends an attempt that has failed. Returns whether it needs a read-write transaction instead.
+  bool Fail(const absl::Status& error, bool has_sent);
+
+  const BlockStep& step_;
+  SqlTransactionOptions& options_;
+  Route* const route_;
+  ResultSink* const sink_;
+  bool is_over_ = false;  // No attempt may follow on this node, and the client needs no reason.
+};
+
+Task<absl::Status> LoneStep::Try() {
+  SessionState& state = session();
+  absl::Status status;
+  {
     // Rows that have been sent must come again before the commit, so they are not held back.
-    HeldResults held(options.read_only ? sink : &traced,
-                     options.read_only || traced.seen() ? 0 : kHeldBytesMax);
-    options.shown_id = &session.record.transaction;
-    options.route = route;
-    SqlTransaction transaction(&session.database.schema(), options);
-    if (options.one_query && MayBeDiagnosis(step.statement)) {
-      if (auto known = co_await CatalogForDiagnosis(caller, step.statement))
+    HeldResults held(options_.read_only ? sink_ : &traced(),
+                     options_.read_only || traced().seen() ? 0 : kHeldBytesMax);
+    options_.shown_id = &state.record.transaction;
+    options_.route = route_;
+    if (state.is_guest) options_.delegation = route_->delegation();
+    SqlTransaction transaction(&state.database.schema(), options_);
+    if (options_.one_query && !state.is_guest && MayBeDiagnosis(step_.statement)) {
+      if (auto known = co_await CatalogForDiagnosis(&caller(), step_.statement))
         transaction.AssumeCatalog(std::move(known));
     }
-    if (!options.read_only || route != nullptr)
-      held.BeforeSending([&] { return ConfirmResults(&session, &transaction); });
-    Frame frame(caller, step.statement, &transaction);
-    const RecordedAttempt recorded(&session.inputs, &inputs);
-    absl::Status status = co_await step.work(&frame, &held);
-    if (route != nullptr && route->destination()) {
-      settings.RollBackTo(old_settings);
-      caller->notices().resize(std::min(old_notices, caller->notices().size()));
-      co_return route->StayHome();
+    if (!state.is_guest && (!options_.read_only || route_ != nullptr))
+      held.BeforeSending([&] { return ConfirmResults(&state, &transaction); });
+    Frame frame(&caller(), step_.statement, &transaction);
+    const RecordedAttempt recorded(&state.inputs, &inputs());
+    status = CheckCaughtUp(co_await step_.work(&frame, state.is_guest ? sink_ : &held));
+    if (route_ != nullptr && route_->destination()) {
+      ForgetNotices();
+      status = route_->StayHome();
+    } else {
+      status = co_await (status.ok() ? CommitTransactionOf(&frame, nullptr)
+                                     : transaction.Reconsider(status));
     }
-    if (!absl::IsAborted(status) && !traced.caught_up()) {
-      settings.RollBackTo(old_settings);
-      co_return GiveUp(std::move(cause), kSentRowsChanged, transaction.isolation());
-    }
-    status = co_await (status.ok() ? CommitTransactionOf(&frame, nullptr)
-                                   : transaction.Reconsider(status));
-    session.record.table_locks.clear();  // A routine may have run LOCK TABLE.
+    state.record.table_locks.clear();  // A routine may have run LOCK TABLE.
     if (status.ok()) {
-      settings.Commit();
-      traced.StopTracing();
+      is_over_ = true;
+      state.settings.Commit();
+      traced().StopTracing();
       co_return co_await held.Release();
     }
-    settings.RollBackTo(old_settings);
-    if (options.read_only && held.seen()) co_return status;
-    const bool needs_to_write = options.one_query && inputs.obstacle.empty() &&
-                                HasState(status, sqlstate::kReadOnlyTransaction);
-    if (needs_to_write) {
-      options = session.DefaultOptions();
-    } else if (!absl::IsAborted(status)) {
-      co_return status;
-    } else if (const std::optional<std::string> obstacle = attempts.Count(traced, inputs)) {
-      const bool replays = settings.effects().replay;
-      co_return GiveUp(std::move(status), replays ? *obstacle : "", transaction.isolation());
-    }
-    cause = std::move(status);
-    traced.StartOver();
-    caller->notices().resize(std::min(old_notices, caller->notices().size()));
-    session.locks.UndoAttempt();
-    session.sequences.UndoAttempt();
-    if (!needs_to_write) CO_RETURN_IF_ERROR(co_await attempts.Pause());
+    if (!Fail(status, held.seen())) co_return status;
   }
+  Undo(status);
+  options_ = state.DefaultOptions();
+  co_return co_await Try();
+}
+
+bool LoneStep::Fail(const absl::Status& error, bool has_sent) {
+  session().settings.RollBackTo(old_settings());  // A query may call set_config().
+  const bool must_write = options_.one_query && HasState(error, sqlstate::kReadOnlyTransaction);
+  if (must_write && session().is_guest) route_->StayHome().IgnoreError();
+  is_over_ = (options_.read_only && has_sent) ||
+             (route_ != nullptr && (route_->destination() || route_->declined()));
+  return must_write && !is_over_ && !session().is_guest && inputs().obstacle.empty();
+}
+
+Task<absl::Status> RunAlone(Frame* caller, BlockStep step, SqlTransactionOptions options,
+                            ResultSink* sink) {
+  SessionState& session = caller->session();
+  Route* const route = RouteFor(*caller, options);
+  if (session.is_guest && route == nullptr) co_return session.StayHome();
+  if (session.is_guest && route->delegation()) options = session.DefaultOptions();
+  StepInputs::Record own_inputs;
+  LoneStep lone(caller, &step, &options, route, route != nullptr ? &route->inputs() : &own_inputs,
+                sink);
+  absl::Status outcome = co_await lone.Try();
+  if (absl::IsAborted(outcome)) outcome = co_await lone.RepeatAfter(std::move(outcome));
+  co_return outcome;
 }
 
 // Gives `frame` the catalog of `transaction`.
@@ -190,9 +208,8 @@ Task<absl::Status> Transact(Frame* frame, BlockStep step, bool writes, ResultSin
   SessionState& session = frame->session();
   if (frame->transaction() != nullptr) return RunWithinStep(frame, std::move(step), sink);
   if (session.block.open()) return session.replayer.Run(frame, std::move(step), sink);
-  const auto run = session.is_guest ? &RunAsGuest : &RunInOwnTransaction;
-  return run(frame, std::move(step), writes ? session.DefaultOptions() : session.ReadOptions(),
-             sink);
+  return RunAlone(frame, std::move(step), writes ? session.DefaultOptions() : session.ReadOptions(),
+                  sink);
 }
 
 Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {

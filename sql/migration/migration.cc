@@ -8,6 +8,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
@@ -99,20 +100,35 @@ void AddUnchanged(const Catalog& catalog, const std::set<TableId>& ids, CatalogC
   }
 }
 
+// See SchemaStep::ids_to_keep.
+std::vector<TableId> IdsToKeep(std::vector<TableId> ids, const CatalogChanges& changes) {
+  for (TableId& id : ids) {
+    const auto change = changes.find(id);
+    const Table* const table =
+        change != changes.end() ? ObjectAs<Table>(change->second.get()) : nullptr;
+    if (id.value() / kIdsPerPart == kOwnShardsPart || (table != nullptr && table->sequence))
+      id = TableId();
+  }
+  return ids;
+}
+
 }  // namespace
 
 // --- Definitions ---
 
 Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* statement,
-                                                   EditContext context) {
+                                                   EditContext context, std::vector<TableId> kept) {
   // An edit cannot wait for an id, so it is repeated with more until it has enough. Only one of the
   // first few can be for a table with its own shards. After those, their number doubles.
   constexpr size_t kSingleIds = 8;
   std::vector<TableId> ids;
   size_t used = 0;
+  std::vector<TableId> given;
   std::optional<bool> wants_own_shards;
   context.new_id = [&](bool own_shards) -> absl::StatusOr<TableId> {
-    if (used < ids.size()) return ids[used++];
+    const TableId old = given.size() < kept.size() ? kept[given.size()] : TableId();
+    if (old != TableId() && !own_shards) return given.emplace_back(old);
+    if (used < ids.size()) return given.emplace_back(ids[used++]);
     if (!wants_own_shards.has_value()) wants_own_shards = own_shards;
     return absl::UnavailableError("no table id is reserved");
   };
@@ -139,6 +155,7 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
       role_oids.insert(oid);
     }
     used = 0;
+    given.clear();
     wants_own_shards.reset();
     edit = Guarded(run);
   }
@@ -155,6 +172,7 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
   SchemaStep step = StepOf(std::move(edit->changes));
   step.edit = *std::move(edit);
   step.new_ids = std::move(ids);
+  step.ids_to_keep = IdsToKeep(std::move(given), step.changes);
   for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
   co_return step;
 }

@@ -27,7 +27,10 @@ struct SchemaStep {
   // Unchanged tables whose users are affected: a foreign key's target, an interleaved table's root,
   // a partition's ancestors.
   std::set<TableId> affected = {};
-  std::vector<TableId> new_ids = {};
+  std::vector<TableId> new_ids = {};  // Those that were reserved for it.
+  // The ids that the statement has used, in order, for another attempt to use again. An id is 0 if
+  // it has left something outside the transaction: a sequence's counter, or a table's own shards.
+  std::vector<TableId> ids_to_keep = {};
 };
 
 class Migration {
@@ -40,8 +43,10 @@ class Migration {
         builds_(service, catalog, rows, age) {}
 
   // Supplies `context.new_id`. `context.catalog` is the transaction's catalog in some scope.
+  // `kept` is empty, or the statement's `ids_to_keep` from an attempt that was aborted.
   runtime::Task<absl::StatusOr<SchemaStep>> Define(const syntax::Statement* statement,
-                                                   EditContext context);
+                                                   EditContext context,
+                                                   std::vector<TableId> kept = {});
   // Returns the step for definitions that come from no statement and need no work on rows.
   SchemaStep StepOf(CatalogChanges changes) const;
   // Returns a table of the step that another transaction is building on, or null. The statement

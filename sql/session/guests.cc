@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "runtime/cancel_scope.h"
 #include "runtime/sleep.h"
@@ -97,7 +98,9 @@ class Guests::Visit final : public SinkWithoutCopy {
         session_(guest->state),
         sender_(sender),
         request_(*request),
-        route_(&owner->database_.forwarder(), sender.node, [this] { BeforeCommit(); }) {}
+        route_(
+            &owner->database_.forwarder(), sender.node, [this] { BeforeCommit(); },
+            [this] { BeginAttempt(); }) {}
 
   Task<forward::Reply> Run();
 
@@ -113,7 +116,8 @@ class Guests::Visit final : public SinkWithoutCopy {
 
  private:
   Task<absl::StatusOr<BoundStatement>> Prepare();
-  Task<absl::Status> RunAttempts(const BoundStatement* statement);
+  void BeginAttempt();
+  Task<absl::Status> RunPrepared(const BoundStatement* statement);
   void BeforeCommit();
   // Adds what the statement has done to the session.
   void AddEffects(forward::Reply* reply) const;
@@ -124,6 +128,8 @@ class Guests::Visit final : public SinkWithoutCopy {
   const SenderAddress sender_;
   const forward::Request& request_;
   Route route_;
+  std::vector<txn::TransactionId> ids_;  // One for each attempt, or none for a snapshot.
+  size_t attempts_ = 0;
   forward::Reply reply_;
   size_t row_bytes_ = 0;
 };
@@ -143,34 +149,34 @@ Task<absl::StatusOr<BoundStatement>> Guests::Visit::Prepare() {
   session_.request.wants_timeline = request_.wants_timeline();
   session_.lost_age.reset();
   session_.timeline.clear();
+  for (const std::string& id : request_.ids()) {
+    CO_ASSIGN_OR_RETURN(ids_.emplace_back(), txn::DecodeTransactionId(id));
+  }
   CO_ASSIGN_OR_RETURN(const auto parsed,
                       co_await ParseText(&guest_.base, request_.statement().text()));
   co_return forward::Decode(request_.statement(), *parsed);
 }
 
-Task<absl::Status> Guests::Visit::RunAttempts(const BoundStatement* statement) {
-  const Settings::Mark settings = session_.settings.Save();
-  Attempts pauses(&session_.database);
-  session_.sequences.BeginAttempt();
-  for (int attempt = 0;; ++attempt) {
-    std::optional<txn::Delegation> delegation;
-    reply_.Clear();
-    row_bytes_ = 0;
-    session_.notices.clear();
-    if (attempt < request_.ids_size()) {
-      reply_.set_id(request_.ids(attempt));
-      CO_ASSIGN_OR_RETURN(const txn::TransactionId id, txn::DecodeTransactionId(reply_.id()));
-      delegation = {id, storage::GroupId(request_.group())};
-    }
-    route_.BeginAttempt(delegation);
-    const absl::Status status = co_await RunStatement(&guest_.base, statement, this);
-    session_.settings.RollBackTo(settings);
-    session_.ApplySettings();
-    if (!absl::IsAborted(status) || route_.declined() || attempt + 1 == forward::kAttemptsMax)
-      co_return status;
-    session_.sequences.UndoAttempt();
-    CO_RETURN_IF_ERROR(co_await pauses.Pause());
+void Guests::Visit::BeginAttempt() {
+  std::optional<txn::Delegation> delegation;
+  reply_.Clear();
+  row_bytes_ = 0;
+  if (const size_t attempt = attempts_++; attempt < ids_.size()) {
+    reply_.set_id(forward::EncodeId(ids_[attempt]));
+    delegation = {ids_[attempt], storage::GroupId(request_.group())};
   }
+  route_.BeginAttempt(delegation);
+}
+
+Task<absl::Status> Guests::Visit::RunPrepared(const BoundStatement* statement) {
+  const Settings::Mark settings = session_.settings.Save();
+  session_.sequences.BeginAttempt();
+  session_.notices.clear();
+  BeginAttempt();
+  const absl::Status status = co_await RunStatement(&guest_.base, statement, this);
+  session_.settings.RollBackTo(settings);
+  session_.ApplySettings();
+  co_return status;
 }
 
 // The results go ahead of the commit, so that the sender has them if this node is lost after it.
@@ -192,7 +198,7 @@ Task<forward::Reply> Guests::Visit::Run() {
   session_.route = &route_;
   const absl::StatusOr<BoundStatement> statement = co_await Prepare();
   const absl::Status status =
-      statement.ok() ? co_await RunAttempts(&*statement) : statement.status();
+      statement.ok() ? co_await RunPrepared(&*statement) : statement.status();
   const bool committed = statement.ok() && session_.request.lasting;
   if (committed) {
     reply_.set_committed(session_.last_commit->nanoseconds());

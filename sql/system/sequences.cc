@@ -102,7 +102,8 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
   SessionSequences& own = frame->session().sequences;
   StepInputs& inputs = frame->session().inputs;
   StepInputs::Call call = SequenceCall(*self, *sequence);
-  StepInputs::SequenceValue next{.text = std::move(call.text), .counter = std::move(call.counter)};
+  StepInputs::SequenceValue next{
+      .text = std::move(call.text), .counter = std::move(call.counter), .sequence = id};
   if (const std::optional<int64_t> old = inputs.RecallNextValue(next)) {
     own.Change(own.last = id).value = *old;
     co_return Datum(*old);

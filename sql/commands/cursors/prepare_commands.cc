@@ -1,5 +1,6 @@
 #include "sql/commands/cursors/prepare_commands.h"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -98,10 +99,64 @@ Task<absl::Status> BindArguments(Frame* frame, BoundStatement* prepared) {
   co_return absl::OkStatus();
 }
 
+// No rollback undoes PREPARE and DEALLOCATE, but a step that runs again must count only once.
+class StatementsOfStep final : public UsedStatements {
+ public:
+  explicit StatementsOfStep(PreparedStatements* statements) : of_session_(*statements) {}
+
+  // Remembers what the name means before the step's first use of it.
+  void NoteName(const std::string& name) {
+    before_.try_emplace(name, of_session_.Find(name).value_or(nullptr));
+  }
+  bool has_name(const std::string& name) const { return before_.contains(name); }
+  PreparedStatements& copy() { return copy_; }
+
+  void Undo() override { RestoreIn(&of_session_); }
+  void BeginRepetition() override {
+    copy_.CloseAll();
+    RestoreIn(&copy_);
+  }
+
+ private:
+  void RestoreIn(PreparedStatements* statements) const {
+    for (const auto& [name, statement] : before_) {
+      statements->Close(name);
+      if (statement != nullptr) statements->Add(name, statement);
+    }
+  }
+
+  PreparedStatements& of_session_;
+  PreparedStatements::ByName before_;  // Null for a name that was free.
+  PreparedStatements copy_;            // A repetition works on it.
+};
+
+// Returns the statements among which the frame looks up or changes `name`. An empty name stands for
+// all of them.
+PreparedStatements* StatementsFor(PreparedStatements* of_session, const Frame& frame,
+                                  const std::string& name) {
+  StepInputs& inputs = frame.session().inputs;
+  std::unique_ptr<UsedStatements>* const used = inputs.used_statements();
+  if (used == nullptr) return of_session;
+  if (*used == nullptr) *used = std::make_unique<StatementsOfStep>(of_session);
+  auto& of_step = static_cast<StatementsOfStep&>(**used);
+  if (inputs.repeating()) {
+    // Nobody knows what a new name meant at that time, so the outcome must differ.
+    if (!name.empty() && !of_step.has_name(name)) inputs.NoteEffect({Datum(name)});
+    return &of_step.copy();
+  }
+  if (!name.empty()) {
+    of_step.NoteName(name);
+    return of_session;
+  }
+  for (const auto& [each, statement] : of_session->all()) of_step.NoteName(each);
+  return of_session;
+}
+
 }  // namespace
 
 Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
   const auto& prepare = frame->node<syntax::Prepare>();
+  statements = StatementsFor(statements, *frame, prepare.name);
   CO_RETURN_IF_ERROR(statements->CheckNameFree(prepare.name));
   BoundStatement inner{.parsed = frame->statement().parsed, .statement = prepare.statement.get()};
   if (!prepare.types.empty()) CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
@@ -115,14 +170,15 @@ Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame, Resu
                       co_await MakePrepared(frame, std::move(inner), prepare.statement->text));
   statement->from_sql = true;
   if (frame->depth() > 1) CO_RETURN_IF_ERROR(statements->Count(*frame, statement.get()));
+  frame->session().inputs.NoteEffect({Datum(frame->statement().statement->text), Datum(true)});
   statements->Add(prepare.name, std::move(statement));
   co_return co_await sink->Complete("PREPARE");
 }
 
-Task<absl::Status> RunExecute(const PreparedStatements* statements, Frame* frame,
-                              ResultSink* sink) {
+Task<absl::Status> RunExecute(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
+  const std::string& name = frame->node<syntax::Execute>().name;
   CO_ASSIGN_OR_RETURN(const PreparedPtr statement,
-                      statements->Find(frame->node<syntax::Execute>().name));
+                      StatementsFor(statements, *frame, name)->Find(name));
   BoundStatement inner = statement->bound;
   CO_RETURN_IF_ERROR(frame->statement().CheckColumns(
       inner.described->columns.value_or(std::vector<OutputColumn>())));
@@ -136,15 +192,18 @@ Task<absl::Status> RunExecute(const PreparedStatements* statements, Frame* frame
   co_return co_await RunStatement(frame, &inner, sink);
 }
 
-Task<absl::StatusOr<StatementDescription>> DescribeExecute(const PreparedStatements* statements,
+Task<absl::StatusOr<StatementDescription>> DescribeExecute(PreparedStatements* statements,
                                                            Frame* frame) {
+  const std::string& name = frame->node<syntax::Execute>().name;
   CO_ASSIGN_OR_RETURN(const PreparedPtr statement,
-                      statements->Find(frame->node<syntax::Execute>().name));
+                      StatementsFor(statements, *frame, name)->Find(name));
   co_return StatementDescription{.parameters = {}, .columns = statement->bound.described->columns};
 }
 
 Task<absl::Status> RunDeallocate(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
   const std::string& name = frame->node<syntax::Deallocate>().name;
+  statements = StatementsFor(statements, *frame, name);
+  frame->session().inputs.NoteEffect({Datum(name), Datum(false)});
   if (name.empty()) {
     statements->CloseAll();
     co_return co_await sink->Complete("DEALLOCATE ALL");

@@ -13,10 +13,10 @@ namespace sql {
 runtime::Task<absl::Status> RunPrepare(PreparedStatements* statements, Frame* frame,
                                        ResultSink* sink);
 
-runtime::Task<absl::Status> RunExecute(const PreparedStatements* statements, Frame* frame,
+runtime::Task<absl::Status> RunExecute(PreparedStatements* statements, Frame* frame,
                                        ResultSink* sink);
-runtime::Task<absl::StatusOr<StatementDescription>> DescribeExecute(
-    const PreparedStatements* statements, Frame* frame);
+runtime::Task<absl::StatusOr<StatementDescription>> DescribeExecute(PreparedStatements* statements,
+                                                                    Frame* frame);
 
 runtime::Task<absl::Status> RunDeallocate(PreparedStatements* statements, Frame* frame,
                                           ResultSink* sink);

@@ -201,14 +201,16 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   CO_ASSIGN_OR_RETURN(const CatalogChanges large_objects, co_await ReadLargeObjectHeads(frame));
   const auto define = [&] {
     return transaction->migration().Define(
-        bound.statement, {.catalog = &frame->catalog(),
-                          .session = frame,
-                          .parameter_types = PresentTypes(frame->catalog(), bound.types),
-                          .temporary_schema = [&session] { return session.TemporarySchema(); },
-                          .database_aliases = session.database_aliases,
-                          .check_setting = std::bind_front(CheckSettingToStore, frame),
-                          .verifier = verifier,
-                          .large_objects = large_objects});
+        bound.statement,
+        {.catalog = &frame->catalog(),
+         .session = frame,
+         .parameter_types = PresentTypes(frame->catalog(), bound.types),
+         .temporary_schema = [&session] { return session.TemporarySchema(); },
+         .database_aliases = session.database_aliases,
+         .check_setting = std::bind_front(CheckSettingToStore, frame),
+         .verifier = verifier,
+         .large_objects = large_objects},
+        session.inputs.RecallObjectIds());
   };
   // A series of CREATE statements need not ask for the newest catalog: the commit finds conflicts.
   // It would not find a REVOKE, so only superusers take this way.
@@ -376,6 +378,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_ASSIGN_OR_RETURN(step, co_await FireBeforeTruncate(frame, std::move(step)));
     CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   }
+  session.inputs.NoteObjectIds(step.ids_to_keep);
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));
   CO_RETURN_IF_ERROR(co_await WriteLargeObjectHeads(frame, &step.edit.large_objects));

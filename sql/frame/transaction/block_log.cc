@@ -67,6 +67,10 @@ void BlockLog::Rewind() const {
   }
 }
 
+void BlockLog::NoteRollBack(size_t first, LoggedStep::Fate fate) {
+  for (size_t i = first; i < steps_.size(); ++i) steps_[i].fate = std::max(steps_[i].fate, fate);
+}
+
 void BlockLog::ForEachRead(const LoggedStep* next,
                            const std::function<void(LoggedStep* read, bool written)>& visit) {
   std::set<TableId> written;

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -77,6 +78,17 @@ struct LoggedStep {
   bool shows_values = false;  // Its outcome is more than a command tag.
   bool needs_new_start = false;
 
+  // For VoidSteps.
+  enum class Fate : uint8_t {
+    kStands,
+    kRolledBack,
+    kLost,  // It was rolled back after an error that the loss of its attempt has caused.
+  };
+  using CurrentValues = std::vector<std::pair<TableId, int64_t>>;
+  Fate fate = Fate::kStands;
+  runtime::Timestamp ran_after = runtime::Timestamp::Min();  // Before the run that the client saw.
+  CurrentValues current_values = {};                         // What it has left for currval().
+
   // For LearnedLocks.
   std::vector<TableId> tables = {};
   bool writes = false;  // The step writes or locks rows of `tables`. Otherwise it reads them.
@@ -100,6 +112,8 @@ class BlockLog {
   void Drop(std::string obstacle);
 
   void Rewind() const;
+  // Gives this fate to the steps from the position `first` on.
+  void NoteRollBack(size_t first, LoggedStep::Fate fate);
 
   // Calls `visit` for each step that only reads, and says whether a later one writes one of its
   // tables. `next` follows the logged steps, and may be null.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/cluster_level.h"
+#include "runtime/experiments.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
@@ -25,6 +26,7 @@ KeptValues::KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running)
     if (!step.action.apply) steps_.push_back(&step);
   }
   steps_.push_back(running);
+  if (database_.world().experiments().Without("TX-REPLAY/values")) return;
   kept_ = steps_.size();
   size_t first_read = kept_;
   size_t first_lock = kept_;
@@ -89,7 +91,8 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
     for (txn::Key& key : summary.locked_rows) locked_rows_.push_back(std::move(key));
     bool changed = step.inputs.reads != old_reads_;
     if (had_values_ && !changed) {
-      CO_ASSIGN_OR_RETURN(changed, co_await WereRowsHeld(step.drawn_after, transaction));
+      CO_ASSIGN_OR_RETURN(changed, co_await WereRowsHeld(std::exchange(locked_rows_, {}),
+                                                         step.drawn_after, transaction));
     }
     if (had_values_ && changed) {
       ForgetFrom(index);
@@ -108,11 +111,11 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
 }
 
 // Equal rows are not enough here: others may have changed a row, and have changed it back.
-Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(runtime::Timestamp since,
+Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(std::vector<txn::Key> keys,
+                                                    runtime::Timestamp since,
                                                     SqlTransaction* transaction) {
-  if (locked_rows_.empty()) co_return false;
+  if (keys.empty()) co_return false;
   if (!database_.world().level().Allows(runtime::feature::kIsolationLevels)) co_return true;
-  std::vector<txn::Key> keys = std::exchange(locked_rows_, {});
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::vector<txn::Lock> locks;

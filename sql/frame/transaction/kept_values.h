@@ -47,12 +47,13 @@ class KeptValues {
   // Fails with that error, or with one of its own request.
   runtime::Task<absl::StatusOr<Verdict>> EndStep(absl::Status stopped, StepInputs::Summary summary,
                                                  SqlTransaction* transaction);
+  // Whether another transaction may have held one of these locked rows after `since`.
+  runtime::Task<absl::StatusOr<bool>> WereRowsHeld(std::vector<txn::Key> keys,
+                                                   runtime::Timestamp since,
+                                                   SqlTransaction* transaction);
 
  private:
   void ForgetFrom(size_t first);
-  // Whether another transaction may have held one of `locked_rows_` after `since`.
-  runtime::Task<absl::StatusOr<bool>> WereRowsHeld(runtime::Timestamp since,
-                                                   SqlTransaction* transaction);
 
   LoopShared& database_;
   std::vector<LoggedStep*> steps_;

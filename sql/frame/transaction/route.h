@@ -33,8 +33,14 @@ class Route {
   // For a statement at home, whose frame has this depth.
   Route(const Forwarder* forwarder, int depth) : forwarder_(*forwarder), depth_(depth) {}
   // For a guest. `before_commit` is called when an attempt has all its results. It may decline.
-  Route(const Forwarder* forwarder, runtime::NodeId home, std::function<void()> before_commit)
-      : forwarder_(*forwarder), depth_(1), home_(home), before_commit_(std::move(before_commit)) {}
+  // `next_attempt` drops those results after an abort, and calls BeginAttempt().
+  Route(const Forwarder* forwarder, runtime::NodeId home, std::function<void()> before_commit,
+        std::function<void()> next_attempt)
+      : forwarder_(*forwarder),
+        depth_(1),
+        home_(home),
+        before_commit_(std::move(before_commit)),
+        next_attempt_(std::move(next_attempt)) {}
 
   int depth() const { return depth_; }
   // All attempts share these, on either node, so that forwarding leaves no gap in a sequence.
@@ -58,6 +64,7 @@ class Route {
 
   // `delegation` is nullopt for a snapshot.
   void BeginAttempt(std::optional<txn::Delegation> delegation);
+  void NextAttempt() const { next_attempt_(); }
   const std::optional<txn::Delegation>& delegation() const { return delegation_; }
   bool declined() const { return state_ == State::kDeclined; }
   // Whether it has used rows that are led in the session's region.
@@ -76,6 +83,7 @@ class Route {
 
   const std::optional<runtime::NodeId> home_;  // Set for a guest.
   const std::function<void()> before_commit_;
+  const std::function<void()> next_attempt_;
   std::optional<txn::Delegation> delegation_;
   bool looked_back_ = false;
 };

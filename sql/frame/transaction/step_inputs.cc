@@ -46,16 +46,25 @@ size_t StepInputs::Record::bytes() const {
   for (const Call& call : calls) bytes += sizeof(Call) + call.text.size() + call.counter.size();
   for (const SequenceValue& drawn : sequence_values)
     bytes += sizeof(drawn) + drawn.text.size() + drawn.counter.size();
+  for (const std::vector<TableId>& ids : object_ids)
+    bytes += sizeof(std::vector<TableId>) + ids.capacity() * sizeof(TableId);
   return bytes + (random != nullptr ? sizeof(runtime::Random) : 0);
 }
 
 void StepInputs::Begin(Record* record, Mode mode) {
   run_ = {.record = record, .mode = mode};
   has_read_ = false;
-  if (repeating()) return;
-  // Ids are kept where that is harmless, so that a retry leaves no gap. A clock has no gaps.
-  if (!record->reads.empty() || !record->calls.empty()) record->ForgetValues();
-  record->clock.clear();
+  if (repeating()) {
+    if (record->statements != nullptr) record->statements->BeginRepetition();
+    return;
+  }
+  if (const std::unique_ptr<UsedStatements> used = std::move(record->statements)) used->Undo();
+  record->object_ids.clear();
+  if (!record->keeps_old_values) {
+    // Ids are kept where that is harmless, so that a retry leaves no gap. A clock has no gaps.
+    if (!record->reads.empty() || !record->calls.empty()) record->ForgetValues();
+    record->clock.clear();
+  }
   for (Call& call : std::views::reverse(record->calls)) {
     if (call.lasting && call.result.ok()) run_.owed.push_back(std::move(call));
   }
@@ -124,6 +133,7 @@ std::optional<int64_t> StepInputs::RecallNextValue(const SequenceValue& wanted) 
   size_t& position = run_.sequence_values;
   if (position < recorded.size() && keeps_values() && recorded[position].text == wanted.text) {
     if (recorded[position].counter != wanted.counter) return std::nullopt;
+    recorded[position].sequence = wanted.sequence;
     return recorded[position++].value;
   }
   recorded.resize(position);
@@ -148,6 +158,20 @@ absl::Status StepInputs::NoteNextValue(SequenceValue drawn) {
     ++position;
   }
   return absl::OkStatus();
+}
+
+// --- New objects ---
+
+std::vector<TableId> StepInputs::RecallObjectIds() const {
+  if (!repeating() || run_.object_ids == run_.record->object_ids.size()) return {};
+  return run_.record->object_ids[run_.object_ids];
+}
+
+void StepInputs::NoteObjectIds(std::vector<TableId> ids) {
+  if (run_.mode == Mode::kUnlogged) return;
+  std::vector<std::vector<TableId>>& recorded = run_.record->object_ids;
+  if (run_.object_ids == recorded.size()) recorded.emplace_back();
+  recorded[run_.object_ids++] = std::move(ids);
 }
 
 // --- Reads ---

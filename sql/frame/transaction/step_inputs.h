@@ -6,7 +6,8 @@
 //              the transactions whose rows they have read, so the step's reads are recorded too.
 // Finished:    a step that the client has seen must make the same calls as before, and draw as many
 //              random numbers. The calls return their old results and have no further effect. The
-//              step gets the ordered values that its record still has (kept_values.h).
+//              step gets the ordered values that its record still has (kept_values.h), the ids of
+//              the objects that it has created, and the prepared statements of its time.
 // Unfinished:  a step that was aborted draws anew. It keeps its ids only while neither attempt has
 //              found a row or taken an explicit lock. It must make the same lasting calls, which
 //              return their old results. It makes its other calls anew.
@@ -27,11 +28,22 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/random.h"
+#include "sql/catalog/table.h"
 #include "sql/frame/results/traced_results.h"
 #include "sql/types/datum.h"
 #include "txn/kernel/rows.h"
 
 namespace sql {
+
+// The prepared statements that one step has used or changed. sql/commands implements it.
+class UsedStatements {
+ public:
+  virtual ~UsedStatements() = default;
+  // Takes back the changes of an unfinished step.
+  virtual void Undo() = 0;
+  // Makes a finished step see the statements as they were before it, and change only a copy.
+  virtual void BeginRepetition() = 0;
+};
 
 class StepInputs {
  public:
@@ -47,6 +59,7 @@ class StepInputs {
     std::string text = {};
     std::string counter = {};
     int64_t value = 0;
+    TableId sequence = {};
   };
   // Stands for the rows that a step has found, in any order.
   struct Reads {
@@ -67,7 +80,10 @@ class StepInputs {
     bool uses_statement_start = false;
     std::vector<Call> calls = {};
     Reads reads = {};
-    std::string obstacle = {};  // If not empty, why the step cannot run again.
+    std::vector<std::vector<TableId>> object_ids = {};  // One list for each schema change.
+    std::unique_ptr<UsedStatements> statements = {};
+    std::string obstacle = {};      // If not empty, why the step cannot run again.
+    bool keeps_old_values = false;  // Only an experiment sets it.
 
     // These two concern the ordered values.
     bool has_values() const;
@@ -113,6 +129,18 @@ class StepInputs {
   std::optional<int64_t> RecallNextValue(const SequenceValue& wanted);
   absl::Status NoteNextValue(SequenceValue drawn);
 
+  // --- New objects and prepared statements ---
+
+  // Returns the ids that the next schema change of a repetition had before. The client may have
+  // seen them as OIDs.
+  std::vector<TableId> RecallObjectIds() const;
+  // Call this once for each schema change that is applied.
+  void NoteObjectIds(std::vector<TableId> ids);
+  // Returns null outside a step. The target is null until the step uses a prepared statement.
+  std::unique_ptr<UsedStatements>* used_statements() const {
+    return run_.record != nullptr ? &run_.record->statements : nullptr;
+  }
+
   // --- Reads ---
 
   // `key` may be empty if the step's own request has named the row.
@@ -145,13 +173,14 @@ class StepInputs {
     size_t row_ids = 0;
     size_t sequence_values = 0;
     size_t calls = 0;
+    size_t object_ids = 0;
     std::vector<Call> owed =
         {};  // The lasting calls of earlier attempts still to come, last first.
     Reads reads = {};
     Summary summary = {};
   };
 
-  bool keeps_values() const { return repeating() || !has_read_; }
+  bool keeps_values() const { return repeating() || !has_read_ || run_.record->keeps_old_values; }
   int64_t RecordedOr(int64_t fresh, std::vector<int64_t>* recorded, size_t* position);
   std::optional<absl::StatusOr<Datum>> RecallLasting(const Call& call);
   absl::Status RefuseRetry();

@@ -152,8 +152,8 @@ void TransactionBlock::Fail() {
 void TransactionBlock::Save(std::string name) {
   const auto writes = std::make_shared<SqlTransaction::Savepoint>();
   Apply({.apply = [writes](SqlTransaction* attempt) { *writes = attempt->Save(); }});
-  savepoints_.push_back(
-      {std::move(name), writes, settings_.Save(), writes_refused_, NewSavepointNumber()});
+  savepoints_.push_back({std::move(name), writes, settings_.Save(), writes_refused_,
+                         NewSavepointNumber(), log_.steps().size()});
 }
 
 absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {
@@ -180,6 +180,12 @@ absl::Status TransactionBlock::Release(absl::string_view name) {
 absl::StatusOr<uint64_t> TransactionBlock::RollBackTo(absl::string_view name) {
   ASSIGN_OR_RETURN(const size_t index, Find(name));
   savepoints_.erase(savepoints_.begin() + static_cast<int64_t>(index) + 1, savepoints_.end());
+  // At SERIALIZABLE, what a block has read must hold even after a rollback.
+  if (transaction_->takes_snapshots()) {
+    using Fate = LoggedStep::Fate;
+    log_.NoteRollBack(std::exchange(savepoints_.back().logged, log_.steps().size()),
+                      failed_ && !loss_.ok() ? Fate::kLost : Fate::kRolledBack);
+  }
   const std::shared_ptr<SqlTransaction::Savepoint> writes = savepoints_.back().writes;
   Apply({.apply = [writes](SqlTransaction* attempt) { attempt->RollBackTo(*writes); }});
   settings_.RollBackTo(savepoints_.back().settings);

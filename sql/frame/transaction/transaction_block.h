@@ -6,6 +6,7 @@
 #ifndef SQL_FRAME_TRANSACTION_TRANSACTION_BLOCK_H_
 #define SQL_FRAME_TRANSACTION_TRANSACTION_BLOCK_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -90,6 +91,7 @@ class TransactionBlock {
     Settings::Mark settings;
     bool writes_refused;
     uint64_t number;
+    size_t logged;  // The length of the log when it was set, or last rolled back to.
   };
   absl::StatusOr<size_t> Find(absl::string_view name) const;
   void MakeTransaction();
