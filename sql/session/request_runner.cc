@@ -10,6 +10,7 @@
 #include "sql/exec/spill/statement_heap.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/running_step.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/error_names.h"
@@ -231,12 +232,11 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
   session_.request.lock_waited = {};
   const std::shared_ptr<const Catalog>& catalog = base_.stored_catalog();
   const FailingSession failing{&session_.database, &base_, &session_.record, &catalog};
-  if (const std::optional<runtime::Duration> timeout = effects.lock_timeout) {
-    work = ExplainingLockTimeout(std::move(work), *timeout, failing);
-  }
+  WaitWatcher::Watch watch(&wait_watcher_, failing);
   running_ = &scope;
   absl::Status status = co_await runtime::Under(&scope, std::move(work));
   running_ = nullptr;
+  if (watch.Stop()) co_await watch.Close();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (status.ok()) co_return status;
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
@@ -244,6 +244,7 @@ Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
   if (scope.cancelled() && !absl::IsUnknown(status)) {
     status = WithContext(scope.reason(), ReportOf(status).context);
   }
+  status = watch.Explain(std::move(status));
   absl::Status explained = co_await WithBlocker(WithTableNames(status, failing), failing);
   co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
 }

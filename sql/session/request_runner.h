@@ -17,6 +17,7 @@
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/frame.h"
 #include "sql/session/statement_log.h"
+#include "sql/session/wait_watcher.h"
 
 namespace sql {
 
@@ -27,6 +28,7 @@ class RequestRunner {
   RequestRunner& operator=(const RequestRunner&) = delete;
 
   Frame* frame() { return &base_; }
+  WaitWatcher& wait_watcher() { return wait_watcher_; }
   // Applies the stored defaults of the settings. See SessionOptions::defaults for a null `catalog`.
   void TakeDefaults(const Catalog* catalog);
 
@@ -59,6 +61,7 @@ class RequestRunner {
   SessionCommands* const commands_;
   Frame base_;
   const CatalogNames names_{&base_};
+  WaitWatcher wait_watcher_{&session_.settings};
   bool lacks_defaults_ = false;
   runtime::CancelScope* running_ = nullptr;
 };

@@ -232,6 +232,10 @@ absl::StatusOr<std::vector<ChannelMessage>> Session::TakeNotifications() {
   return parts_->state.channels.Take();
 }
 
+void Session::OnLongWait(std::function<Task<void>(ErrorReport)> send) {
+  parts_->requests.wait_watcher().OnLongWait(std::move(send));
+}
+
 void Session::OnNotification(std::function<void()> wake) {
   parts_->state.channels.OnMessage(std::move(wake));
 }

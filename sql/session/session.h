@@ -144,6 +144,8 @@ class Session {
   absl::StatusOr<std::vector<ChannelMessage>> TakeNotifications();
   // `wake` is called on the session's loop when TakeNotifications() may have something new.
   void OnNotification(std::function<void()> wake);
+  // `send` gets a notice that the client should see at once, while its statement is still waiting.
+  void OnLongWait(std::function<runtime::Task<void>(ErrorReport)> send);
 
  private:
   struct Parts;

@@ -13,6 +13,12 @@ namespace {
 
 using runtime::Task;
 
+namespace {
+
+Task<absl::Status> AwaitSent(runtime::Event* sent) { co_return co_await sent->Wait(); }
+
+}  // namespace
+
 constexpr size_t kReadBytesMax = 65536;
 
 }  // namespace
@@ -75,8 +81,21 @@ Task<absl::Status> ClientChannel::Flush() {
   co_return co_await Send(out_.Take());
 }
 
+Task<void> ClientChannel::Interject(ErrorReport notice) {
+  if (sending_ || !status_.ok()) co_return;
+  ServerMessages message;
+  message.Report(Severity::kNotice, notice, /*text=*/{});
+  sent_.Reset();
+  (co_await Send(message.Take())).IgnoreError();  // status() keeps the error.
+  sent_.Set();
+}
+
 Task<absl::Status> ClientChannel::Send(std::string bytes) {
+  // Only Interject() can be sending, and the connection's scope ends that too.
+  if (sending_) CO_RETURN_IF_ERROR(co_await runtime::Under(connection_, AwaitSent(&sent_)));
+  sending_ = true;
   const absl::Status sent = co_await runtime::Under(connection_, stream_.Write(std::move(bytes)));
+  sending_ = false;
   if (sent.ok()) co_return sent;
   gone_ = true;
   co_return End(sent);

@@ -15,7 +15,9 @@
 #include "absl/status/statusor.h"
 #include "runtime/byte_stream.h"
 #include "runtime/cancel_scope.h"
+#include "runtime/event.h"
 #include "runtime/task.h"
+#include "sql/types/error.h"
 #include "sql/wire/client_messages.h"
 #include "sql/wire/message_buffer.h"
 #include "sql/wire/server_messages.h"
@@ -39,6 +41,8 @@ class ClientChannel {
 
   ServerMessages& out() { return out_; }
   runtime::Task<absl::Status> Flush();
+  // Sends a notice ahead of out(), beside a running statement. It does nothing during a Flush().
+  runtime::Task<void> Interject(ErrorReport notice);
   // Whether the output buffer should be flushed. Check this regularly while writing large results.
   bool HasMuchToSay() const { return out_.size() >= kMuch; }
 
@@ -79,6 +83,8 @@ class ClientChannel {
   ServerMessages out_;
   absl::Status status_;
   bool gone_ = false;
+  bool sending_ = false;
+  runtime::Event sent_;  // Set when Interject() has finished.
 };
 
 }  // namespace sql::wire

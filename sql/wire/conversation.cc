@@ -55,7 +55,9 @@ Task<absl::Status> Conversation::Run() {
   session_.OnNotification([this] {
     if (reading_ != nullptr && AtRest()) reading_->Cancel();
   });
+  session_.OnLongWait([this](ErrorReport notice) { return channel_.Interject(std::move(notice)); });
   const absl::Status end = co_await runtime::Under(&connection_, ServeRequests());
+  session_.OnLongWait(nullptr);
   session_.OnNotification(nullptr);
   co_await watchers_.Close();
   // A terminated session must release its locks now, and a client within a request expects a reply.

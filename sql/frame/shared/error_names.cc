@@ -14,8 +14,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
 #include "sql/catalog/rights.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -24,6 +22,7 @@
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
+#include "txn/kernel/lock_mode.h"
 
 namespace sql {
 
@@ -33,6 +32,8 @@ namespace {
 
 // The error waits for the lookup, and so do the locks that its transaction still has.
 constexpr runtime::Duration kBlockerLookupMax = std::chrono::milliseconds(250);
+// Nothing waits for this one.
+constexpr runtime::Duration kWaitLookupMax = std::chrono::seconds(2);
 
 bool MaySeeOthers(FailingSession session) {
   const std::shared_ptr<const Catalog>& stored = *session.catalog;
@@ -82,12 +83,12 @@ std::optional<txn::TransactionId> BlockerIn(absl::string_view sentence) {
 
 // Reads a view of schema isochron. Returns no rows if that fails.
 Task<std::vector<Row>> SelectSoon(std::string view, std::vector<std::string> columns,
-                                  FailingSession session) {
+                                  FailingSession session, runtime::Duration limit) {
   // The view uses the catalog, which a running statement may replace meanwhile.
   const std::shared_ptr<const Catalog> kept = *session.catalog;
   if (kept == nullptr) co_return std::vector<Row>();
   absl::StatusOr<std::vector<Row>> rows = co_await runtime::WithTimeout(
-      kBlockerLookupMax, SelectFromCluster(std::move(view), std::move(columns), session.facts));
+      limit, SelectFromCluster(std::move(view), std::move(columns), session.facts));
   co_return std::move(rows).value_or(std::vector<Row>());
 }
 
@@ -96,40 +97,38 @@ std::string OwnerSentence(const txn::TransactionId& id, const SessionRecord& ses
                       DescribeSession(session, id.gateway));
 }
 
-// Returns a line about the transaction's session, or "" if there is none.
-Task<std::string> DescribeOwner(txn::TransactionId id, FailingSession session) {
+// Returns the transaction's session, if it has one. Only what DescribeSession() needs is set.
+Task<std::optional<SessionRecord>> FindOwner(txn::TransactionId id, FailingSession session,
+                                             runtime::Duration limit) {
   if (id.gateway == session.database->world().node()) {
-    for (const SessionRecord& other : co_await session.database->shared().Sessions()) {
-      if (other.transaction == id) co_return OwnerSentence(id, other);
+    for (SessionRecord& other : co_await session.database->shared().Sessions()) {
+      if (other.transaction == id) co_return std::move(other);
     }
-    co_return "";
+    co_return std::nullopt;
   }
   std::vector<std::string> columns = {"transaction", "user_name", "session", "state", "query"};
-  for (const Row& row : co_await SelectSoon("sessions", std::move(columns), session)) {
+  for (const Row& row : co_await SelectSoon("sessions", std::move(columns), session, limit)) {
     if (row[0].text() != txn::ToText(id)) continue;
-    co_return OwnerSentence(id, {.process_id = static_cast<int32_t>(row[2].integer()),
-                                 .user = row[1].text(),
-                                 .state = row[3].text(),
-                                 .query = row[4].text()});
+    co_return SessionRecord{.process_id = static_cast<int32_t>(row[2].integer()),
+                            .user = row[1].text(),
+                            .state = row[3].text(),
+                            .query = row[4].text()};
   }
-  co_return "";
+  co_return std::nullopt;
 }
 
-Task<void> DescribeLockWait(runtime::Duration after, FailingSession session, std::string* detail) {
-  if (!(co_await runtime::SleepFor(after)).ok() || !session.record->transaction ||
-      !MaySeeOthers(session) || !session.database->MayLookUpBlocker())
-    co_return;
-  const std::string waiter = txn::ToText(*session.record->transaction);
-  std::vector<std::string> columns = {"waiter", "holder", "key"};
-  for (const Row& row : co_await SelectSoon("lock_waits", std::move(columns), session)) {
-    const absl::StatusOr<txn::TransactionId> holder = txn::ParseTransactionId(row[1].text());
-    if (row[0].text() != waiter || !holder.ok()) continue;
-    *detail = absl::StrCat("The statement waited for transaction ", row[1].text(),
-                           ", for a lock on ", row[2].text(), ".");
-    const std::string owner = co_await DescribeOwner(*holder, session);
-    *detail += owner;
-    co_return;
+// Whether the transaction holds read locks in the shard, and no exclusive lock on these keys.
+Task<bool> HasOnlyRead(std::string holder, int64_t shard, std::string keys,
+                       FailingSession session) {
+  bool reads = false;
+  std::vector<std::string> columns = {"transaction", "shard", "granted", "mode", "key"};
+  for (const Row& row : co_await SelectSoon("locks", std::move(columns), session, kWaitLookupMax)) {
+    if (row[0].text() != holder || row[1].integer() != shard || !row[2].boolean()) continue;
+    const auto is = [&row](txn::LockMode mode) { return row[3].text() == txn::LockModeName(mode); };
+    if (is(txn::LockMode::kExclusive) && row[4].text() == keys) co_return false;
+    reads = reads || is(txn::LockMode::kShared) || is(txn::LockMode::kUpdate);
   }
+  co_return reads;
 }
 
 }  // namespace
@@ -165,23 +164,35 @@ Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {
     co_return error;
   const std::optional<txn::TransactionId> blocker = BlockerIn(error.message());
   if (!blocker || !MaySeeOthers(session) || !session.database->MayLookUpBlocker()) co_return error;
-  const std::string owner = co_await DescribeOwner(*blocker, session);
+  const std::optional<SessionRecord> owner =
+      co_await FindOwner(*blocker, session, kBlockerLookupMax);
+  if (!owner) co_return error;
   ErrorReport report = ReportOf(error);
-  report.detail += owner;
-  co_return owner.empty() ? error : SqlError(std::move(report));
+  report.detail += OwnerSentence(*blocker, *owner);
+  co_return SqlError(std::move(report));
 }
 
-Task<absl::Status> ExplainingLockTimeout(Task<absl::Status> statement, runtime::Duration timeout,
-                                         FailingSession session) {
-  std::string detail;
-  runtime::TaskScope watcher(runtime::Executor::Current());
-  watcher.Spawn(DescribeLockWait(timeout / 2, session, &detail));
-  absl::Status status = co_await std::move(statement);
-  co_await watcher.Close();
-  if (detail.empty() || !HasState(status, sqlstate::kLockNotAvailable)) co_return status;
-  ErrorReport report = ReportOf(status);
-  report.detail = std::move(detail);
-  co_return SqlError(std::move(report));
+Task<DescribedWait> DescribeLockWait(FailingSession session) {
+  DescribedWait wait;
+  if (!session.record->transaction || !session.database->MayLookUpBlocker()) co_return wait;
+  const std::string waiter = txn::ToText(*session.record->transaction);
+  std::vector<std::string> columns = {"waiter", "holder", "key", "shard"};
+  for (const Row& row :
+       co_await SelectSoon("lock_waits", std::move(columns), session, kWaitLookupMax)) {
+    const absl::StatusOr<txn::TransactionId> holder = txn::ParseTransactionId(row[1].text());
+    if (row[0].text() != waiter || !holder.ok()) continue;
+    const std::optional<SessionRecord> owner = co_await FindOwner(*holder, session, kWaitLookupMax);
+    if (MaySeeOthers(session)) {
+      wait.detail =
+          absl::StrCat("The statement waited for transaction ", row[1].text(), ", for a lock on ",
+                       row[2].text(), ".", owner ? OwnerSentence(*holder, *owner) : "");
+    }
+    if (owner && owner->state != "active")
+      wait.for_idle_reader =
+          co_await HasOnlyRead(row[1].text(), row[3].integer(), row[2].text(), session);
+    break;
+  }
+  co_return wait;
 }
 
 }  // namespace sql

@@ -37,11 +37,13 @@ absl::Status WithTableNames(absl::Status error, FailingSession session);
 // its sessions already.
 runtime::Task<absl::Status> WithBlocker(absl::Status error, FailingSession session);
 
-// Runs a statement. If `timeout` ends its wait for a row lock, the error names the lock and its
-// holder, as they were when half of the time had passed.
-runtime::Task<absl::Status> ExplainingLockTimeout(runtime::Task<absl::Status> statement,
-                                                  runtime::Duration timeout,
-                                                  FailingSession session);
+struct DescribedWait {
+  std::string detail = {};       // Names the lock and its holder, if the user may know them.
+  bool for_idle_reader = false;  // The holder is idle, and has only read the row.
+};
+// Looks up the row lock for which the session's statement is waiting. The result is empty if there
+// is none, or if the other nodes do not answer soon.
+runtime::Task<DescribedWait> DescribeLockWait(FailingSession session);
 
 }  // namespace sql
 
