@@ -89,6 +89,10 @@ class Binding {
   void CountVolatileCall() { ++volatile_calls_; }
   size_t volatile_calls() const { return volatile_calls_; }
 
+  // Records that a FROM clause reads a stored table.
+  void ScansTable() { scans_tables_ = true; }
+  bool scans_tables() const { return scans_tables_; }
+
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
@@ -188,6 +192,7 @@ class Binding {
   std::deque<std::string> names_;
   size_t queries_ = 0;
   size_t volatile_calls_ = 0;
+  bool scans_tables_ = false;
   bool locks_rows_ = false;
   bool needs_read_point_ = false;
   std::vector<TableId> targets_;

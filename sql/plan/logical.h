@@ -123,7 +123,7 @@ struct LockRows {
   std::vector<TableColumns> tables;
   RowLock lock = RowLock::kExclusive;
   LockRowsPlan::Wait wait = LockRowsPlan::Wait::kWait;
-  bool for_change = false;  // The rows are those of an UPDATE or DELETE.
+  bool for_change = false;  // The rows are those of an UPDATE or DELETE outside of WITH.
   bool rechecks_deleted = false;
   bool skips_own_changes = false;
 };

@@ -108,6 +108,12 @@ bool RechecksKeys(const logical::LockRows& node) {
   return !builder.relies_on_keys();
 }
 
+// Whether the statement may read rows besides those that it changes.
+bool ReadsOtherRows(Binding* binding) {
+  return binding->scans_tables() || !binding->materialized().empty() ||
+         (binding->resolver().traits() & kReadsRows) != 0;
+}
+
 }  // namespace
 
 PlanPtr PhysicalPlanner::BuildRecheck(const logical::LockRows& node, const Layout& layout,
@@ -144,10 +150,11 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
 
   Step input = StartWith(Build(*node.input, below), layout);
   // A change of a row that is named by its key alone needs no snapshot: the scan can lock and read
-  // it. That also locks an absent key, which a locking clause is expected not to do.
+  // it. The statement then acts as if it had begun when it got the lock, so nothing else in it may
+  // read the snapshot. That also locks an absent key, which a locking clause is expected not to do.
   if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
       scan != nullptr && rechecks && node.for_change && ReadsOneRow(*scan) &&
-      scan->filter == nullptr) {
+      scan->filter == nullptr && !ReadsOtherRows(&binding_)) {
     scan->lock = node.lock;
     scan->hashed = nullptr;
     return input;

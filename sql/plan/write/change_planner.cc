@@ -245,7 +245,7 @@ absl::StatusOr<From> ChangePlanner::BindRows(const syntax::TableName& name,
     rows = logical::Make(logical::LockRows{.input = std::move(rows),
                                            .tables = {binding_.ColumnsOf(table(), first_)},
                                            .lock = lock,
-                                           .for_change = true});
+                                           .for_change = role_ != Role::kWithQuery});
   }
   return From{.relation = std::move(rows), .scope = std::move(scope)};
 }
