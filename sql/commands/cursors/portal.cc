@@ -92,8 +92,12 @@ Task<absl::StatusOr<Portal>> Portal::Open(Frame* frame, BoundStatement query, Op
   cursor.is_cursor_ = true;
   if (!cursor.has_rows())
     co_return SqlError("42P11", "cannot open a statement without rows as cursor");
-  cursor.committed_ = frame->transaction() == nullptr && (options.pinned || !frame->block().open());
-  cursor.hold_ = options.hold || cursor.committed_;
+  // A loop that may span transactions reads all rows now, unless it is to lock them one by one.
+  const bool is_outside = frame->transaction() == nullptr;
+  const bool may_span = is_outside && options.pinned;
+  cursor.committed_ =
+      (is_outside && !frame->block().open()) || (may_span && !cursor.description()->locks_rows);
+  cursor.hold_ = options.hold || cursor.committed_ || may_span;
   cursor.scroll_ = options.scroll;
   cursor.pinned_ = options.pinned;
   cursor.state_ = State::kOpen;
@@ -177,6 +181,8 @@ PortalReader& Portal::reader() {
 
 Task<absl::Status> Portal::Start(Frame* frame, PortalReader::Extent extent) {
   has_more_ = true;
+  // The plan of a cursor skips the locked rows that the transaction changes between two fetches.
+  if (extent != PortalReader::Extent::kAll && description()->locks_rows) bound_.of_cursor = true;
   return RunStep(frame, reader().Open(&bound_, extent));
 }
 

@@ -160,7 +160,9 @@ absl::StatusOr<bool> Machine::NextRow(const Targets& into, RowLoop* loop, bool i
   }
   if (!cursor.exhausted) {
     --next_;  // The instruction runs again when the rows are there.
-    const int64_t rows = !loop->reads_ahead ? 1 : is_first ? kFirstRowsAhead : kRowsAhead;
+    // As in PostgreSQL, rows that were fetched ahead stay even if the loop changes them.
+    const bool reads_ahead = loop->reads_ahead && (!cursor.locks_rows || IsAtomic());
+    const int64_t rows = !reads_ahead ? 1 : is_first ? kFirstRowsAhead : kRowsAhead;
     RETURN_IF_ERROR(Await(sql_.FetchAhead(&cursor, rows)));
   } else if (is_first) {
     RETURN_IF_ERROR(variables_.AssignRow(into, {}, cursor.columns));
@@ -281,6 +283,12 @@ std::string Machine::OuterContext() const {
 
 // --- Transactions ---
 
+bool Machine::IsAtomic() const {
+  const SessionState& session = frame_.session();
+  return session.block.is_explicit() || session.request.atomic || !compiled_.may_end_transaction ||
+         (caller_ != nullptr && caller_->IsAtomic());
+}
+
 Task<absl::Status> Machine::StartAnew(EndTransaction end) {
   SessionState& session = frame_.session();
   TransactionBlock& block = session.block;
@@ -298,6 +306,7 @@ Task<absl::Status> Machine::StartAnew(EndTransaction end) {
   if (end.commit) {
     CO_RETURN_IF_ERROR(co_await CommitBlock(&frame_));
   } else {
+    CO_RETURN_IF_ERROR(co_await session_.portals->KeepPinned(&frame_));
     RollBackBlock(&frame_);
   }
   if (!session.locks.empty()) co_await session.ReleaseLocks();

@@ -100,6 +100,8 @@ class Machine {
   absl::Status Await(runtime::Task<absl::Status> work);
 
   absl::StatusOr<bool> NextRow(const Targets& into, RowLoop* loop, bool is_first);
+  // Whether the place of its call forbids the program to end the transaction.
+  bool IsAtomic() const;
   runtime::Task<absl::Status> StartAnew(EndTransaction end);
   // Leaves the scopes until `count` remain.
   absl::Status Leave(size_t count);

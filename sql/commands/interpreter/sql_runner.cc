@@ -419,6 +419,8 @@ Task<absl::Status> SqlRunner::Open(const plpgsql::Open* open, LoopCursor* loop) 
   CO_RETURN_IF_ERROR(InSql(std::move(status), *prepared.sql));
   if (loop != nullptr) {
     loop->name = name;
+    CO_ASSIGN_OR_RETURN(const Portal* const cursor, portals_.Find(frame_, name));
+    loop->locks_rows = cursor->description()->locks_rows;
   } else if (!has_name) {
     const Variable& variable = program_.variables[open->cursor];
     if (variable.constant) co_return VariableIsConstant(variable);

@@ -26,6 +26,7 @@ struct LoopCursor {
   std::vector<Row> rows = {};
   size_t next = 0;
   bool exhausted = false;
+  bool locks_rows = false;
 };
 
 class SqlRunner {

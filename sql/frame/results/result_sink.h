@@ -52,6 +52,7 @@ struct StatementDescription {
   // Unset if the statement returns no result set.
   std::optional<std::vector<OutputColumn>> columns;
   std::vector<CursorKey> cursor_keys = {};  // Their values follow those of `columns`.
+  bool locks_rows = false;                  // It has a locking clause, and changes no rows.
 };
 using StatementDescriptionPtr = std::shared_ptr<const StatementDescription>;
 
