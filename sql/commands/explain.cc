@@ -134,7 +134,7 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
     CO_ASSIGN_OR_RETURN(const Batch batch, co_await run->Next());
     more = !batch.empty();
   }
-  CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
+  CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckSnapshot());
   result->execution = runtime::Now() - begun;
   const SessionState& session = frame->session();
   result->lines = ExplainedLines(explain, run->plan(), &run->figures(), result->execution,

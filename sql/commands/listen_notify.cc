@@ -14,7 +14,7 @@ namespace {
 Task<absl::Status> AddChannelCommand(Frame* frame, ResultSink*) {
   SqlTransaction& transaction = *frame->transaction();
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
-  CO_RETURN_IF_ERROR(co_await transaction.FixSnapshot());
+  CO_RETURN_IF_ERROR(co_await transaction.reader().FixSnapshot());
   transaction.Begin();
   co_return transaction.channel_commands().Add(&frame->session().channels, frame->process_id(),
                                                frame->node<syntax::ChannelCommand>());

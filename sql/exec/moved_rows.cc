@@ -71,6 +71,7 @@ Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> 
     for (const storage::KeyVersion& version : page.versions) {
       if (version.value.has_value()) continue;
       const txn::Key& key = *std::prev(keys.upper_bound(version.key));
+      if (version.key == LockMarkOfRow(key)) continue;
       CO_RETURN_IF_ERROR(AddDeparture(key, version, &(*known)[key]));
       ++found;
     }
@@ -90,6 +91,9 @@ bool AdvanceTrail(const std::map<txn::Key, Departures>& known, RowTrail* trail) 
 }
 
 }  // namespace
+
+// The numbers of the other marks start at 1.
+txn::Key LockMarkOfRow(const txn::Key& key) { return MarkOf(key, 0); }
 
 void MoveMarker::BeginWrite(bool removes, bool adds) {
   if (removes && (adds || !removing_)) departure_ = writes_.NextMarkNumber();

@@ -43,6 +43,10 @@ class MoveMarker {
   bool removing_ = false;   // The set is in its first pass.
 };
 
+// Returns the key for the mark of an explicit lock on a row (TX-REPLAY). It lies among the row's
+// other marks, and FollowTrails() ignores it.
+txn::Key LockMarkOfRow(const txn::Key& key);
+
 // The last known place of a row that the statement's snapshot has.
 struct RowTrail {
   txn::Key key;

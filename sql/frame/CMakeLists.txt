@@ -41,7 +41,7 @@ add_floor(
     shared/temporary_schemas.cc
     transaction/block_log.cc
     transaction/channels.cc
-    transaction/kept_timeline.cc
+    transaction/commit.cc
     transaction/large_object.cc
     transaction/large_object_calls.cc
     transaction/lock_learner.cc
@@ -51,8 +51,14 @@ add_floor(
     transaction/sql_transaction.cc
     transaction/step_inputs.cc
     transaction/transaction_block.cc
-    transaction/altered_tables.cc
-    transaction/sql_transaction_snapshots.cc
+    transaction/readers/altered_tables.cc
+    transaction/readers/exported_snapshot.cc
+    transaction/readers/locking_reader.cc
+    transaction/readers/query_snapshot_reader.cc
+    transaction/readers/reader.cc
+    transaction/readers/snapshot_reader.cc
+    transaction/lazy_transaction.cc
+    transaction/transaction_parts.cc
     transaction/kept_values.cc
     auditing.cc
     transaction/lock_marks.cc

@@ -63,7 +63,7 @@ std::string KindOfRecord(const Frame& frame, const AuditRecord& record) {
 absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once_per_request) {
   SessionState& session = frame.session();
   RETURN_IF_ERROR(session.StayHome());
-  RETURN_IF_ERROR(frame.transaction()->CheckConnected());
+  RETURN_IF_ERROR(frame.transaction()->reader().CheckConnected());
   AddClientAndStatement(frame, &record);
   record.of_change = true;
   record.number = ++session.audited.changes;
@@ -91,7 +91,7 @@ Table::Audit AuditOfTable(const Frame& frame, TableId id) {
     return table != nullptr ? table->audit : Table::Audit::kNone;
   };
   const Table::Audit seen = audit_in(*frame.stored_catalog());
-  if (!frame.transaction()->has_old_catalog()) return seen;
+  if (!frame.transaction()->reader().has_old_catalog()) return seen;
   return std::max(seen, audit_in(*frame.session().database.catalogs().LastKnown()));
 }
 
@@ -174,7 +174,7 @@ Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) 
   }
   if (!read.objects.empty()) {
     CO_RETURN_IF_ERROR(session.StayHome());
-    CO_RETURN_IF_ERROR(frame->transaction()->CheckConnected());
+    CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckConnected());
     AddClientAndStatement(*frame, &read);
     std::string kind = KindOfRecord(*frame, read);
     std::set<std::string>& recorded = session.audited.reads;

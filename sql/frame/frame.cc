@@ -69,7 +69,7 @@ runtime::Task<absl::Status> Frame::UseCatalogOfTransaction() {
 
 runtime::Task<absl::Status> Frame::UseCatalogWithRoles() {
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog,
-                      co_await transaction_->CatalogWithRoles());
+                      co_await transaction_->reader().CatalogWithRoles());
   UseCatalog(std::move(catalog));
   co_return co_await UseRightsInForce(this);
 }

@@ -79,7 +79,7 @@ class Frame final : public SessionFacts {
   void UseCatalog(std::shared_ptr<const Catalog> catalog);
   // Takes the catalog of transaction(). This and the next pass the gate of identity.h.
   runtime::Task<absl::Status> UseCatalogOfTransaction();
-  // Makes sure that this catalog has the roles and comments (SqlTransaction::CatalogWithRoles()).
+  // Makes sure that this catalog has the roles and comments (Reader::CatalogWithRoles()).
   runtime::Task<absl::Status> UseCatalogWithRoles();
   // The catalog without a search path. Null until a statement of the session has used one.
   const std::shared_ptr<const Catalog>& stored_catalog() const;

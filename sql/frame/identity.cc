@@ -62,7 +62,7 @@ const SqlTransaction* TransactionOfCatalog(const Frame& frame) {
 
 bool MayHaveOldRights(const Frame& frame) {
   const SqlTransaction* const transaction = TransactionOfCatalog(frame);
-  return transaction != nullptr && transaction->has_old_catalog() &&
+  return transaction != nullptr && transaction->reader().has_old_catalog() &&
          frame.session().database.world().level().Allows(runtime::feature::kRights) &&
          (frame.user() != kBootstrapRole || frame.login_user() != kBootstrapRole);
 }

@@ -86,7 +86,7 @@ bool LoopRows::IsExplicitLock(const txn::Key& key, RowLock lock) const {
 void LoopRows::NoteLocks(absl::Span<const txn::Key> keys, RowLock lock) const {
   for (const txn::Key& key : keys) {
     if (IsExplicitLock(key, lock))
-      rows_->lock_marks().NoteRow(key, frame_.session().inputs.draws());
+      rows_->lock_marks().NoteRow(key, ModeOf(lock), frame_.session().inputs.draws());
   }
 }
 
@@ -274,7 +274,7 @@ bool LoopRows::AsksAtOnce(const std::vector<const Table*>& partitions) const {
   const Catalog& catalog = *frame_.stored_catalog();
   // Update locks are taken in order, like exclusive ones. After a schema change of the transaction,
   // the partitions may be read in different ways (TX-ALTERED).
-  if (!forwarder.active() || rows_->reads_for_update() || catalog.is_draft()) return false;
+  if (!forwarder.active() || rows_->reader().reads_for_update() || catalog.is_draft()) return false;
   bool distant = false;
   for (const Table* partition : partitions) {
     const Table* const table = catalog.FindTable(partition->id);

@@ -172,14 +172,16 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   SqlTransaction& transaction = *caller->transaction();
   auto run = std::make_unique<QueryRun>(caller, query);
   transaction.SetLockTimeout(session.settings.effects().lock_timeout);
-  if (transaction.wants_tables()) run->AnnounceTables(options);
+  if (transaction.reader().wants_tables()) run->AnnounceTables(options);
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
   run->frame_.UseCatalog(std::move(catalog));
   const Frame* const calling = run->frame_.CallingQuery();
-  run->frame_.snapshot_ = calling != nullptr ? calling->snapshot_ : transaction.query_snapshot();
+  run->frame_.snapshot_ =
+      calling != nullptr ? calling->snapshot_ : transaction.reader().query_snapshot();
   if (calling != nullptr) run->frame_.read_point_ = calling->read_point_;
-  CO_RETURN_IF_ERROR(transaction.has_old_catalog() ? co_await UseRightsInForce(&run->frame_)
-                                                   : CheckIdentity(run->frame_));
+  CO_RETURN_IF_ERROR(transaction.reader().has_old_catalog()
+                         ? co_await UseRightsInForce(&run->frame_)
+                         : CheckIdentity(run->frame_));
   CO_RETURN_IF_ERROR(run->MakePlan(options));
   CountedTables& sizes = session.database.sizes();
   if (!options.planner && !sizes.AreSettled(run->plan().decisive_tables) &&
@@ -199,7 +201,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
     co_return ReadOnlyViolation("a function that writes");
   CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
-  CO_RETURN_IF_ERROR(co_await transaction.Admit(&plan));
+  CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
   CO_RETURN_IF_ERROR(transaction.stamps().Admit(plan, *run->frame_.stored_catalog()));
   if (!plan.stamped_columns.empty()) {
     CO_RETURN_IF_ERROR(
@@ -242,7 +244,7 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
       return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation(), &frame_);
     };
     ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
-    if (transaction_.altered().HasUnfitIndexes(plan_->relations)) {
+    if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
       PrimaryIndexesOnly sizes(&frame_.session().database.sizes());
       ASSIGN_OR_RETURN(plan_, plan_with(&sizes));
     }
@@ -273,7 +275,7 @@ void QueryRun::AnnounceTables(const QueryOptions& options) {
       query->Plan(frame_.visible_catalog(), &database.sizes(), transaction_.isolation(), &frame_);
   const auto is_routine = [](const Function* called) { return called->routine != nullptr; };
   if (plan.ok() && std::ranges::none_of((*plan)->called, is_routine))
-    transaction_.ExpectTables((*plan)->relations);
+    transaction_.reader().ExpectTables((*plan)->relations);
 }
 
 void QueryRun::Measure() {
@@ -325,7 +327,7 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (const auto& compute_time = frame_.session().database.options().compute_time) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
   }
-  const runtime::Timestamp outer = transaction_.UseSnapshot(frame_.snapshot_);
+  const runtime::Timestamp outer = transaction_.reader().UseSnapshot(frame_.snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   scope.MarkSelfContained();
   const bool refused = transaction_.pending_checks()->RefuseTriggers(frame_.is_restricted());
@@ -333,7 +335,7 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   runtime::ReturnToLoop();
   transaction_.pending_checks()->RefuseTriggers(refused);
   if (plan_->changes_rows) HideValuesOfPendingChecks(frame_);
-  transaction_.UseSnapshot(outer);
+  transaction_.reader().UseSnapshot(outer);
   // Interrupted code may have stopped early without an error.
   if (!batch.ok()) co_return WithoutHiddenValues(batch.status(), *plan_, frame_);
   CO_RETURN_IF_ERROR(runtime::CheckInterrupt());

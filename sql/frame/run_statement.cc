@@ -53,7 +53,7 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   for (bool first = true; rows_max == 0 || given < rows_max; first = false) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
     if (first) {
-      CO_RETURN_IF_ERROR(transaction.CheckSnapshot());
+      CO_RETURN_IF_ERROR(transaction.reader().CheckSnapshot());
       if (run->has_columns()) {
         CO_RETURN_IF_ERROR(co_await sink->Columns(run->plan().plan->output));
       }
@@ -115,6 +115,7 @@ Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
   if (QueryRun::HasColumns(*plan)) description.columns = plan->ColumnsWithoutKeys();
   description.cursor_keys = plan->cursor_keys;
+  description.locks_rows = plan->has_locking_clause && !plan->changes_rows;
   co_return description;
 }
 

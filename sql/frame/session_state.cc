@@ -127,7 +127,8 @@ SqlTransactionOptions SessionState::ReadOptions() const {
           .time = time,
           .neighbours = &database.forwarder().neighbours(),
           .isolation = default_isolation(),
-          .one_query = true};
+          .one_query = true,
+          .inputs = &inputs};
 }
 
 SqlTransactionOptions SessionState::WriteOptions() {
@@ -138,7 +139,8 @@ SqlTransactionOptions SessionState::WriteOptions() {
           .tally = &tally,
           .session = &record,
           .advisory_locks = &locks,
-          .lock_waited = &request.lock_waited};
+          .lock_waited = &request.lock_waited,
+          .inputs = &inputs};
 }
 
 SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation level) {

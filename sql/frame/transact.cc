@@ -47,8 +47,6 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }
   if (session.route != nullptr) CO_RETURN_IF_ERROR(session.route->BeforeCommit(transaction.id()));
-  CO_RETURN_IF_ERROR(
-      transaction.lock_marks().Write(session.inputs.draws(), &session.database, &transaction));
   if (transaction.id().has_value()) session.last_transaction = transaction.id();
   const TableChanges changes = transaction.changes();
   CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp,

@@ -331,12 +331,12 @@ absl::Status Migration::RecordRemovals(const SchemaStep& step) {
 
 // --- The end of the transaction ---
 
-void Migration::RollBackTo(State state) {
-  state_ = std::move(state);
+void Migration::RollBackTo(const Saved& saved) {
+  state_ = Unpack<State>(saved);
   builds_.RollBackTo(state_.builds);
 }
 
-Task<absl::Status> Migration::BeforeCommit() {
+Task<absl::Status> Migration::DoCommitWork(CommitStage, CommitContext*) {
   CO_RETURN_IF_ERROR(co_await builds_.Finish());
   CatalogChanges unclaimed;
   AddUnchanged(*catalog_.current(), builds_.claimed(), &unclaimed);
@@ -348,8 +348,8 @@ Task<absl::Status> Migration::BeforeCommit() {
   co_return absl::OkStatus();
 }
 
-void Migration::AfterCommit(const absl::Status& outcome) {
-  builds_.EndJobs(outcome);
+void Migration::AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed) {
+  builds_.EndJobs(committed.status());
   if (has_removals_) service_.removals().Wake();
 }
 

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/define/edit_schema.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/migration/online_builds.h"
 
 namespace sql {
@@ -33,7 +34,7 @@ struct SchemaStep {
   std::vector<TableId> ids_to_keep = {};
 };
 
-class Migration {
+class Migration : public TransactionPart {
  public:
   // `catalog`, `rows` and `age` belong to the transaction. All must outlive this object.
   Migration(SchemaService* service, TransactionCatalog* catalog, RowAccess* rows, txn::Age age)
@@ -62,20 +63,20 @@ class Migration {
   const TransactionCatalog& catalog() const { return catalog_; }
   OnlineBuilds& builds() { return builds_; }
 
+  Saved Save() override { return state_; }
+  void RollBackTo(const Saved& saved) override;
+  bool HasCommitWork(CommitStage stage) const override { return stage == CommitStage::kRows; }
+  // Finishes the builds, and places the tables.
+  runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
+  void AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed) override;
+
+ private:
   // The state that a savepoint restores, apart from the transaction's writes and definitions.
   struct State {
     std::vector<std::pair<TableId, TablePlacement>> placements = {};
     size_t builds = 0;
   };
-  const State& Save() const { return state_; }
-  void RollBackTo(State state);
 
-  // The part of a commit that can take long and may be cancelled.
-  runtime::Task<absl::Status> BeforeCommit();
-  // Call it if the transaction may have committed.
-  void AfterCommit(const absl::Status& outcome);
-
- private:
   runtime::Task<absl::Status> CreateShards(const SchemaStep* step);
   runtime::Task<absl::Status> WorkOnRows(const SchemaStep* step, const RowJobContext* context,
                                          size_t online_rows);

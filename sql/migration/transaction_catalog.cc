@@ -155,9 +155,9 @@ absl::Status TransactionCatalog::Rebase(std::shared_ptr<const Catalog> newest) {
   }
   if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
   if (!edited_ids_.empty() || !regranted_ids_.empty()) RETURN_IF_ERROR(CheckAclsAgainst(*newest));
-  const Edits edits = Save();
+  const Edits edits{committed_, edited_};
   committed_ = std::move(newest);
-  RollBackTo(edits);
+  Restore(edits);
   return absl::OkStatus();
 }
 
@@ -238,7 +238,7 @@ void TransactionCatalog::Change(const CatalogChanges& changes) {
   }
 }
 
-void TransactionCatalog::RollBackTo(const Edits& edits) {
+void TransactionCatalog::Restore(const Edits& edits) {
   edited_ = edits.edited;
   if (edits.edited == nullptr || edits.base == committed_) return;
   CatalogChanges changes = edits.edited->objects().ChangesSince(edits.base->objects());
@@ -252,6 +252,12 @@ void TransactionCatalog::RollBackTo(const Edits& edits) {
 }
 
 // --- Commits ---
+
+Task<absl::Status> TransactionCatalog::DoCommitWork(CommitStage, CommitContext* commit) {
+  CO_ASSIGN_OR_RETURN(const Timestamp lease, co_await PrepareCommit(commit->transaction));
+  commit->latest = std::min(commit->latest, lease);
+  co_return absl::OkStatus();
+}
 
 Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transaction* transaction,
                                                                   uint64_t build_claim) {

@@ -24,13 +24,14 @@
 #include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/change_announcer.h"
 #include "sql/catalog/versioned_catalog.h"
+#include "sql/exec/transaction_part.h"
 
 namespace sql {
 
-class TransactionCatalog {
+class TransactionCatalog : public TransactionPart {
  public:
   explicit TransactionCatalog(VersionedCatalog* catalogs) : catalogs_(*catalogs) {}
-  ~TransactionCatalog();
+  ~TransactionCatalog() override;
   TransactionCatalog(const TransactionCatalog&) = delete;
   TransactionCatalog& operator=(const TransactionCatalog&) = delete;
 
@@ -73,13 +74,12 @@ class TransactionCatalog {
   // comments of concurrent transactions are merged. Two changes of an object's ACLs conflict.
   void Annotate(const CatalogChanges& changes);
 
-  // The changes are the differences between the two catalogs.
-  struct Edits {
-    std::shared_ptr<const Catalog> base = {};
-    std::shared_ptr<const Catalog> edited = {};  // Null if there are none.
-  };
-  Edits Save() const { return {committed_, edited_}; }
-  void RollBackTo(const Edits& edits);
+  // --- Savepoints and the commit ---
+
+  Saved Save() override { return Edits{committed_, edited_}; }
+  void RollBackTo(const Saved& saved) override { Restore(Unpack<Edits>(saved)); }
+  bool HasCommitWork(CommitStage stage) const override { return stage == CommitStage::kDeadline; }
+  runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
 
   // The last step before a commit. It writes the changes, and returns the latest timestamp at which
   // the transaction may commit. The changed tables get `build_claim`. After an error, the
@@ -88,9 +88,16 @@ class TransactionCatalog {
                                                                   uint64_t build_claim = 0);
   // Reports the final result of the commit. Without this call, it counts as unknown, which delays
   // other transactions.
-  void AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed);
+  void AfterCommit(const absl::StatusOr<runtime::Timestamp>& committed) final;
 
  private:
+  // The changes are the differences between the two catalogs.
+  struct Edits {
+    std::shared_ptr<const Catalog> base;
+    std::shared_ptr<const Catalog> edited;  // Null if there are none.
+  };
+  void Restore(const Edits& edits);
+
   // A database, a schema and a name in it.
   using Name = std::tuple<TableId, std::string, std::string>;
   static std::set<Name> TakenNames(const Object& object);

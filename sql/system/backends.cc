@@ -51,7 +51,7 @@ Task<absl::StatusOr<Datum>> NotifyChannel(const Function*, Row arguments, Frame*
   CO_RETURN_IF_ERROR(transaction.channel_commands().Add(
       &frame->session().channels, frame->process_id(),
       {syntax::ChannelCommand::Kind::kNotify, text(arguments[0]), text(arguments[1])}));
-  if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.FixSnapshot());
+  if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.reader().FixSnapshot());
   transaction.Begin();
   co_return VoidValue();
 }

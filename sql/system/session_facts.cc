@@ -25,7 +25,7 @@ namespace {
 // The number is a row id, so a replay keeps it or draws it anew like one (TX-REPLAY).
 Task<absl::StatusOr<Datum>> NumberOfTransaction(const Function*, Row, Frame* frame) {
   SqlTransaction& transaction = *frame->transaction();
-  if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.FixSnapshot());
+  if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.reader().FixSnapshot());
   transaction.Begin();
   if (transaction.number() == 0) transaction.set_number(frame->NewRowId());
   co_return Datum(transaction.number());
@@ -44,7 +44,7 @@ Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
                        "cannot export a snapshot from a subtransaction");
   }
   CO_ASSIGN_OR_RETURN(const runtime::Timestamp snapshot,
-                      co_await frame->transaction()->ExportSnapshot());
+                      co_await frame->transaction()->reader().ExportSnapshot());
   co_return Datum(SnapshotName(snapshot));
 }
 

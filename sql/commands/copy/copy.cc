@@ -227,7 +227,7 @@ Task<absl::Status> SendCopyData(Frame* frame, ResultSink* sink) {
                                       .columns = columns.size()};
   const CopyWriter writer(options, std::move(columns), &frame->format());
   CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
-  CO_RETURN_IF_ERROR(frame->transaction()->CheckSnapshot());
+  CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckSnapshot());
   CO_RETURN_IF_ERROR(co_await sink->BeginCopyOut(format));
   // The binary header shares a message with what follows it: drivers expect one message per row.
   std::string header = writer.Header();

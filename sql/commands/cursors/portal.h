@@ -92,8 +92,8 @@ class Portal {
   std::shared_ptr<const PreparedStatement> statement_;
   BoundStatement bound_;
   int64_t created_at_;
-  uint64_t
-      savepoint_;  // TransactionBlock::last_savepoint() at creation, or AttemptCursors::Save().
+  // TransactionBlock::last_savepoint() at creation, or its number among the cursors of an attempt.
+  uint64_t savepoint_;
   bool is_cursor_ = false;
   bool pinned_ = false;
   bool running_ = false;    // Its query is running, and may have called a routine.

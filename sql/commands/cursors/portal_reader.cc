@@ -36,7 +36,7 @@ struct PortalReader::State {
       run->Expect(step->rows_wanted);
     }
     if (step->extent == Extent::kNothing) {
-      CO_RETURN_IF_ERROR(co_await transaction->FixSnapshot());
+      CO_RETURN_IF_ERROR(co_await transaction->reader().FixSnapshot());
     } else if (step->extent == Extent::kAll || (step->opens && run->plan().changes_rows)) {
       for (std::optional<size_t> rows; rows != 0;) {
         rows.reset();

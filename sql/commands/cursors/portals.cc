@@ -16,9 +16,11 @@ namespace sql {
 
 using runtime::Task;
 
-struct Portals::OfAttempt final : AttemptCursors {
-  uint64_t Save() const override { return opened; }
-  void RollBackTo(uint64_t mark) override {
+struct Portals::OfAttempt final : TransactionPart {
+  Saved Save() override { return opened; }
+  // Closes the cursors that were opened after the savepoint.
+  void RollBackTo(const Saved& saved) override {
+    const auto mark = Unpack<uint64_t>(saved);
     std::erase_if(portals, [mark](const auto& entry) { return entry.second.savepoint_ >= mark; });
   }
 
@@ -29,7 +31,7 @@ struct Portals::OfAttempt final : AttemptCursors {
 Portals::OfAttempt* Portals::CursorsOfAttempt(const Frame& frame) {
   SqlTransaction* const attempt =
       frame.transaction() != nullptr ? frame.transaction() : frame.block().transaction();
-  return attempt != nullptr ? static_cast<OfAttempt*>(attempt->cursors().get()) : nullptr;
+  return attempt != nullptr ? static_cast<OfAttempt*>(attempt->cursors()) : nullptr;
 }
 
 absl::StatusOr<Portal*> Portals::Find(const Frame& frame, absl::string_view name) {
@@ -97,7 +99,7 @@ Task<absl::Status> Portals::Open(Frame* frame, std::string name, BoundStatement 
   }
   // The block logs a step only after its transaction has begun.
   if (frame->block().open() && !options.pinned) attempt->Begin();
-  if (attempt->cursors() == nullptr) attempt->cursors() = std::make_unique<OfAttempt>();
+  if (attempt->cursors() == nullptr) attempt->KeepCursors(std::make_unique<OfAttempt>());
   OfAttempt& own = *CursorsOfAttempt(*frame);
   cursor.savepoint_ = own.opened++;
   own.portals.emplace(std::move(name), std::move(cursor));
@@ -180,6 +182,18 @@ void Portals::ClosePinned(const Frame& frame, const std::string& name) {
   } else if (OfAttempt* const own = CursorsOfAttempt(frame)) {
     own->portals.erase(name);
   }
+}
+
+Task<absl::Status> Portals::KeepPinned(Frame* frame) {
+  // No other statement of this session runs, so the map does not change during the waits.
+  for (auto& entry : portals_) {
+    Portal& cursor = entry.second;
+    if (!cursor.pinned_) continue;
+    while (cursor.has_more_)
+      CO_RETURN_IF_ERROR(co_await cursor.ReadBatch(frame, /*rows_wanted=*/0));
+    cursor.committed_ = true;
+  }
+  co_return absl::OkStatus();
 }
 
 // --- The events of the transaction ---

@@ -2,7 +2,7 @@
 // unnamed portal has the empty name.
 //
 // A cursor that is opened inside a step, as by a function, belongs to the attempt of the
-// transaction (AttemptCursors). It is lost with the attempt, and a replay opens it again. Each
+// transaction (SqlTransaction::cursors()). It is lost with the attempt, and a replay opens it again. Each
 // FETCH or CLOSE of it is a step too, so the replay also brings it to the same row.
 //
 // Concurrency: the session's loop.
@@ -59,6 +59,8 @@ class Portals {
   // Implements CLOSE, and with an empty name CLOSE ALL.
   runtime::Task<absl::Status> CloseCursor(Frame* frame, std::string name);
   void ClosePinned(const Frame& frame, const std::string& name);
+  // Reads the remaining rows of the running loops, so that these survive a ROLLBACK in their body.
+  runtime::Task<absl::Status> KeepPinned(Frame* frame);
 
   // --- The events of the transaction (see CommandRunner) ---
 

@@ -59,7 +59,7 @@ Task<absl::Status> AnalyzeTables(Frame* frame) {
   const SnapshotMaker snapshot = [transaction, &database] {
     const txn::ReadBound now = txn::ReadBound::At(database.catalogs().truetime().Now().latest);
     return transaction != nullptr && transaction->writes() != nullptr
-               ? transaction->ReadWithoutLocks(now)
+               ? transaction->underlying().Snapshot(now)
                : database.gateway().BeginReadOnly(now);
   };
   CO_ASSIGN_OR_RETURN(const std::vector<const Table*> tables, TablesToAnalyze(*frame));

@@ -137,7 +137,7 @@ Task<absl::Status> LockChangedRoles(Frame* frame, const SchemaStep* step) {
   // The statement has passed the gate, and may have taken away the right that it passed with.
   CO_RETURN_IF_ERROR((co_await frame->transaction()->Catalog()).status());
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog,
-                      co_await frame->transaction()->CatalogWithRoles());
+                      co_await frame->transaction()->reader().CatalogWithRoles());
   frame->UseCatalog(std::move(catalog));
   co_return absl::OkStatus();
 }
@@ -226,7 +226,7 @@ Task<absl::StatusOr<SchemaStep>> DefineStep(Frame* frame, std::string verifier) 
   for (runtime::Duration waited{};; waited += kBusyTablePoll) {
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
     CO_RETURN_IF_ERROR(co_await frame->UseCatalogWithRoles());
-    CO_RETURN_IF_ERROR(transaction->CheckConnected());
+    CO_RETURN_IF_ERROR(transaction->reader().CheckConnected());
     Migration& migration = transaction->migration();
     CO_ASSIGN_OR_RETURN(SchemaStep step, co_await define());
     const Table* const busy = migration.FindBusyTable(step);
@@ -301,7 +301,7 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   context.after = frame->visible_catalog();
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
-  CO_RETURN_IF_ERROR(co_await frame->transaction()->BeforeRowWork(step));
+  CO_RETURN_IF_ERROR(co_await frame->transaction()->reader().BeforeRowWork(step));
   CO_RETURN_IF_ERROR(co_await migration.Execute(step, std::move(context), online_rows));
   frame->transaction()->Begin();
   CO_ASSIGN_OR_RETURN(const bool locked,
@@ -309,7 +309,7 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
                                                  frame->transaction()));
   // The previous holder may have changed a table. This statement can still be retried for that.
   if (locked) CO_RETURN_IF_ERROR((co_await frame->transaction()->Catalog()).status());
-  CO_RETURN_IF_ERROR(co_await frame->transaction()->AfterRowWork(step));
+  CO_RETURN_IF_ERROR(co_await frame->transaction()->reader().AfterRowWork(step));
   co_return co_await LockChangedRoles(frame, step);
 }
 

@@ -221,7 +221,7 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
     }
     CO_RETURN_IF_ERROR(taken);
   }
-  if (!needs_locks) co_return co_await transaction->FixSnapshot();
+  if (!needs_locks) co_return co_await transaction->reader().FixSnapshot();
   // The previous holder may have changed a table. This statement can still be retried for that.
   co_return (co_await transaction->Catalog()).status();
 }

@@ -21,12 +21,13 @@
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/exec/write/foreign_key_check.h"
 #include "sql/syntax/statement.h"
 
 namespace sql {
 
-class PendingChecks {
+class PendingChecks : public TransactionPart {
  public:
   // A constraint's table and name, which stay valid when the transaction changes the catalog.
   using Constraint = std::pair<TableId, std::string>;
@@ -80,8 +81,15 @@ class PendingChecks {
   // From now on, the errors of Run() show no values.
   void HideValues() { hides_values_ = true; }
 
-  Mark Save() const { return state_; }
-  void RollBackTo(const Mark& mark) { state_ = mark; }
+  Saved Save() override { return state_; }
+  void RollBackTo(const Saved& saved) override { state_ = Unpack<Mark>(saved); }
+  bool HasCommitWork(CommitStage stage) const override {
+    return stage == CommitStage::kRows && !empty();
+  }
+  runtime::Task<absl::Status> DoCommitWork(CommitStage /*stage*/, CommitContext* commit) override {
+    return Run({.rows = commit->rows, .catalog = commit->catalog.get(), .format = commit->format},
+               /*all=*/true);
+  }
 
  private:
   Mark state_;

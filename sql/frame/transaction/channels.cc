@@ -125,9 +125,8 @@ absl::Status ChannelCommands::Add(SessionChannels* session, int32_t process_id,
   return absl::OkStatus();
 }
 
-bool ChannelCommands::are_many() const { return bytes_ > kEntryBytesMax; }
-
-void ChannelCommands::RollBackTo(size_t mark) {
+void ChannelCommands::RollBackTo(const Saved& saved) {
+  const auto mark = Unpack<size_t>(saved);
   for (; commands_.size() > mark; commands_.pop_back()) {
     const syntax::ChannelCommand& command = commands_.back();
     bytes_ -= CommandBytes(command);
@@ -135,7 +134,23 @@ void ChannelCommands::RollBackTo(size_t mark) {
   }
 }
 
-Task<absl::Status> ChannelCommands::BeforeCommit(txn::Transaction* transaction) {
+// The log's lock is taken as late as possible. But several entries may not fit the last writes.
+bool ChannelCommands::HasCommitWork(CommitStage stage) const {
+  const CommitStage append =
+      bytes_ > kEntryBytesMax ? CommitStage::kWrites : CommitStage::kLastWrites;
+  return !empty() && (stage == append || stage == CommitStage::kCommitted);
+}
+
+Task<absl::Status> ChannelCommands::DoCommitWork(CommitStage stage, CommitContext* commit) {
+  return stage == CommitStage::kCommitted ? TakeEffect() : Prepare(commit->transaction);
+}
+
+Task<absl::Status> ChannelCommands::CommitAlone() {
+  CO_RETURN_IF_ERROR(co_await Prepare(nullptr));
+  co_return co_await TakeEffect();
+}
+
+Task<absl::Status> ChannelCommands::Prepare(txn::Transaction* transaction) {
   std::vector<std::string> listened;
   std::vector<NotificationEntry> entries;
   size_t room = 0;
@@ -158,7 +173,7 @@ Task<absl::Status> ChannelCommands::BeforeCommit(txn::Transaction* transaction) 
   co_return co_await NotificationLog::Append(transaction, std::move(entries));
 }
 
-Task<void> ChannelCommands::AfterCommit() {
+Task<absl::Status> ChannelCommands::TakeEffect() {
   for (const syntax::ChannelCommand& command : commands_) {
     if (command.kind == ChannelVerb::kNotify) continue;
     if (command.channel.empty()) {
@@ -170,6 +185,7 @@ Task<void> ChannelCommands::AfterCommit() {
   // Clients expect their own messages with the reply to COMMIT. After a failure, a poll finds them.
   if (notifies())
     (co_await runtime::WithTimeout(kCatchUpMax, session_->log_.CatchUp())).IgnoreError();
+  co_return absl::OkStatus();
 }
 
 }  // namespace sql

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sql/coordination/notification_log.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/frame/results/result_sink.h"
 #include "sql/syntax/statement.h"
 
@@ -69,23 +70,25 @@ class SessionChannels {
 };
 
 // A transaction's LISTEN, UNLISTEN and NOTIFY commands. They take effect when it commits.
-class ChannelCommands {
+class ChannelCommands : public TransactionPart {
  public:
   // Ignores a repeated NOTIFY. `session` must outlive this object.
   absl::Status Add(SessionChannels* session, int32_t process_id, syntax::ChannelCommand command);
   bool empty() const { return commands_.empty(); }
   bool notifies() const { return !messages_.empty(); }
-  // Whether they may need several entries of the log (NotificationLog::Append()).
-  bool are_many() const;
+  // Takes the place of a commit, where there is nothing to write. Requires !notifies().
+  runtime::Task<absl::Status> CommitAlone();
 
-  size_t Save() const { return commands_.size(); }
-  void RollBackTo(size_t mark);
-
-  // These require a command. `transaction` may be null unless notifies() holds.
-  runtime::Task<absl::Status> BeforeCommit(txn::Transaction* transaction);
-  runtime::Task<void> AfterCommit();
+  Saved Save() override { return commands_.size(); }
+  void RollBackTo(const Saved& saved) override;
+  bool HasCommitWork(CommitStage stage) const override;
+  runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
 
  private:
+  // `transaction` may be null unless notifies() holds.
+  runtime::Task<absl::Status> Prepare(txn::Transaction* transaction);
+  runtime::Task<absl::Status> TakeEffect();
+
   SessionChannels* session_ = nullptr;
   int32_t process_id_ = 0;
   std::vector<syntax::ChannelCommand> commands_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "runtime/cluster_level.h"
@@ -118,23 +117,17 @@ Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(std::vector<txn::Key> keys,
   if (!database_.world().level().Allows(runtime::feature::kIsolationLevels)) co_return true;
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  std::vector<txn::Lock> locks;
-  locks.reserve(keys.size());
-  std::set<TableId> tables;
-  for (txn::Key& key : keys) {
-    tables.insert(TableOfKey(key));
-    locks.push_back({txn::PointRange(std::move(key)), txn::LockMode::kShared});
-  }
-  const absl::StatusOr<std::optional<txn::Key>> written =
-      co_await transaction->underlying().LockUnchanged(std::move(locks), since);
+  txn::ReadQuery query{.keys = keys, .changed_since = since};
+  const absl::StatusOr<txn::ReadResult> written =
+      co_await transaction->underlying().Read(std::move(query));
   if (absl::IsOutOfRange(written.status())) co_return true;  // The history is gone.
   CO_RETURN_IF_ERROR(written.status());
-  if (written->has_value()) co_return true;
-  for (const TableId table : tables) {
+  if (written->changed.has_value()) co_return true;
+  for (const txn::Key& key : keys) {
     // Such a table gets no marks, so another transaction may have locked any of its rows.
-    if (HasLocalReads(transaction->committed_catalog(), table)) co_return true;
+    if (HasLocalReads(transaction->committed_catalog(), TableOfKey(key))) co_return true;
   }
-  absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(tables), since);
+  absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(keys), since);
   if (absl::IsOutOfRange(marked.status())) co_return true;
   co_return marked;
 }

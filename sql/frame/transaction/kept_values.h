@@ -6,7 +6,7 @@
 //   - before a step that takes an explicit lock, which another block may have held meanwhile;
 //   - before a step that finds other rows than it did;
 //   - before a step whose values are older than a write to a row that the block has locked by then,
-//     or than a mark of an explicit lock in that row's table (lock_marks.h).
+//     or than a mark of an explicit lock on that row or its table (lock_marks.h).
 //
 // Owner:       one replay, on the session's loop. The steps must stay in place.
 #ifndef SQL_FRAME_TRANSACTION_KEPT_VALUES_H_

@@ -14,7 +14,8 @@
 
 namespace sql {
 
-void LargeObjectCalls::RollBackTo(uint64_t mark) {
+void LargeObjectCalls::RollBackTo(const Saved& saved) {
+  const auto mark = Unpack<uint64_t>(saved);
   std::erase_if(descriptors_, [mark](const auto& entry) { return entry.second.serial >= mark; });
 }
 

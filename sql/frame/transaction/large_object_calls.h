@@ -10,13 +10,14 @@
 #include <string>
 
 #include "runtime/event.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/frame/transaction/large_object.h"
 
 namespace sql {
 
-class LargeObjectCalls {
+class LargeObjectCalls : public TransactionPart {
  public:
   struct Call {
     const Function* function;
@@ -51,8 +52,8 @@ class LargeObjectCalls {
   Result Tell(const Call* call);
 
   // A rollback closes the descriptors that were opened after its savepoint.
-  uint64_t Save() const { return opened_; }
-  void RollBackTo(uint64_t mark);
+  Saved Save() override { return opened_; }
+  void RollBackTo(const Saved& saved) override;
 
  private:
   struct Descriptor {

@@ -9,10 +9,12 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/frame/shared/loop_shared.h"
-#include "sql/frame/transaction/sql_transaction.h"
+#include "sql/frame/transaction/step_inputs.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/write_reader.h"
+#include "txn/kernel/range_set.h"
 
 namespace sql {
 
@@ -32,10 +34,10 @@ txn::Key LockMarksAt(TableId table, Timestamp time) {
 
 }  // namespace
 
-void LockMarks::NoteRow(const txn::Key& key, uint64_t draws) {
+void LockMarks::NoteRow(const txn::Key& key, txn::LockMode mode, uint64_t draws) {
   if (rows_.size() == kLockedRowsMax) return NoteTable(TableOfKey(key), draws);
   draws_before_ = draws_before_.value_or(draws);
-  rows_.insert(key);
+  rows_[key] |= mode >= txn::LockMode::kExclusive;
 }
 
 void LockMarks::NoteTable(TableId table, uint64_t draws) {
@@ -43,36 +45,50 @@ void LockMarks::NoteTable(TableId table, uint64_t draws) {
   tables_.insert(table);
 }
 
-absl::Status LockMarks::Write(uint64_t draws, LoopShared* database, SqlTransaction* transaction) {
-  const txn::WriteBuffer* const writes = transaction->writes();
-  if (draws_before_.value_or(draws) == draws || writes == nullptr || writes->empty() ||
-      !database->world().level().Allows(runtime::feature::kRowMarks)) {
-    return absl::OkStatus();
-  }
-  for (const txn::Key& key : std::exchange(rows_, {})) {
-    ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*writes, key));
-    if (!written.has_value()) tables_.insert(TableOfKey(key));
-  }
-  const Timestamp now = database->catalogs().truetime().Now().latest;
-  txn::Transaction& underlying = transaction->underlying();
-  for (const TableId table : std::exchange(tables_, {})) {
-    // A write there would wait for the promise to pass (TX-LOCAL-READS). A replay assumes a mark.
-    if (HasLocalReads(transaction->committed_catalog(), table)) continue;
-    txn::Key mark = LockMarksAt(table, now);
-    txn::AppendTransactionId(underlying.id(), &mark);
-    RETURN_IF_ERROR(underlying.Delete(std::move(mark)));
-  }
-  return absl::OkStatus();
+bool LockMarks::HasCommitWork(CommitStage stage) const {
+  const StepInputs* const inputs = core_.options.inputs;
+  return stage == CommitStage::kRows && inputs != nullptr && draws_before_.has_value() &&
+         *draws_before_ != inputs->draws() && !core_.transaction.get()->writes().empty() &&
+         core_.schema.catalogs().world().level().Allows(runtime::feature::kRowMarks);
 }
 
-runtime::Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::set<TableId> tables,
+runtime::Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
+  txn::Transaction& transaction = *commit->transaction;
+  // A write there would wait for the promise to pass (TX-LOCAL-READS). A replay assumes a mark.
+  const auto gets_marks = [this](TableId table) {
+    return !HasLocalReads(*core_.catalog.committed(), table);
+  };
+  for (const auto& [key, exclusive] : std::exchange(rows_, {})) {
+    CO_ASSIGN_OR_RETURN(const auto written, txn::FindWrite(transaction.writes(), key));
+    const TableId table = TableOfKey(key);
+    if (written.has_value() || tables_.contains(table) || !gets_marks(table)) continue;
+    if (exclusive) {
+      CO_RETURN_IF_ERROR(transaction.Delete(LockMarkOfRow(key)));
+    } else {
+      tables_.insert(table);
+    }
+  }
+  const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
+  for (const TableId table : std::exchange(tables_, {})) {
+    if (!gets_marks(table)) continue;
+    txn::Key mark = LockMarksAt(table, now);
+    txn::AppendTransactionId(transaction.id(), &mark);
+    CO_RETURN_IF_ERROR(transaction.Delete(std::move(mark)));
+  }
+  co_return absl::OkStatus();
+}
+
+runtime::Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,
                                                  Timestamp since) {
+  txn::RangeSet marks;
+  for (const txn::Key& row : rows) {
+    const TableId table = TableOfKey(row);
+    marks.Add({LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
+    marks.Add(txn::PointRange(LockMarkOfRow(row)));
+  }
   std::optional<storage::VersionQuery> rest =
       storage::VersionQuery{.ranges = {}, .after = since, .rows_max = 1};
-  for (const TableId table : tables) {
-    rest->ranges.push_back(
-        {LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
-  }
+  for (const auto& [start, end] : marks.ends()) rest->ranges.push_back({start, end});
   const std::unique_ptr<txn::ReadOnly> newest = database->gateway().BeginReadOnly(
       txn::ReadBound::At(database->catalogs().truetime().Now().latest));
   while (rest.has_value()) {

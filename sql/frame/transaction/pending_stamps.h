@@ -9,17 +9,18 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/plan/planned_statement.h"
 
 namespace sql {
 
-class PendingStamps {
+class PendingStamps : public TransactionPart {
  public:
   // Fails with 0A000 if the plan reads such a column. Otherwise adds those that it writes.
   absl::Status Admit(const PlannedStatement& plan, const Catalog& catalog);
 
-  size_t Save() const { return columns_.size(); }
-  void RollBackTo(size_t saved) { columns_.resize(saved); }
+  Saved Save() override { return columns_.size(); }
+  void RollBackTo(const Saved& saved) override { columns_.resize(Unpack<size_t>(saved)); }
 
  private:
   std::vector<std::pair<TableId, ColumnId>> columns_;

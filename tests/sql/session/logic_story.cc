@@ -15,7 +15,7 @@
 namespace sql {
 namespace {
 
-std::string Joined(const std::vector<std::string>& lines) {
+std::string JoinLines(const std::vector<std::string>& lines) {
   std::string text;
   for (const std::string& line : lines) absl::StrAppend(&text, line, "\n");
   return text;
@@ -54,7 +54,7 @@ std::string LogicStory::Outcome(const std::string& expected) const {
 std::string LogicStory::Answer(const Block& block, const std::string& verb, bool sorted) {
   ++statements_;
   Client& client = cluster_.Run(session_, Filled(absl::StrJoin(block.lines, "\n")));
-  const std::string statement = Joined(block.lines);
+  const std::string statement = JoinLines(block.lines);
   if (!client.status().ok()) return absl::StrCat("statement ", Outcome(""), "\n", statement);
   if (client.results().empty()) return absl::StrCat(verb, "\n", statement, "----\n");
   std::vector<std::string> rows = client.results().back().rows;
@@ -63,7 +63,7 @@ std::string LogicStory::Answer(const Block& block, const std::string& verb, bool
     if (row.empty()) row = "(empty)";
   }
   if (sorted) std::sort(rows.begin(), rows.end());
-  return absl::StrCat(verb, "\n", statement, "----\n", Joined(rows));
+  return absl::StrCat(verb, "\n", statement, "----\n", JoinLines(rows));
 }
 
 std::string LogicStory::Play(const Block& block) {
@@ -71,7 +71,7 @@ std::string LogicStory::Play(const Block& block) {
   const std::string& verb = words[0];
   const std::string rest = words.size() > 1 ? words[1] : "";
   const std::string text = Filled(absl::StrJoin(block.lines, "\n"));
-  const std::string as_it_was = absl::StrCat(block.command, "\n", Joined(block.lines));
+  const std::string as_it_was = absl::StrCat(block.command, "\n", JoinLines(block.lines));
   if (verb == "session") {
     const std::vector<std::string> parts = absl::StrSplit(rest, " at ");
     int node = 1;
@@ -89,14 +89,14 @@ std::string LogicStory::Play(const Block& block) {
   if (verb == "statement") {
     ++statements_;
     cluster_.Run(session_, text);
-    return absl::StrCat("statement ", Outcome(rest), "\n", Joined(block.lines));
+    return absl::StrCat("statement ", Outcome(rest), "\n", JoinLines(block.lines));
   }
   if (verb == "copy") {
     ++statements_;
-    cluster_.Run(session_, text, Joined(block.expected));
+    cluster_.Run(session_, text, JoinLines(block.expected));
     const std::string outcome = Outcome("count");
     return absl::StrCat("copy ", absl::StartsWith(outcome, "count ") ? outcome.substr(6) : outcome,
-                        "\n", Joined(block.lines), "----\n", Joined(block.expected));
+                        "\n", JoinLines(block.lines), "----\n", JoinLines(block.expected));
   }
   if (verb == "begin") {
     ++statements_;
@@ -104,14 +104,14 @@ std::string LogicStory::Play(const Block& block) {
     if (rest == "waiting") {
       cluster_.cluster().RunFor(std::chrono::milliseconds(200));
       if (!cluster_.client(session_)->running())
-        return absl::StrCat("begin\n", Joined(block.lines));
+        return absl::StrCat("begin\n", JoinLines(block.lines));
     }
     return as_it_was;
   }
   if (verb == "await") {
     CHECK(cluster_.Await(session_)) << session_ << " waits for ever";
     if (Client& client = *cluster_.client(session_); rest == "rows" && client.status().ok())
-      return absl::StrCat("await rows\n----\n", Joined(client.results().back().rows));
+      return absl::StrCat("await rows\n----\n", JoinLines(client.results().back().rows));
     return absl::StrCat("await ", Outcome(rest), "\n");
   }
   if (verb == "let") {

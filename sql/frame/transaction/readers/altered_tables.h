@@ -8,10 +8,10 @@
 // REPEATABLE READ: locks all its rows as soon as there is a snapshot, and then compares them with
 //                  the snapshot. If others have written some, only the older indexes are read.
 // Savepoints:      restore only the work on rows. Locks and the results of comparisons stay.
-// Owner:           one SqlTransaction, which does the locking and comparing.
+// Owner:           a QuerySnapshotReader, which does the locking and comparing.
 // Concurrency:     one loop.
-#ifndef SQL_FRAME_TRANSACTION_ALTERED_TABLES_H_
-#define SQL_FRAME_TRANSACTION_ALTERED_TABLES_H_
+#ifndef SQL_FRAME_TRANSACTION_READERS_ALTERED_TABLES_H_
+#define SQL_FRAME_TRANSACTION_READERS_ALTERED_TABLES_H_
 
 #include <cstdint>
 #include <map>
@@ -20,13 +20,14 @@
 
 #include "absl/types/span.h"
 #include "sql/catalog/catalog.h"
+#include "sql/exec/transaction_part.h"
 #include "sql/migration/migration.h"
 #include "sql/migration/transaction_catalog.h"
 #include "txn/kernel/lock.h"
 
 namespace sql {
 
-class AlteredTables {
+class AlteredTables : public TransactionPart {
  public:
   // `catalog` must outlive this object.
   explicit AlteredTables(const TransactionCatalog* catalog) : catalog_(*catalog) {}
@@ -53,16 +54,17 @@ class AlteredTables {
   void NoteCompared(TableId table, bool written);
   txn::KeyRange RowsOf(TableId table) const;
 
+  Saved Save() override { return work_; }
+  void RollBackTo(const Saved& saved) override { work_ = Unpack<Work>(saved); }
+
+ private:
   // The tables on whose rows the transaction's schema changes have worked.
   struct Work {
     std::set<TableId> checked = {};   // It has validated or indexed the newest rows.
     std::set<TableId> replaced = {};  // It has removed or converted them, so they are its own.
     std::set<TableId> mixed = {};     // New entries of interleaved tables lie among their rows.
   };
-  const Work& Save() const { return work_; }
-  void RollBackTo(const Work& work) { work_ = work; }
 
- private:
   bool IsAltered(const Table& table) const;
   bool WritesAmongRows(const RowWork& work) const;
   Source SourceOfKey(const txn::Key& key, const Catalog* snapshot) const;
@@ -76,4 +78,4 @@ class AlteredTables {
 
 }  // namespace sql
 
-#endif  // SQL_FRAME_TRANSACTION_ALTERED_TABLES_H_
+#endif  // SQL_FRAME_TRANSACTION_READERS_ALTERED_TABLES_H_

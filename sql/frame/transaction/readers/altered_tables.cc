@@ -1,4 +1,4 @@
-#include "sql/frame/transaction/altered_tables.h"
+#include "sql/frame/transaction/readers/altered_tables.h"
 
 #include <algorithm>
 

@@ -1,0 +1,90 @@
+#include "sql/frame/transaction/lazy_transaction.h"
+
+#include <string>
+#include <utility>
+
+#include "runtime/world.h"
+#include "sql/frame/shared/error_names.h"
+#include "sql/frame/shared/statement_counts.h"
+#include "sql/frame/transaction/lock_timeout.h"
+
+namespace sql {
+
+LazyTransaction::LazyTransaction(SchemaService* schema, const SqlTransactionOptions* options)
+    : schema_(*schema), options_(*options) {
+  if (options_.lost_age != nullptr) age_ = *options_.lost_age;
+}
+
+LazyTransaction::~LazyTransaction() {
+  if (transaction_ == nullptr) return;
+  const bool lost = lost_ || transaction_->lost();
+  if (options_.shown_id != nullptr) options_.shown_id->reset();
+  if (options_.tally != nullptr && lost) {
+    ++options_.tally->aborts;
+    options_.tally->counts.CountAbort();
+  }
+  if (options_.lost_age == nullptr) return;
+  options_.lost_age->reset();
+  if (lost) *options_.lost_age = transaction_->age();
+}
+
+txn::Transaction& LazyTransaction::Begin() {
+  if (transaction_ != nullptr) return *transaction_;
+  const runtime::NodeId node =
+      options_.delegation ? options_.delegation->id.gateway : schema_.catalogs().world().node();
+  const auto describe = [session = options_.session, node] {
+    return session == nullptr ? std::string() : DescribeSession(*session, node);
+  };
+  const bool is_sampled = options_.tally != nullptr && options_.tally->wants_timeline;
+  transaction_ =
+      schema_.gateway().Begin({.age = age_,
+                               .delegation = options_.delegation,
+                               .patient_owner = describe,
+                               .spares_locks = options_.level() == Isolation::kSerializable,
+                               .keeps_timeline = options_.timeline != nullptr || is_sampled});
+  age_ = transaction_->age();
+  if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
+  if (speculates_) Speculate();
+  if (saves_beginning_) transaction_->Save();
+  return *transaction_;
+}
+
+txn::Age LazyTransaction::FixAge() {
+  if (!age_.has_value()) age_ = schema_.gateway().Begin()->age();
+  return *age_;
+}
+
+absl::Status LazyTransaction::NoteLoss(absl::Status status) {
+  lost_ = lost_ || absl::IsAborted(status);
+  return status;
+}
+
+void LazyTransaction::Speculate() {
+  speculates_ = true;
+  if (transaction_ == nullptr) return;
+  // A later attempt locks first, so that it cannot fail again for the same reason.
+  const bool is_first = transaction_->age().first == transaction_->id();
+  transaction_->Speculate({.reads_ahead = is_first, .follows_writers = true});
+}
+
+runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
+  if (!std::exchange(speculates_, false) || transaction_ == nullptr) co_return absl::OkStatus();
+  co_return NoteLoss(
+      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
+}
+
+txn::ReadPoint LazyTransaction::TakeReadPoint() {
+  saves_beginning_ = true;
+  return transaction_ != nullptr ? transaction_->TakeReadPoint() : txn::FirstReadPoint();
+}
+
+TransactionPart::Saved LazyTransaction::Save() {
+  saves_beginning_ = true;
+  return transaction_ != nullptr ? Saved(transaction_->Save()) : Saved();
+}
+
+void LazyTransaction::RollBackTo(const Saved& saved) {
+  if (transaction_ != nullptr) transaction_->RollBackTo(Unpack<txn::Transaction::Savepoint>(saved));
+}
+
+}  // namespace sql

@@ -1,0 +1,65 @@
+#include "sql/frame/transaction/readers/reader.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "storage/store/version_scan.h"
+#include "txn/calls/shard_map.h"
+
+namespace sql {
+
+Reader::Reader(TransactionCore* core) : core_(*core) {
+  if (const std::optional<runtime::Timestamp> imported = core_.options.imported)
+    import_hold_ = core_.schema.gateway().BeginReadOnly(txn::ReadBound::At(*imported));
+}
+
+std::vector<txn::KeyRange> Reader::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+  return txn::CutAtShards(core_.schema.gateway().map(), std::move(ranges));
+}
+
+absl::Status Reader::Reach(TableId table) {
+  RETURN_IF_ERROR(lease_.CheckKeeps(table));
+  core_.Use(table);
+  return absl::OkStatus();
+}
+
+absl::Status Reader::CheckReach(absl::Span<const txn::Key> keys) const {
+  if (lease_.region == nullptr) return absl::OkStatus();
+  for (const txn::Key& key : keys) RETURN_IF_ERROR(lease_.CheckKeeps(TableOfKey(key)));
+  return absl::OkStatus();
+}
+
+std::vector<txn::Key> StartsOf(const std::vector<txn::ScanQuery>& queries) {
+  std::vector<txn::Key> starts;
+  starts.reserve(queries.size());
+  for (const txn::ScanQuery& query : queries) starts.push_back(query.range.start);
+  return starts;
+}
+
+runtime::Task<absl::StatusOr<bool>> HaveRowsChanged(SchemaService* schema,
+                                                    std::vector<txn::KeyRange> ranges,
+                                                    runtime::Timestamp since) {
+  if (ranges.empty()) co_return false;
+  constexpr size_t kVersionsPerPage = 64;
+  const runtime::Timestamp now = std::max(since, schema->catalogs().truetime().Now().latest);
+  const std::unique_ptr<txn::ReadOnly> newest =
+      schema->gateway().BeginReadOnly(txn::ReadBound::At(now));
+  std::optional<storage::VersionQuery> rest = storage::VersionQuery{.ranges = std::move(ranges),
+                                                                    .after = since,
+                                                                    .with_previous = true,
+                                                                    .rows_max = kVersionsPerPage};
+  // A mark deletes a key that has no row.
+  const auto changes_row = [](const storage::KeyVersion& version) {
+    return version.value.has_value() || version.previous.has_value();
+  };
+  while (rest.has_value()) {
+    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await newest->ScanVersions(*rest));
+    if (std::ranges::any_of(page.versions, changes_row)) co_return true;
+    rest = std::move(page.rest);
+  }
+  co_return false;
+}
+
+}  // namespace sql
