@@ -86,6 +86,7 @@ class LockWatcher::Core {
     LeaderSight sight;
     uint64_t fingerprint = 0;
     bool hands_over = false;
+    bool contested = false;       // Another replica has stood in its election.
     KeyRange range = {"-", "-"};  // No keys.
     std::map<TransactionId, Holder> holders = {};
   };
@@ -96,6 +97,7 @@ class LockWatcher::Core {
   };
 
   void WatchLeaders(const NodeHosts& sight, Node* node);
+  bool HasRival(const paxos::Group& leader, paxos::Ballot ballot) const;
   void NoteEnd(const Leader& leader);
   void WatchLedgers(const NodeHosts& sight, Node* node);
   void Examine(Leader* leader);
@@ -159,6 +161,7 @@ void LockWatcher::Core::WatchLeaders(const NodeHosts& sight, Node* node) {
       if (group == nullptr) continue;
       next = node->leaders.emplace_hint(next, id,
                                         Leader{*ballot, {group.get(), &shard->participant()}});
+      next->second.contested = faults_ == Faults::kNone && HasRival(*group, *ballot);
     }
     Leader& leader = (next++)->second;
     leader.hands_over |= leader.sight.group->replica().role() == paxos::Role::kAbdicating;
@@ -168,9 +171,23 @@ void LockWatcher::Core::WatchLeaders(const NodeHosts& sight, Node* node) {
   for (; next != node->leaders.end(); next = node->leaders.erase(next)) NoteEnd(next->second);
 }
 
+// Called when a leader begins. A majority has voted by then, so no later candidacy gets a ballot.
+bool LockWatcher::Core::HasRival(const paxos::Group& leader, paxos::Ballot ballot) const {
+  for (const auto& [node, world] : universe_.nodes()) {
+    const NodeHosts sight = LookAtNode(*world);
+    for (const HostSight& one : sight.hosts) {
+      const std::shared_ptr<paxos::Group> other = one.host->FindGroup(leader.id());
+      if (other == nullptr || other.get() == &leader) continue;
+      const paxos::Replica& replica = other->replica();
+      if (replica.standing() || replica.hard_state().promised > ballot) return true;
+    }
+  }
+  return false;
+}
+
 // A rival of the same election may depose a leader without any fault. Its locks are then lost.
 void LockWatcher::Core::NoteEnd(const Leader& leader) {
-  if (leader.hands_over) return;
+  if (leader.hands_over || !leader.contested) return;
   for (const auto& [id, holder] : leader.holders) Excuse(id);
 }
 
