@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
+#include "simulation/frame/drawn_options.h"
 #include "simulation/paxos/paxos_node.h"
 
 namespace simulation {
@@ -19,7 +20,7 @@ using paxos::Member;
 using runtime::NodeId;
 using namespace std::chrono_literals;
 
-// Parses a list like "1:3:v 2:4:l" (replica:node:with or without a vote).
+// Parses a list like "1:3:v 2:4:l" (see RegisterAsk::kMembers).
 std::vector<Member> ParseMembers(const std::string& text, const PaxosTruth& truth) {
   std::vector<Member> members;
   for (const auto word : absl::StrSplit(text, ' ', absl::SkipEmpty())) {
@@ -30,8 +31,8 @@ std::vector<Member> ParseMembers(const std::string& text, const PaxosTruth& trut
         !absl::SimpleAtoi(parts[1], &node)) {
       return {};
     }
-    members.push_back(
-        {paxos::ReplicaId(replica), NodeId(node), parts[2] == "v", truth.RoleAt(NodeId(node))});
+    members.push_back({paxos::ReplicaId(replica), NodeId(node), parts[2] != "l",
+                       truth.RoleAt(NodeId(node)), parts[2] == "p"});
   }
   return members;
 }
@@ -39,6 +40,10 @@ std::vector<Member> ParseMembers(const std::string& text, const PaxosTruth& trut
 size_t Voters(const std::vector<Member>& members) {
   return static_cast<size_t>(
       std::count_if(members.begin(), members.end(), [](const Member& m) { return m.voter; }));
+}
+
+bool HasPair(const std::vector<Member>& members) {
+  return std::ranges::any_of(members, &Member::paired);
 }
 
 // Whether the member is permanently lost: its log is gone, or it is a voter missing from its open
@@ -91,18 +96,38 @@ runtime::Task<void> MembershipOperator::LookAfter(storage::GroupId group) {
   const std::optional<RegisterReply> present = co_await client_.Ask(
       {.ask = RegisterAsk::kMembers, .group = group}, /*harmless=*/true, client_.Deadline());
   if (!present.has_value() || !present->ok) co_return;
+  Seen& seen = seen_[group];
+  if (present->slot > seen.newest) seen = {.earlier = seen.newest, .newest = present->slot};
   RegisterRequest request = Decide(group, ParseMembers(present->text, truth_));
   if (request.ask == RegisterAsk::kMembers) co_return;
   if (request.ask == RegisterAsk::kAddLearner && truth_.roles.contains(NodeId(request.id))) {
     request.key = paxos::MemberRoleName(truth_.RoleAt(NodeId(request.id)));
   }
+  if (!calm_ && request.ask != RegisterAsk::kAbdicate) Fence(present->slot, &request);
+  const bool outdated = request.since && *request.since < seen.newest;
   if (universe_.tracing()) {
     universe_.Trace(
         absl::StrCat("operator asks '", EncodeRequest(request), "' of members ", present->text));
   }
   const std::optional<RegisterReply> done =
       co_await client_.Ask(std::move(request), /*harmless=*/false, client_.Deadline());
-  if (done.has_value() && done->ok) world_.experiments().Probe("simulation.members_changed");
+  if (!done.has_value()) co_return;
+  if (outdated) world_.experiments().Probe("simulation.outdated_order");
+  if (!done->ok) co_return;
+  world_.experiments().Probe("simulation.members_changed");
+  if (outdated) {
+    universe_.Fail(absl::StrCat("SH-FENCE: group ", group.value(), " obeys an outdated order"));
+  }
+}
+
+void MembershipOperator::Fence(storage::Slot listed, RegisterRequest* request) {
+  if (world_.random().Chance(0.2)) return;
+  request->since = world_.random().Chance(0.1) ? seen_[request->group].earlier : listed;
+}
+
+uint32_t MembershipOperator::SomeMember(std::vector<Member> members, bool Member::* fits) {
+  std::erase_if(members, [fits](const Member& member) { return !(member.*fits); });
+  return OneOf(&world_.random(), members).replica.value();
 }
 
 RegisterRequest MembershipOperator::Decide(storage::GroupId group,
@@ -119,7 +144,9 @@ RegisterRequest MembershipOperator::Repair(storage::GroupId group,
   for (const Member& member : members) {
     if (IsGone(universe_, truth_, group, member)) {
       request.ask = RegisterAsk::kRemove;
-      request.id = member.replica.value();
+      // No other voter can leave while there is a pair.
+      const bool must_wait = member.voter && !member.paired && HasPair(members);
+      request.id = must_wait ? SomeMember(members, &Member::paired) : member.replica.value();
       return request;
     }
     if (member.learner()) learner = &member;
@@ -146,14 +173,23 @@ RegisterRequest MembershipOperator::Stir(storage::GroupId group,
   RegisterRequest request{.ask = RegisterAsk::kMembers, .group = group};
   if (members.empty()) return request;
   const auto last = static_cast<int64_t>(members.size()) - 1;
-  const Member& some = members[static_cast<size_t>(world_.random().Uniform(0, last))];
+  const auto learner = std::ranges::find_if(members, &Member::learner);
+  const Member& some = learner != members.end() && world_.random().Chance(0.5)
+                           ? *learner
+                           : members[static_cast<size_t>(world_.random().Uniform(0, last))];
   request.id = some.replica.value();
   if (world_.random().Chance(0.2)) {
     request.ask = RegisterAsk::kAbdicate;
   } else if (!some.voter) {
     request.ask = world_.random().Chance(0.7) ? RegisterAsk::kPromote : RegisterAsk::kRemove;
+    if (request.ask == RegisterAsk::kPromote && world_.random().Chance(0.7)) {
+      request.replaced = SomeMember(members, &Member::voter);
+    }
   } else if (Voters(members) > options_.voters) {
     request.ask = RegisterAsk::kRemove;
+    if (HasPair(members) && world_.random().Chance(0.8)) {
+      request.id = SomeMember(members, &Member::paired);
+    }
   } else if (const NodeId node = FreeNode(members); node != NodeId()) {
     request.ask = RegisterAsk::kAddLearner;
     request.id = node.value();

@@ -1,9 +1,11 @@
 // MembershipOperator: changes the groups' membership from a separate machine. During chaos it makes
-// random changes. Afterwards it restores every group to its target size, and replaces replicas that
+// random changes of every kind that the shard master orders, and some of its orders are outdated
+// (SH-FENCE). Afterwards it restores every group to its target size, and replaces replicas that
 // lost their logs.
 #ifndef SIMULATION_PAXOS_MEMBERSHIP_OPERATOR_H_
 #define SIMULATION_PAXOS_MEMBERSHIP_OPERATOR_H_
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,6 +40,10 @@ class MembershipOperator final : public simulated::NodeProgram {
   RegisterRequest Decide(storage::GroupId group, const std::vector<paxos::Member>& members);
   RegisterRequest Repair(storage::GroupId group, const std::vector<paxos::Member>& members);
   RegisterRequest Stir(storage::GroupId group, const std::vector<paxos::Member>& members);
+  // Makes `request` depend on the members of slot `listed`, or on earlier ones.
+  void Fence(storage::Slot listed, RegisterRequest* request);
+  // Returns a random member that `fits`. There must be one.
+  uint32_t SomeMember(std::vector<paxos::Member> members, bool paxos::Member::* fits);
   // A node without a replica of the group; 0 if all have one.
   runtime::NodeId FreeNode(const std::vector<paxos::Member>& members);
 
@@ -47,6 +53,12 @@ class MembershipOperator final : public simulated::NodeProgram {
   const bool& calm_;
   const MembershipOperatorOptions options_;
   RegisterClient client_;
+  // The slots of the last two configurations that it has seen in each group.
+  struct Seen {
+    storage::Slot earlier;
+    storage::Slot newest;
+  };
+  std::map<storage::GroupId, Seen> seen_;
   runtime::TaskScope scope_;
 };
 

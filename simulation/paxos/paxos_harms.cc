@@ -1,9 +1,11 @@
 #include "simulation/paxos/paxos_harms.h"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "runtime/sleep.h"
+#include "simulation/frame/drawn_options.h"
 #include "simulation/frame/host_program.h"
 
 namespace simulation {
@@ -105,6 +107,21 @@ std::function<void()> TellLate(Universe* universe, NodeWorld* world) {
   };
 }
 
+std::function<void()> Halve(Universe* universe, const paxos::Configuration& members) {
+  std::vector<paxos::Member> voters = members.members();
+  std::erase_if(voters, [](const paxos::Member& member) { return !member.voter; });
+  std::set<runtime::NodeId> half;
+  const bool is_pair = universe->random().Chance(0.7);
+  while (half.size() < 2) {
+    const paxos::Member voter = OneOf(&universe->random(), voters);
+    if (voter.paired || !is_pair) half.insert(voter.node);
+  }
+  std::vector<std::vector<runtime::NodeId>> sides(2);
+  for (const auto& [id, node] : universe->nodes()) sides[half.contains(id) ? 0 : 1].push_back(id);
+  universe->Partition(sides);
+  return [universe] { universe->Partition({}); };
+}
+
 bool HasHost(const NodeWorld& world) { return FindHostProgram(world) != nullptr; }
 
 std::function<void()> CrashAll(Universe* universe) {
@@ -159,6 +176,18 @@ std::vector<Harm> LeadHarms(Universe* universe) {
 
 std::vector<Harm> RestlessLeadHarms(Universe* universe) {
   return {{"restless-lead", [universe](NodeWorld* node) { return BeRestless(universe, node); }}};
+}
+
+Harm HalvedPair(Universe* universe) {
+  return {"halved-pair", [universe](NodeWorld* world) -> std::function<void()> {
+            const HostProgram* const node = FindHostProgram(*world);
+            if (node == nullptr || node->host() == nullptr) return nullptr;
+            for (const std::shared_ptr<paxos::Group>& group : node->host()->groups()) {
+              const paxos::Configuration& members = group->replica().configuration();
+              if (members.joint()) return Halve(universe, members);
+            }
+            return nullptr;
+          }};
 }
 
 std::vector<Harm> DamageHarms(Universe* universe, PaxosTruth* truth) {

@@ -15,6 +15,10 @@ std::vector<Harm> LeadHarms(simulated::Universe* universe);
 // Rapid, repeated hand-overs that interrupt the leaders' work. `universe` must outlive them.
 std::vector<Harm> RestlessLeadHarms(simulated::Universe* universe);
 
+// Cuts a group with a pair into halves: mostly the pair from the other voters (PX-RECONFIG). It
+// hits only a node that has a replica of such a group. `universe` must outlive it.
+Harm HalvedPair(simulated::Universe* universe);
+
 // Faults that corrupt or wipe the disks in PaxosTruth::bad_disks. `truth` must outlive them.
 std::vector<Harm> DamageHarms(simulated::Universe* universe, PaxosTruth* truth);
 

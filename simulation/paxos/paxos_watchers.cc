@@ -12,6 +12,25 @@ using paxos::Replica;
 using storage::GroupId;
 using storage::Slot;
 
+namespace {
+
+// Counts by the definition: with a pair, there must be a majority without either of the two.
+bool IsTrueMajority(const paxos::Configuration& members, const std::set<paxos::ReplicaId>& some) {
+  const auto is_one_without = [&](paxos::ReplicaId absent) {
+    int lead = 0;
+    for (const paxos::Member& member : members.members()) {
+      if (member.voter && member.replica != absent) lead += some.contains(member.replica) ? 1 : -1;
+    }
+    return lead > 0;
+  };
+  if (!members.joint()) return is_one_without({});
+  return std::ranges::all_of(members.members(), [&](const paxos::Member& member) {
+    return !member.paired || is_one_without(member.replica);
+  });
+}
+
+}  // namespace
+
 PaxosWatchers::PaxosWatchers(simulated::Universe* universe, PaxosTruth* truth, bool clocks_lie)
     : universe_(*universe), truth_(*truth), clocks_lie_(clocks_lie) {
   universe_.AddWatcher([this] { Watch(); });
@@ -70,9 +89,8 @@ void PaxosWatchers::WatchChosen(const Replica& replica, GroupId group, Seen* see
   const paxos::LogWindow& window = replica.window();
   for (Slot slot = Next(std::max(seen->chosen_through, window.base()));
        slot <= replica.chosen_through(); slot = Next(slot)) {
-    if (!truth_.roles.empty() && !truth_.group(group).IsChosen(slot)) {
-      CheckMajority(replica, group, slot);
-    }
+    const bool unequal = !truth_.roles.empty() || truth_.group(group).configuration().joint();
+    if (unequal && !truth_.group(group).IsChosen(slot)) CheckMajority(replica, group, slot);
     truth_.group(group).Chosen(slot, window.Find(slot)->entry);
   }
   seen->chosen_through = replica.chosen_through();
@@ -85,8 +103,10 @@ void PaxosWatchers::CheckMajority(const Replica& leader, GroupId group, Slot slo
   for (const paxos::Member& member : members.members()) {
     if (truth_.sent.HasAccepted(group, member.replica, slot)) accepted.insert(member.replica);
   }
-  if (members.HasMajority(accepted)) return;
-  universe_.Fail(absl::StrCat("PX-READ-ONLY: slot ", slot.value(), " of group ", group.value(),
+  if (members.joint()) universe_.experiments().Probe("simulation.chosen_with_pair");
+  if (IsTrueMajority(members, accepted)) return;
+  universe_.Fail(absl::StrCat(members.joint() ? "PX-RECONFIG" : "PX-READ-ONLY", ": slot ",
+                              slot.value(), " of group ", group.value(),
                               " counts as chosen without a majority of the voters"));
 }
 

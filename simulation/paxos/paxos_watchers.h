@@ -5,6 +5,8 @@
 // - PX-WITHIN-LEASE: no leader assigns a timestamp past its lease.
 // - PX-SUPPORT: no leader counts a vote beyond the end to which its giver has cut it.
 // - PX-ABDICATE: after a hand-over, the successor leads only once all old timestamps have passed.
+// - PX-READ-ONLY, PX-RECONFIG: a majority of the voters has accepted each chosen slot, also while
+//   two of them are a pair.
 // - PX-DURABLE: a replica's promised ballot never decreases.
 //
 // Cost:        a few comparisons per replica and event; more only after a change.

@@ -42,12 +42,21 @@ class Words {
   bool failed_ = false;
 };
 
+bool ChangesMembers(RegisterAsk ask) {
+  return ask >= RegisterAsk::kAddLearner && ask <= RegisterAsk::kRemove;
+}
+
 }  // namespace
 
 std::string EncodeRequest(const RegisterRequest& request) {
   const bool command = request.ask == RegisterAsk::kCommand;
+  std::string change;
+  if (ChangesMembers(request.ask)) {
+    const int64_t since = request.since ? static_cast<int64_t>(request.since->value()) : -1;
+    change = absl::StrCat(request.replaced, " ", since, " ");
+  }
   return absl::StrCat(static_cast<int>(request.ask), " ", request.group.value(), " ",
-                      request.offset.count(), " ", request.id, " ",
+                      request.offset.count(), " ", request.id, " ", change,
                       command ? EncodeCommand(request.command) : request.key);
 }
 
@@ -58,6 +67,11 @@ absl::StatusOr<RegisterRequest> DecodeRequest(absl::string_view text) {
   request.group = storage::GroupId(static_cast<uint64_t>(words.Number()));
   request.offset = runtime::Duration(words.Number());
   request.id = static_cast<uint32_t>(words.Number());
+  if (ChangesMembers(request.ask)) {
+    request.replaced = static_cast<uint32_t>(words.Number());
+    const int64_t since = words.Number();
+    if (since >= 0) request.since = storage::Slot(static_cast<uint64_t>(since));
+  }
   RETURN_IF_ERROR(words.status());
   if (request.ask == RegisterAsk::kCommand) {
     ASSIGN_OR_RETURN(request.command, DecodeCommand(words.Rest()));

@@ -6,6 +6,7 @@
 #define SIMULATION_PAXOS_REGISTER_PROTOCOL_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -24,7 +25,7 @@ enum class RegisterAsk : uint8_t {
   kRead,        // The newest value, at the leader.
   kReadAt,      // The value `offset` ago, or at the last safe time if 0; at any replica.
   kReadPinned,  // The value as of now, at the leader, which pins that timestamp.
-  kMembers,     // Lists the members as "replica:node:v" (voter) or "replica:node:l" (no vote).
+  kMembers,     // Lists the members as "replica:node:" and v (voter), p (paired) or l (no vote).
   kAddLearner,  // Adds a learner on node `id`. `key` is the MemberRoleName(), or empty.
   kPromote,     // This and the next two act on replica `id`.
   kRemove,
@@ -38,6 +39,9 @@ struct RegisterRequest {
   uint32_t id = 0;
   std::string key = {};
   RegisterCommand command = {};
+  // These are sent only with a change of the members. See paxos::Group::Promote().
+  uint32_t replaced = 0;
+  std::optional<storage::Slot> since = {};
 };
 
 struct RegisterReply {
@@ -46,7 +50,7 @@ struct RegisterReply {
   paxos::Retry retry = paxos::Retry::kNever;
   runtime::NodeId leader;  // The leader's node, or 0 if it is unknown.
   // The fields below are set if the request succeeded.
-  storage::Slot slot;            // The command's log slot.
+  storage::Slot slot;            // The log slot of the command, or of the listed members.
   runtime::Timestamp timestamp;  // The time of the command, the version or the read.
   RegisterResult result;         // For a read, `found` holds the value.
   std::string text;              // The member list, or an error message.

@@ -159,9 +159,11 @@ runtime::Task<RegisterReply> RegisterService::ReadVersion(GroupPtr group, std::s
 RegisterReply RegisterService::Members(const paxos::Group& group) {
   RegisterReply reply;
   for (const paxos::Member& member : group.replica().configuration().members()) {
+    const char* const vote = member.paired ? ":p" : member.voter ? ":v" : ":l";
     absl::StrAppend(&reply.text, reply.text.empty() ? "" : " ", member.replica.value(), ":",
-                    member.node.value(), member.voter ? ":v" : ":l");
+                    member.node.value(), vote);
   }
+  reply.slot = group.replica().hard_state().configuration_slot;
   reply.leader = group.leader_node().value_or(runtime::NodeId());
   return reply;
 }
@@ -169,19 +171,22 @@ RegisterReply RegisterService::Members(const paxos::Group& group) {
 runtime::Task<RegisterReply> RegisterService::Change(GroupPtr group, RegisterRequest request) {
   const paxos::ReplicaId replica(request.id);
   absl::Status done;
+  if (group->leading()) world_.experiments().Probe("simulation.wait.member_change");
   switch (request.ask) {
     case RegisterAsk::kAddLearner: {
       const paxos::MemberRole role = RoleNamed(request.key);
       const absl::StatusOr<paxos::ReplicaId> added = co_await runtime::WithTimeout(
-          kChangeTimeout, group->AddLearner(runtime::NodeId(request.id), std::nullopt, role));
+          kChangeTimeout, group->AddLearner(runtime::NodeId(request.id), request.since, role));
       done = added.status();
       break;
     }
     case RegisterAsk::kPromote:
-      done = co_await runtime::WithTimeout(kChangeTimeout, group->Promote(replica));
+      done = co_await runtime::WithTimeout(
+          kChangeTimeout,
+          group->Promote(replica, request.since, paxos::ReplicaId(request.replaced)));
       break;
     case RegisterAsk::kRemove:
-      done = co_await runtime::WithTimeout(kChangeTimeout, group->Remove(replica));
+      done = co_await runtime::WithTimeout(kChangeTimeout, group->Remove(replica, request.since));
       break;
     case RegisterAsk::kAbdicate:
       done = co_await runtime::WithTimeout(kChangeTimeout, group->Abdicate(replica));
@@ -190,6 +195,7 @@ runtime::Task<RegisterReply> RegisterService::Change(GroupPtr group, RegisterReq
       done = absl::InvalidArgumentError("nobody knows that");
   }
   if (!done.ok()) co_return Refusal(done);
+  if (request.replaced != 0) world_.experiments().Probe("simulation.wait.pair");
   co_return Members(*group);
 }
 

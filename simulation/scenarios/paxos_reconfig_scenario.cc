@@ -1,7 +1,8 @@
 // Scenario paxos-reconfig: the paxos scenario with continuous membership changes.
 //
-// An operator adds, promotes and removes members during the faults. One machine's disk flips bits
-// or is wiped, and its replicas are repaired from their peers or rejoin as new members. At the end,
+// An operator adds, promotes, pairs and removes members during the faults. Some faults are steered
+// to a change, and to the short time in which a group has a pair. One machine's disk flips bits or
+// is wiped, and its replicas are repaired from their peers or rejoin as new members. At the end,
 // every group must have its target membership.
 //
 // Scenario paxos-witness: the same with witnesses and a read-only replica, one of which has the bad
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "simulation/frame/nemesis.h"
+#include "simulation/frame/steering.h"
 #include "simulation/paxos/paxos_cluster.h"
 #include "simulation/paxos/paxos_harms.h"
 #include "simulation/scenarios/scenario_list.h"
@@ -33,7 +35,15 @@ std::vector<Harm> HarmsAndChanges(simulated::Universe* universe, PaxosTruth* tru
 }
 
 void RunWithChanges(simulated::Universe* universe, PaxosCluster* cluster) {
+  const std::vector<Harm> outages =
+      Only({"crash", "mute", "deaf", "hand-over"},
+           AllOf({ProcessHarms(universe), NetworkHarms(universe), LeadHarms(universe)}));
+  Steering steering(universe,
+                    {{{"simulation.wait.member_change"}, outages, /*every=*/8s},
+                     {{"simulation.wait.pair"}, {HalvedPair(universe)}, /*every=*/3s, /*lasts=*/3s},
+                     {{"simulation.wait.pair"}, outages, /*every=*/10s}});
   cluster->Chaos(HarmsAndChanges(universe, &cluster->truth()), kChangingChaos);
+  steering.Stop();
   cluster->Settle();
   cluster->DemandLife();
   cluster->DemandEquality();

@@ -146,7 +146,8 @@ Task<absl::Status> ShardOperator::Merge(Group left) {
 
 // --- Replicas ---
 
-Task<absl::Status> ShardOperator::Add(Group group, NodeId node, paxos::MemberRole role) {
+Task<absl::Status> ShardOperator::Add(Group group, NodeId node, paxos::MemberRole role,
+                                      paxos::ReplicaId replaced) {
   const paxos::Member* const there = group->replica().configuration().FindNode(node);
   paxos::ReplicaId replica;
   if (there == nullptr) {
@@ -156,12 +157,22 @@ Task<absl::Status> ShardOperator::Add(Group group, NodeId node, paxos::MemberRol
     if (!there->learner()) co_return absl::OkStatus();
     replica = there->replica;
   }
-  co_return co_await group->Promote(replica);
+  co_return co_await group->Promote(replica, std::nullopt, replaced);
+}
+
+Task<absl::Status> ShardOperator::EndPair(Group group) {
+  std::vector<paxos::Member> pair = group->replica().configuration().members();
+  std::erase_if(pair, [](const paxos::Member& member) { return !member.paired; });
+  if (pair.empty()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await group->Remove(Drawn(&universe_.random(), pair).replica));
+  universe_.experiments().Probe("simulation.pair_ended");
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> ShardOperator::Move(Group group) {
   using enum paxos::MemberRole;
   if (truth_.members_stay) co_return absl::OkStatus();
+  if (group->replica().configuration().joint()) co_return co_await EndPair(group);
   Random* const random = &universe_.random();
   const std::vector<paxos::Member> before = group->replica().configuration().members();
   std::vector<NodeId> free;
@@ -172,7 +183,16 @@ Task<absl::Status> ShardOperator::Move(Group group) {
   if (!free.empty()) {
     const paxos::MemberRole role =
         options_.roles ? OneOf<paxos::MemberRole>(random, {kFull, kWitness, kReadOnly}) : kFull;
-    CO_RETURN_IF_ERROR(co_await Add(group, Drawn(random, free), role));
+    const paxos::Member& old = Drawn(random, before);
+    const bool pairs =
+        old.voter && group->replica().configuration().voters() % 2 == 1 && random->Chance(0.5);
+    CO_RETURN_IF_ERROR(
+        co_await Add(group, Drawn(random, free), role, pairs ? old.replica : paxos::ReplicaId()));
+    // Some pairs stay until the next move, so that splits and faults meet them.
+    if (group->replica().configuration().joint()) {
+      if (random->Chance(0.5)) co_return absl::OkStatus();
+      co_return co_await EndPair(group);
+    }
   }
   std::vector<paxos::Member> spare = before;
   if (group->replica().configuration().voters() <= 3) {
@@ -196,6 +216,7 @@ Task<void> ShardOperator::Repair(Group group) {
     // Wait and check again, because the replica may be about to be created.
     if (!(co_await runtime::SleepFor(1s)).ok()) co_return;
     if (!IsNowhere(group->id(), member)) continue;
+    (co_await runtime::WithTimeout(kChangeMax, EndPair(group))).IgnoreError();
     (co_await runtime::WithTimeout(kChangeMax, group->Remove(member.replica))).IgnoreError();
     (co_await runtime::WithTimeout(kChangeMax, Add(group, member.node, member.role))).IgnoreError();
     co_return;

@@ -55,8 +55,11 @@ class ShardOperator {
   runtime::Task<absl::Status> Merge(std::shared_ptr<paxos::Group> left);
   runtime::Task<absl::Status> Move(std::shared_ptr<paxos::Group> group);
   // Adds a replica on `node`, if that has none, and makes it a voter unless it is read-only.
+  // If `replaced` is set, the two become a pair.
   runtime::Task<absl::Status> Add(std::shared_ptr<paxos::Group> group, runtime::NodeId node,
-                                  paxos::MemberRole role);
+                                  paxos::MemberRole role, paxos::ReplicaId replaced = {});
+  // Removes one of the group's pair, if it has one. No other voter can change before that.
+  runtime::Task<absl::Status> EndPair(std::shared_ptr<paxos::Group> group);
   // Repeats the last split order, however stale, to test SH-FENCE.
   runtime::Task<absl::Status> SplitAgain();
   // Whether the member's node is healthy but has no replica of the group.
