@@ -1,7 +1,7 @@
 // sql-backup: one client changes rows and definitions, one takes increments, and one restores the
 // tables to the times of known commits. Every copy must equal the model at that time. An
 // index must fit its function, also if that was replaced since. A fourth client runs checks, which
-// must find nothing.
+// must find nothing. Two more insert pairs of rows in two shards, so that commits overlap.
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "runtime/experiments.h"
@@ -29,6 +30,7 @@
 #include "simulation/servers/schema_leftovers.h"
 #include "simulation/servers/session_connection.h"
 #include "simulation/transactions/server_cluster.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/types/error.h"
 #include "workload/sql_trouble.h"
 
@@ -96,6 +98,7 @@ class BackupClients {
   Task<absl::Status> Repeat(Task<absl::Status> (BackupClients::*step)(), runtime::Duration pause);
   void Stop() { stopped_ = true; }
   Task<absl::Status> Change();
+  Task<absl::Status> InsertPair();
   Task<absl::Status> BackUp();
   Task<absl::Status> RestoreSome();
   // Restores a copy that was itself restored while increments were taken.
@@ -110,11 +113,19 @@ class BackupClients {
     std::string committed = {};  // Empty if the reply was lost.
   };
 
+  // A restored schema, the state that it must have, and the last timestamp that it covers.
+  struct Copy {
+    std::string schema = {};
+    size_t step = 0;
+    runtime::Timestamp through = runtime::Timestamp::Min();
+  };
+
   Task<absl::StatusOr<std::string>> Ask(std::string query);
   std::string DrawChange(State* state);
   Task<absl::StatusOr<std::string>> StartRestore(std::string from, std::string arguments,
                                                  std::string* schema);
-  Task<absl::Status> Compare(std::string schema, size_t step);
+  Task<absl::Status> Compare(Copy copy);
+  Task<absl::Status> ComparePairs(Copy copy);
 
   simulated::Universe& universe_;
   runtime::Random random_;
@@ -122,7 +133,9 @@ class BackupClients {
   std::vector<State> states_ = {{}};
   size_t backed_up_ = 0;  // The backups cover the states up to this one.
   size_t schemas_ = 0;
-  std::pair<std::string, size_t> copy_ = {};  // The last restored schema, and its state.
+  Copy copy_;  // The last one.
+  int64_t last_pair_ = 0;
+  std::map<int64_t, runtime::Timestamp> pairs_;  // The commits that were acknowledged.
   bool stopped_ = false;
 };
 
@@ -139,6 +152,7 @@ Task<absl::Status> BackupClients::Open() {
            DefinitionOfTag("-n") +
            "CREATE TABLE IF NOT EXISTS steps (n int PRIMARY KEY);"
            "CREATE UNIQUE INDEX IF NOT EXISTS by_tag ON steps (tag(n));"
+           "CREATE TABLE IF NOT EXISTS pairs (n int PRIMARY KEY) WITH (split_at = '(0)');"
            "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY, n int) WITH (split_at = '(20)')"))
           .status());
   CO_RETURN_IF_ERROR(co_await BackUp());
@@ -190,6 +204,19 @@ Task<absl::Status> BackupClients::Change() {
   co_return absl::OkStatus();
 }
 
+// No row of a pair is ever replaced, so a version that an increment misses stays missing.
+Task<absl::Status> BackupClients::InsertPair() {
+  const int64_t n = ++last_pair_;
+  const auto committed =
+      co_await Ask(absl::StrCat("ROLLBACK; BEGIN; INSERT INTO pairs VALUES (", n, "), (", -n,
+                                "); COMMIT; SHOW isochron.commit_timestamp"));
+  if (sql::HasState(committed.status(), sql::sqlstate::kUniqueViolation))
+    co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(committed.status());
+  CO_ASSIGN_OR_RETURN(pairs_[n], sql::ParseExactTime(*committed));
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> BackupClients::BackUp() {
   const size_t known = states_.size() - 1;
   CO_ASSIGN_OR_RETURN(
@@ -208,9 +235,9 @@ Task<absl::StatusOr<std::string>> BackupClients::StartRestore(std::string from,
   for (;;) {
     *schema = absl::StrCat("copy", ++schemas_);
     workload::PatientClient client(&connector_, {});
-    const auto job = co_await client.RunOnce(
-        absl::StrCat("SELECT isochron.restore('/b', tables => '{", from, ".steps,", from,
-                     ".items}', into_schema => '", *schema, "', detached => true", arguments, ")"));
+    const auto job = co_await client.RunOnce(absl::StrCat(
+        "SELECT isochron.restore('/b', tables => '{", from, ".steps,", from, ".pairs,", from,
+        ".items}', into_schema => '", *schema, "', detached => true", arguments, ")"));
     if (job.ok()) co_return *job->front().rows[0][0];
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1s));
   }
@@ -232,16 +259,17 @@ Task<absl::Status> BackupClients::RestoreSome() {
     co_return absl::OkStatus();
   }
   CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
-  copy_ = {schema, before ? step - 1 : step};
-  co_return co_await Compare(schema, copy_.second);
+  CO_ASSIGN_OR_RETURN(const runtime::Timestamp at, sql::ParseExactTime(states_[step].committed));
+  copy_ = before ? Copy{schema, step - 1, at - 1ns} : Copy{schema, step, at};
+  co_return co_await Compare(copy_);
 }
 
 Task<absl::Status> BackupClients::RestoreCopy() {
-  if (copy_.first.empty()) co_return absl::OkStatus();
+  if (copy_.schema.empty()) co_return absl::OkStatus();
   std::string schema;
-  CO_ASSIGN_OR_RETURN(const std::string job, co_await StartRestore(copy_.first, "", &schema));
+  CO_ASSIGN_OR_RETURN(const std::string job, co_await StartRestore(copy_.schema, "", &schema));
   CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
-  CO_RETURN_IF_ERROR(co_await Compare(schema, copy_.second));
+  CO_RETURN_IF_ERROR(co_await Compare({schema, copy_.step, copy_.through}));
   co_return (co_await Ask("SELECT isochron.verify_backup('/b')")).status();
 }
 
@@ -259,9 +287,28 @@ Task<absl::Status> BackupClients::Check() {
   co_return absl::DataLossError("a check reports damage in a sound table: " + problem);
 }
 
+Task<absl::Status> BackupClients::ComparePairs(Copy copy) {
+  CO_ASSIGN_OR_RETURN(
+      const std::string found,
+      co_await Ask("SELECT string_agg(n::text, ' ') FROM " + copy.schema + ".pairs"));
+  const std::set<std::string> rows = absl::StrSplit(found, ' ');
+  for (int64_t n = 1; n <= last_pair_; ++n) {
+    const bool there = rows.contains(absl::StrCat(n));
+    const auto known = pairs_.find(n);
+    const bool due = known == pairs_.end() ? there : known->second <= copy.through;
+    if (there == due && rows.contains(absl::StrCat(-n)) == due) continue;
+    co_return absl::DataLossError(
+        absl::StrCat("BK-CHAIN: ", copy.schema, due ? " lacks" : " has", " a row of pair ", n));
+  }
+  co_return absl::OkStatus();
+}
+
 // It reads the items by their key, and again by the index if there is one. It counts the steps by
 // their index too.
-Task<absl::Status> BackupClients::Compare(std::string schema, size_t step) {
+Task<absl::Status> BackupClients::Compare(Copy copy) {
+  CO_RETURN_IF_ERROR(co_await ComparePairs(copy));
+  const std::string& schema = copy.schema;
+  const size_t step = copy.step;
   const std::string items =
       "(SELECT coalesce(string_agg(id || '=' || n, ',' ORDER BY id), '') FROM " + schema + ".items";
   CO_ASSIGN_OR_RETURN(
@@ -305,6 +352,7 @@ void RunSqlBackup(simulated::Universe* universe) {
         Only({"crash", "deaf", "mute"}, faults),
         /*every=*/8s}});
   cluster.Begin(clients.Repeat(&BackupClients::Change, 300ms));
+  for (int i = 0; i < 2; ++i) cluster.Begin(clients.Repeat(&BackupClients::InsertPair, 300ms));
   cluster.Begin(clients.Repeat(&BackupClients::BackUp, 1s));
   cluster.Begin(clients.Repeat(&BackupClients::RestoreSome, 2s));
   cluster.Begin(clients.Repeat(&BackupClients::Check, 4s));

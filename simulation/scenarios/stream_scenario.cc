@@ -101,7 +101,10 @@ class StreamWorkload {
   Task<absl::Status> Write() {
     workload::PatientClient client(&connector_, kPatience);
     while (!stopped_) {
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(300ms)));
+      // All writers rest at the same times, so that their commits overlap in between.
+      const runtime::Duration phase = (universe_.now() - runtime::MonotonicTime()) % kBurstEvery;
+      const runtime::Duration rest = phase < kBurstEvery / 3 ? 0ms : kBurstEvery - phase;
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(rest + random_.Exponential(20ms)));
       const int64_t token = ++tokens_;
       const auto done = co_await client.RunOnce(DrawChange(token));
       if (!done.ok() && !IsExpected(done.status())) co_return done.status();
@@ -151,6 +154,7 @@ class StreamWorkload {
  private:
   using Lsn = sql::changes::Lsn;
   static constexpr runtime::Duration kPatience = 150s;
+  static constexpr runtime::Duration kBurstEvery = 1s;
 
   static bool IsExpected(const absl::Status& error) {
     return workload::IsPassing(error) || workload::IsBroken(error) ||
@@ -261,8 +265,7 @@ void RunSqlStreamScenario(simulated::Universe* universe) {
   cluster.Open();
   cluster.Begin(stream.Open());
   cluster.DemandEnd("the publication cannot be made although nothing has happened");
-  cluster.Begin(stream.Write());
-  cluster.Begin(stream.Write());
+  for (int i = 0; i < 3; ++i) cluster.Begin(stream.Write());
   cluster.Begin(meddler.Work());
   cluster.Begin(SubscribeAndFollow(&stream, random.Chance(0.25) ? 40s : 0s));
   universe->RunFor(6s);
