@@ -42,5 +42,8 @@ add_floor(
     tpcc/mix.cc
     tpcc/population.cc
     tpcc/terminal.cc
+    answers/answer_log.cc
+    answers/mixed_reads.cc
+    answers/true_versions.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings absl::str_format)

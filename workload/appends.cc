@@ -97,7 +97,7 @@ runtime::Task<void> AppendWorkload::RunSteps(WorkloadClient* client, std::vector
 runtime::Task<absl::Status> AppendWorkload::Body(std::vector<Step> steps,
                                                  RecordedTransaction* transaction) {
   for (const Step& step : steps) {
-    if (step.follows) transaction->FollowWriters();
+    if (step.follows) transaction->Speculate({.follows_writers = true});
     CO_ASSIGN_OR_RETURN(const txn::Values values, co_await transaction->Get({step.key}, step.mode));
     std::vector<int64_t> list;
     checker::EventOperation saw = SawList(&journal(), step.key, values.front(), &list);

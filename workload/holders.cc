@@ -23,8 +23,10 @@ Task<absl::Status> HolderWorkload::Hold(WorkloadClient* client, txn::Transaction
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random.Exponential(std::chrono::seconds(1))));
 
     const std::unique_ptr<txn::Transaction> rival = client->gateway->Begin();
-    const auto taken = co_await rival->TryLock(held, txn::LockMode::kShared);
-    if (taken.ok() && *taken != std::vector<bool>(held.size())) {
+    const txn::ReadQuery query{.keys = held, .at_conflict = txn::AtConflict::kSkip};
+    const absl::StatusOr<txn::ReadResult> taken = co_await rival->Read(query);
+    journal().answers().Refused(taken.status());
+    if (taken.ok() && taken->locked != std::vector<bool>(held.size())) {
       co_return absl::AbortedError("another transaction got one of its locks");
     }
   }
@@ -39,6 +41,7 @@ Task<void> HolderWorkload::Act(WorkloadClient* client) {
     if (!co_await transaction->Reopen()) break;
     ended = (co_await transaction->Commit()).status();
   }
+  journal().answers().Refused(ended);
   if (absl::IsAborted(ended)) {
     journal().Wrong(absl::StrCat("TX-BEQUEST: a planned change aborted transaction ",
                                  txn::ToText(transaction->id()), ": ", ended.message()));

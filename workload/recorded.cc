@@ -1,10 +1,12 @@
 #include "workload/recorded.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/executor.h"
+#include "runtime/experiments.h"
 #include "runtime/format.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -36,15 +38,23 @@ txn::ScanQuery SomeScan(KeyRange range, runtime::Random* random) {
   return query;
 }
 
+txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<txn::Age> age,
+                                   bool spares_locks) {
+  txn::TransactionOptions options{.age = age, .spares_locks = spares_locks};
+  if (client.timing.patient) options.patient_owner = [] { return std::string(); };
+  return options;
+}
+
 }  // namespace
 
-RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age)
+RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age,
+                                         bool spares_locks)
     : client_(*client),
       journal_(*client->journal),
-      transaction_(client->gateway->Begin(age)),
-      entry_(client->journal->Begin(client->process)) {
-  if (client->timing.patient) transaction_->WaitPatiently([] { return std::string(); });
-}
+      answers_(journal_.answers()),
+      transaction_(client->gateway->Begin(OptionsFor(*client, age, spares_locks))),
+      entry_(journal_.Begin(client->process)),
+      attempt_(answers_.Begin(client->process, journal_.TrueTime())) {}
 
 runtime::Task<void> RecordedTransaction::Think() {
   if (!client_.random->Chance(0.1)) co_return;
@@ -53,43 +63,147 @@ runtime::Task<void> RecordedTransaction::Think() {
   (co_await runtime::SleepFor(thought)).IgnoreError();
 }
 
+std::vector<Answer> RecordedTransaction::AnswersTo(const txn::ReadQuery& query,
+                                                   const txn::ReadResult& result) {
+  if (query.at_conflict == txn::AtConflict::kSkip) return {};
+  std::vector<Answer> answers = answers_.OfKeys(query.keys, result.values, writes_);
+  for (size_t i = 0; i < query.scans.size(); ++i) {
+    answers.push_back(answers_.OfPage(query.scans[i], result.pages.at(i), writes_));
+  }
+  return answers;
+}
+
+void RecordedTransaction::Answered(std::vector<Answer> answers) {
+  for (Answer& answer : answers) answers_.Answered(attempt_, std::move(answer));
+  if (!speculates_) answers_.Confirmed(attempt_, journal_.TrueTime());
+}
+
+runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::ReadQuery query) {
+  co_await Think();
+  const runtime::Timestamp begun = journal_.TrueTime();
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction_->Read(query));
+  if (query.lock) {
+    Answered(AnswersTo(query, result));
+    co_return result;
+  }
+  // A read without a lock need not fit the others.
+  const AnswerLog::AttemptId alone = answers_.Begin(client_.process, begun);
+  for (Answer& answer : AnswersTo(query, result)) answers_.Answered(alone, std::move(answer));
+  answers_.Confirmed(alone, journal_.TrueTime());
+  co_return result;
+}
+
 runtime::Task<absl::StatusOr<txn::Values>> RecordedTransaction::Get(std::vector<Key> keys,
                                                                     txn::LockMode mode) {
-  co_await Think();
-  co_return co_await transaction_->Get(std::move(keys), mode);
+  txn::ReadQuery query{.keys = std::move(keys), .lock = mode};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Read(std::move(query)));
+  co_return std::move(result.values);
 }
 
 runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedTransaction::Scan(txn::ScanQuery query,
                                                                        txn::LockMode mode) {
+  txn::ReadQuery one{.scans = {std::move(query)}, .lock = mode};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Read(std::move(one)));
+  co_return std::move(result.pages.front());
+}
+
+runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExistence(
+    std::vector<Key> keys, bool lock_is_optional) {
   co_await Think();
-  co_return co_await transaction_->Scan(std::move(query), mode);
+  CO_ASSIGN_OR_RETURN(std::vector<bool> exist,
+                      co_await txn::LockExistence(transaction_.get(), keys, lock_is_optional));
+  txn::Values values(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (exist.at(i)) values[i].emplace();
+  }
+  Answered(answers_.OfKeys(keys, values, writes_, /*only_existence=*/true));
+  co_return exist;
+}
+
+runtime::Task<absl::Status> RecordedTransaction::LockUnchanged(std::vector<Key> keys,
+                                                               txn::LockMode mode) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = transaction_->Snapshot(txn::ReadBound::Strong());
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await snapshot->Get(keys));
+  std::vector<Answer> seen = answers_.OfKeys(keys, values, writes_);
+  const std::optional<runtime::Timestamp> at = snapshot->timestamp();
+  if (!at) co_return absl::OkStatus();  // The transaction has written all the keys.
+  for (const Answer& answer : seen) answers_.AnsweredAt(answer, *at);
+  CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(*at));
+  answers_.HoldsThrough(attempt_, *at);
+
+  co_await Think();
+  txn::ReadQuery query{.keys = std::move(keys), .lock = mode, .changed_since = at};
+  CO_ASSIGN_OR_RETURN(const txn::ReadResult result, co_await transaction_->Read(std::move(query)));
+  const bool only_existence = mode == txn::LockMode::kExistence;
+  if (result.changed) {
+    client_.gateway->experiments().Probe("workload.changed_since_snapshot");
+    answers_.FoundChange(*result.changed, *at, /*deletion=*/only_existence);
+    co_return absl::AbortedError("a row has changed since the snapshot");
+  }
+  for (Answer& answer : seen) {
+    if (only_existence && answer.rows.empty()) continue;  // An existence lock admits an insert.
+    answer.only_existence = only_existence;
+    answers_.ReliesOn(attempt_, std::move(answer));
+  }
+  co_return absl::OkStatus();
+}
+
+void RecordedTransaction::Speculate(txn::Speculation speculation) {
+  speculates_ = true;
+  transaction_->Speculate(speculation);
+}
+
+runtime::Task<absl::Status> RecordedTransaction::ConfirmReads() {
+  CO_RETURN_IF_ERROR(co_await transaction_->ConfirmReads());
+  if (std::exchange(speculates_, false)) answers_.Confirmed(attempt_, journal_.TrueTime());
+  co_return absl::OkStatus();
 }
 
 absl::Status RecordedTransaction::Put(Key key, std::string value, checker::EventOperation write) {
-  RETURN_IF_ERROR(transaction_->Put(std::move(key), std::move(value)));
+  RETURN_IF_ERROR(Put(std::move(key), std::move(value)));
   journal_.Did(entry_, std::move(write));
   return absl::OkStatus();
 }
 
 absl::Status RecordedTransaction::Put(Key key, std::string value) {
-  return transaction_->Put(std::move(key), std::move(value));
+  RETURN_IF_ERROR(transaction_->Put(key, value));
+  writes_[std::move(key)] = std::move(value);
+  return absl::OkStatus();
 }
 
-absl::Status RecordedTransaction::Delete(Key key) { return transaction_->Delete(std::move(key)); }
+absl::Status RecordedTransaction::Delete(Key key) {
+  RETURN_IF_ERROR(transaction_->Delete(key));
+  writes_[std::move(key)] = std::nullopt;
+  return absl::OkStatus();
+}
+
+void RecordedTransaction::RollBackTo(const Savepoint& savepoint) {
+  transaction_->RollBackTo(savepoint.number);
+  writes_ = savepoint.writes;
+}
+
+runtime::Task<absl::StatusOr<runtime::Timestamp>> RecordedTransaction::RequestCommit() {
+  answers_.Commits(attempt_, transaction_->id(), writes_);
+  return transaction_->Commit();
+}
 
 runtime::Task<absl::Status> RecordedTransaction::Commit() {
-  journal_.Commits(entry_);
-  absl::StatusOr<runtime::Timestamp> committed = co_await transaction_->Commit();
+  journal_.Commits(entry_, /*writes=*/!writes_.empty());
+  absl::StatusOr<runtime::Timestamp> committed = co_await RequestCommit();
   while (absl::IsAborted(committed.status())) {
     if (!co_await transaction_->Reopen()) break;
-    committed = co_await transaction_->Commit();
+    client_.gateway->experiments().Probe("workload.reopened");
+    committed = co_await RequestCommit();
   }
+  answers_.Refused(committed.status());
   if (committed.ok()) {
     timestamp_ = *committed;
+    answers_.Committed(transaction_->id(), *committed);
     journal_.Committed(entry_, *committed);
     co_return absl::OkStatus();
   }
   if (!MayHaveCommitted(committed.status())) {
+    answers_.Failed(attempt_);
     journal_.Failed(entry_, committed.status());
     co_return committed.status();
   }
@@ -102,17 +216,19 @@ runtime::Task<absl::Status> RecordedTransaction::Commit() {
 }
 
 runtime::Task<void> RecordedTransaction::GiveUp(absl::Status why) {
+  answers_.Refused(why);
   journal_.Failed(entry_, why);
   // Sometimes skip the rollback, like a client that has disappeared.
   if (client_.random->Chance(0.7)) co_await transaction_->Rollback();
 }
 
 runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* client,
-                                                              RecordedBody body) {
+                                                              RecordedBody body,
+                                                              bool spares_locks) {
   std::optional<txn::Age> age;
   absl::Status ended;
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-    RecordedTransaction transaction(client, age);
+    RecordedTransaction transaction(client, age, spares_locks);
     age = transaction.age();
     ended = co_await body(&transaction);
     if (ended.ok() && client->random->Chance(0.02)) {
@@ -142,19 +258,43 @@ RecordedSnapshot::RecordedSnapshot(WorkloadClient* client, txn::ReadBound bound)
 
 runtime::Task<absl::StatusOr<txn::Values>> RecordedSnapshot::Get(std::vector<Key> keys) {
   const runtime::MonotonicTime begin = runtime::Now();
-  absl::StatusOr<txn::Values> values = co_await reads_->Get(std::move(keys));
-  CheckPrompt(begin, values.status());
+  absl::StatusOr<txn::Values> values = co_await reads_->Get(keys);
+  CheckEnd(begin, values.status());
+  if (!values.ok()) co_return values;
+  for (Answer& answer : journal_.answers().OfKeys(keys, *values, {})) Answered(std::move(answer));
   co_return values;
 }
 
 runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::Scan(txn::ScanQuery query) {
   const runtime::MonotonicTime begin = runtime::Now();
-  absl::StatusOr<txn::ScanPage> page = co_await reads_->Scan(std::move(query));
-  CheckPrompt(begin, page.status());
+  absl::StatusOr<txn::ScanPage> page = co_await reads_->Scan(query);
+  CheckEnd(begin, page.status());
+  if (page.ok()) Answered(journal_.answers().OfPage(query, *page, {}));
   co_return page;
 }
 
-void RecordedSnapshot::CheckPrompt(runtime::MonotonicTime begin, const absl::Status& result) {
+runtime::Task<absl::Status> RecordedSnapshot::ListVersions(storage::VersionQuery query) {
+  std::vector<storage::KeyVersion> versions;
+  for (std::optional<storage::VersionQuery> rest = query; rest;) {
+    const runtime::MonotonicTime begin = runtime::Now();
+    absl::StatusOr<storage::VersionPage> page = co_await reads_->ScanVersions(*rest);
+    CheckEnd(begin, page.status());
+    CO_RETURN_IF_ERROR(page.status());
+    std::ranges::move(page->versions, std::back_inserter(versions));
+    rest = std::move(page->rest);
+  }
+  journal_.answers().FoundVersions(query.ranges.front(), query.after, timestamp(),
+                                   std::move(versions));
+  co_return absl::OkStatus();
+}
+
+void RecordedSnapshot::Answered(Answer answer) {
+  // End() reports a snapshot without a timestamp.
+  if (reads_->timestamp()) journal_.answers().AnsweredAt(std::move(answer), timestamp());
+}
+
+void RecordedSnapshot::CheckEnd(runtime::MonotonicTime begin, const absl::Status& result) {
+  journal_.answers().Refused(result);
   const Duration took = runtime::Now() - begin;
   if (!read_max_ || (result.ok() && took <= *read_max_)) return;
   journal_.Wrong(absl::StrCat("LIVENESS: without any fault, a snapshot read took ",

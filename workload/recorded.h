@@ -1,12 +1,13 @@
 // RecordedTransaction and RecordedSnapshot: transactions that record their actions in the journal.
 //
-//   RecordedTransaction transaction(client, std::nullopt);
+//   RecordedTransaction transaction(client, std::nullopt, /*spares_locks=*/false);
 //   CO_ASSIGN_OR_RETURN(auto values, co_await transaction.Get(keys, txn::LockMode::kShared));
 //   transaction.Saw(checker::Read(key, Number(values[0])));
 //   CO_RETURN_IF_ERROR(transaction.Put(key, "7", checker::Write(key, 7)));
 //   absl::Status ended = co_await transaction.Commit();
 //
 // Only the workload can interpret the values that it reads, so it records them by calling Saw().
+// All answers, writes and errors also go into the journal's AnswerLog, with no help from it.
 #ifndef WORKLOAD_RECORDED_H_
 #define WORKLOAD_RECORDED_H_
 
@@ -21,6 +22,7 @@
 #include "runtime/task.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
+#include "workload/answers/answer_log.h"
 #include "workload/checker/history_builder.h"
 #include "workload/transaction_workload.h"
 
@@ -29,19 +31,34 @@ namespace workload {
 class RecordedTransaction {
  public:
   // `client` must outlive this object. For a retry, pass the `age` of the earlier attempt.
-  RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age);
+  RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age, bool spares_locks);
 
   // Clients pause between steps, sometimes long enough for a node to expire the transaction.
+  runtime::Task<absl::StatusOr<txn::ReadResult>> Read(txn::ReadQuery query);
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys, txn::LockMode mode);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, txn::LockMode mode);
-  // After FollowWriters(), a read may be recorded only once ConfirmReads() has succeeded.
-  void FollowWriters() { transaction_->FollowWriters(); }
-  runtime::Task<absl::Status> ConfirmReads() { return transaction_->ConfirmReads(); }
+  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys,
+                                                                 bool lock_is_optional);
+  // Reads the keys in a snapshot and then locks them, as REPEATABLE READ does. Returns ABORTED if
+  // one has changed in between (TX-FIRST-WRITER).
+  runtime::Task<absl::Status> LockUnchanged(std::vector<Key> keys, txn::LockMode mode);
+  void Foresee(std::vector<txn::Lock> locks) { transaction_->Foresee(std::move(locks)); }
+  // After Speculate(), Saw() may be called only once ConfirmReads() has succeeded.
+  void Speculate(txn::Speculation speculation);
+  runtime::Task<absl::Status> ConfirmReads();
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
   absl::Status Put(Key key, std::string value, checker::EventOperation write);
   // These writes are not recorded in the history.
   absl::Status Put(Key key, std::string value);
   absl::Status Delete(Key key);
+
+  // Rolling back does not undo the writes in the history.
+  struct Savepoint {
+    txn::Transaction::Savepoint number;
+    Writes writes;
+  };
+  Savepoint Save() { return {transaction_->Save(), writes_}; }
+  void RollBackTo(const Savepoint& savepoint);
 
   // Commits, records the outcome in the journal, and returns it.
   runtime::Task<absl::Status> Commit();
@@ -49,16 +66,25 @@ class RecordedTransaction {
   runtime::Task<void> GiveUp(absl::Status why);
 
   const txn::Age& age() const { return transaction_->age(); }
+  bool is_first() const { return age().first == transaction_->id(); }
   // The commit timestamp. Valid after a successful Commit().
   runtime::Timestamp timestamp() const { return timestamp_; }
 
  private:
   runtime::Task<void> Think();
+  std::vector<Answer> AnswersTo(const txn::ReadQuery& query, const txn::ReadResult& result);
+  // Records the answers of one call.
+  void Answered(std::vector<Answer> answers);
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> RequestCommit();
 
   WorkloadClient& client_;
   TransactionJournal& journal_;
+  AnswerLog& answers_;
   const std::unique_ptr<txn::Transaction> transaction_;
   const TransactionJournal::EntryId entry_;
+  const AnswerLog::AttemptId attempt_;
+  Writes writes_;
+  bool speculates_ = false;
   runtime::Timestamp timestamp_ = runtime::Timestamp::Min();
 };
 
@@ -67,7 +93,8 @@ class RecordedTransaction {
 // simulates a client that disappears midway, and then returns CANCELLED.
 using RecordedBody = std::function<runtime::Task<absl::Status>(RecordedTransaction*)>;
 runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* client,
-                                                              RecordedBody body);
+                                                              RecordedBody body,
+                                                              bool spares_locks = false);
 
 // A read-only transaction.
 class RecordedSnapshot {
@@ -76,6 +103,8 @@ class RecordedSnapshot {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query);
+  // Reads all pages of a query for one range, which asks for the previous rows.
+  runtime::Task<absl::Status> ListVersions(storage::VersionQuery query);
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
   // Call End() if all reads succeeded, and GiveUp() otherwise.
   void End();
@@ -85,8 +114,9 @@ class RecordedSnapshot {
   runtime::Timestamp timestamp() const { return *reads_->timestamp(); }
 
  private:
-  // Enforces ClientTiming::read_max on a read that has just ended.
-  void CheckPrompt(runtime::MonotonicTime begin, const absl::Status& result);
+  // Judges the status of a read that has just ended, and enforces ClientTiming::read_max.
+  void CheckEnd(runtime::MonotonicTime begin, const absl::Status& result);
+  void Answered(Answer answer);
 
   TransactionJournal& journal_;
   const std::optional<runtime::Duration> read_max_;

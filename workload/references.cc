@@ -26,26 +26,26 @@ Key ReferenceWorkload::Child(int64_t family) const {
 
 Task<absl::Status> ReferenceWorkload::Prepare(WorkloadClient*) { co_return absl::OkStatus(); }
 
-Task<absl::Status> ReferenceWorkload::Change(WorkloadClient* client) {
-  runtime::Random& random = *client->random;
-  const int64_t family = random.Uniform(0, kFamilies - 1);
-  const std::unique_ptr<txn::Transaction> transaction = client->gateway->Begin();
-  if (random.Chance(0.5)) {
-    CO_ASSIGN_OR_RETURN(const auto exist, co_await transaction->LockExistence({Parent(family)}));
+Task<absl::Status> ReferenceWorkload::Change(runtime::Random* random,
+                                             RecordedTransaction* transaction) {
+  const int64_t family = random->Uniform(0, kFamilies - 1);
+  if (random->Chance(0.5)) {
+    CO_ASSIGN_OR_RETURN(const auto exist, co_await transaction->LockExistence(
+                                              {Parent(family)}, /*lock_is_optional=*/false));
     CO_RETURN_IF_ERROR(
-        co_await runtime::SleepFor(random.Exponential(std::chrono::milliseconds(50))));
-    if (exist[0]) CO_RETURN_IF_ERROR(transaction->Put(Child(family), "child"));
-  } else if (random.Chance(0.5)) {
-    CO_RETURN_IF_ERROR(transaction->Put(Parent(family), "parent"));
-  } else {
-    CO_RETURN_IF_ERROR(transaction->Delete(Parent(family)));
-    CO_RETURN_IF_ERROR(transaction->Delete(Child(family)));
+        co_await runtime::SleepFor(random->Exponential(std::chrono::milliseconds(50))));
+    co_return exist[0] ? transaction->Put(Child(family), "child") : absl::OkStatus();
   }
-  co_return (co_await transaction->Commit()).status();
+  if (random->Chance(0.5)) co_return transaction->Put(Parent(family), "parent");
+  CO_RETURN_IF_ERROR(transaction->Delete(Parent(family)));
+  co_return transaction->Delete(Child(family));
 }
 
 Task<void> ReferenceWorkload::Act(WorkloadClient* client) {
-  (co_await (client->random->Chance(0.3) ? ReadAll(client) : Change(client))).IgnoreError();
+  if (client->random->Chance(0.3)) co_return (co_await ReadAll(client)).IgnoreError();
+  (co_await RunRecorded(client, [this, client](RecordedTransaction* transaction) {
+    return Change(client->random, transaction);
+  })).IgnoreError();
 }
 
 Task<absl::Status> ReferenceWorkload::ReadAll(WorkloadClient* client) {
@@ -54,8 +54,9 @@ Task<absl::Status> ReferenceWorkload::ReadAll(WorkloadClient* client) {
     keys.push_back(Parent(family));
     keys.push_back(Child(family));
   }
-  const auto snapshot = client->gateway->BeginReadOnly(txn::ReadBound::Strong());
-  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await snapshot->Get(keys));
+  RecordedSnapshot snapshot(client, txn::ReadBound::Strong());
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await snapshot.Get(keys));
+  snapshot.End();
   for (size_t i = 0; i < keys.size(); i += 2) {
     if (values[i] || !values[i + 1]) continue;
     journal().Wrong(absl::StrCat("TX-EXISTS: ", keys[i + 1], " has no parent"));

@@ -6,6 +6,7 @@
 #ifndef WORKLOAD_REFERENCES_H_
 #define WORKLOAD_REFERENCES_H_
 
+#include "workload/recorded.h"
 #include "workload/transaction_workload.h"
 
 namespace workload {
@@ -22,7 +23,7 @@ class ReferenceWorkload final : public TransactionWorkload {
  private:
   Key Parent(int64_t family) const;
   Key Child(int64_t family) const;
-  runtime::Task<absl::Status> Change(WorkloadClient* client);
+  runtime::Task<absl::Status> Change(runtime::Random* random, RecordedTransaction* transaction);
 };
 
 }  // namespace workload

@@ -120,10 +120,11 @@ Task<void> RewriteWorkload::Act(WorkloadClient* client) {
       client->random->Uniform(runtime::Duration(0), rows_ * std::chrono::microseconds(200));
   if (!(co_await runtime::SleepFor(pause)).ok() || rows_handled_ > kRowsHandledMax) co_return;
   // Some clients only read, since the writers spend most of their time in the lock queue.
-  if (client->process % 3 == 0) co_return (co_await ReadAll(client)).IgnoreError();
+  if (client->process % 3 == 0) co_return journal().answers().Refused(co_await ReadAll(client));
   const int64_t edition = journal().NewValue();
   const std::unique_ptr<txn::Transaction> transaction = client->gateway->Begin();
   const absl::Status ended = co_await Rewrite(client, transaction.get(), edition);
+  journal().answers().Refused(ended);
   if (ended.ok()) Confirm(edition);
   if (absl::IsAborted(ended)) aborted_.insert(edition);
   if (absl::StrContains(ended.message(), "lacks some of")) {

@@ -41,8 +41,9 @@ void TransactionJournal::Did(EntryId entry, checker::EventOperation operation) {
   open.operations.push_back(std::move(operation));
 }
 
-void TransactionJournal::Commits(EntryId entry) {
+void TransactionJournal::Commits(EntryId entry, bool writes) {
   Entry& open = Open(entry);
+  open.writes |= writes;
   open.commits = true;
   open.commits_at = TrueTime();
 }
@@ -126,6 +127,7 @@ void TransactionJournal::Concluded(const Doubt& doubt, const txn::Outcome& outco
   CHECK(entry.end == End::kUnknown) << doubt.entry;
   if (outcome.committed.has_value()) {
     entry.timestamp = *outcome.committed;
+    answers_.Committed(doubt.id, *outcome.committed);
     last_commit_ = std::max(last_commit_, *outcome.committed);
   } else {
     entry.end = End::kFailed;

@@ -25,6 +25,7 @@
 #include "txn/gateway/read_only.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/transaction_id.h"
+#include "workload/answers/answer_log.h"
 #include "workload/checker/check.h"
 #include "workload/checker/history_builder.h"
 
@@ -68,7 +69,8 @@ class TransactionJournal {
   // Records an operation that was answered. Reads are judged even if the attempt fails.
   void Did(EntryId entry, checker::EventOperation operation);
   // Records that the attempt has requested its commit, and so may take effect from now on.
-  void Commits(EntryId entry);
+  // `writes` is set if it has written, even where Did() has recorded no write.
+  void Commits(EntryId entry, bool writes = false);
 
   // These record an attempt's outcome. An attempt that never ends counts as unknown if it reached
   // Commits(), and as failed otherwise.
@@ -87,6 +89,10 @@ class TransactionJournal {
   std::optional<runtime::Timestamp> LastCommit() const;
 
   void Wrong(absl::string_view sentence) { options_.wrong(sentence); }
+  // The rows that were read and written, which are judged apart from the history.
+  AnswerLog& answers() { return answers_; }
+  // Returns Min() if true time is unavailable.
+  runtime::Timestamp TrueTime() const;
   bool clocks_lie() const { return options_.clocks_lie; }
   uint64_t committed() const { return committed_; }
   uint64_t read_only() const { return read_only_; }
@@ -120,7 +126,6 @@ class TransactionJournal {
 
   Entry& Open(EntryId entry);
   void EndWith(EntryId entry, End end, const absl::Status& why = absl::OkStatus());
-  runtime::Timestamp TrueTime() const;
   bool KnowsTime() const { return options_.true_time != nullptr && !options_.clocks_lie; }
   checker::Timestamps TimestampsOf(const Entry& entry) const;
   absl::Status JudgeAs(const checker::History& history, const checker::CheckOptions& options) const;
@@ -133,6 +138,7 @@ class TransactionJournal {
   runtime::Timestamp last_commit_ = runtime::Timestamp::Min();
   std::vector<Entry> entries_;
   std::vector<Event> events_;  // In the order of occurrence.
+  AnswerLog answers_;
   std::vector<Doubt> doubts_;
   std::map<EntryId, txn::Outcome> concluded_;
 };

@@ -1,6 +1,7 @@
 #include "workload/transaction_workload.h"
 
 #include "runtime/check.h"
+#include "workload/answers/mixed_reads.h"
 #include "workload/appends.h"
 #include "workload/bank.h"
 #include "workload/external_chains.h"
@@ -29,6 +30,7 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
   if (name == "reference") return std::make_unique<ReferenceWorkload>(journal, shards);
   if (name == "hand-over") return std::make_unique<HolderWorkload>(journal, shards);
   if (name == "range") return std::make_unique<RangeWorkload>(journal, shards);
+  if (name == "mixed") return std::make_unique<MixedReadWorkload>(journal, shards);
   if (name == "large") return std::make_unique<RewriteWorkload>(journal, shards, 100);
   if (name == "huge") return std::make_unique<RewriteWorkload>(journal, shards, 100'000);
   CHECK(false) << "no workload " << std::string(name);

@@ -70,6 +70,7 @@ Scenario ReshapeScenario();
 Scenario ReshapeFaultsScenario();
 Scenario ForgetScenario();
 Scenario ClocksScenario();
+Scenario ReadsScenario();
 Scenario SqlClocksScenario();
 Scenario SqlLeaseScenario();
 Scenario SqlMasterScenario();

@@ -98,6 +98,7 @@ std::vector<Scenario> TransactionScenarios() {
       ReshapeFaultsScenario(),
       ForgetScenario(),
       ClocksScenario(),
+      ReadsScenario(),
   };
 }
 

@@ -1,5 +1,5 @@
-// Scenarios reshape, reshape-faults, forget and clocks: short runs of transactions, in which every
-// fault is steered to a wait. They end with the checks of all transaction scenarios.
+// Scenarios reshape, reshape-faults, forget, clocks and reads: short runs of transactions, in which
+// every fault is steered to a wait. They end with the checks of all transaction scenarios.
 #include <utility>
 #include <vector>
 
@@ -160,7 +160,44 @@ void RunClocks(Universe* universe) {
               {commits, Outages(universe), /*every=*/8s}});
 }
 
+// Locks are lost often, and in some runs no leader guards them afterwards.
+void MakeLocksFrail(runtime::Random* random, TransactionNodeOptions* node) {
+  MakeQuick(node);
+  node->clients = 2;
+  node->client.timing.patient = random->Chance(0.5);
+  node->gateway.promise_length = OneOf<Duration>(random, {0ms, 0ms, 20ms, 500ms});
+  node->gateway.keep_alive_every = 100ms;
+  node->shards.participant.silence_max = 250ms;
+  node->shards.participant.wound_wait = random->Chance(0.5);
+  node->local_reads = workload::KeySpace(2).RangeOf(0);
+  node->promises_ahead = random->Chance(0.4);
+  // A commit must fit between the leader's promise and the end of its guards.
+  if (node->promises_ahead) node->shards.participant.guard_length = 400ms;
+  if (random->Chance(0.2)) node->gateway.write_bytes_max = node->gateway.lock_bytes_max = 100;
+}
+
+void RunReads(Universe* universe) {
+  const auto adjust = [universe](TransactionNodeOptions* node) {
+    MakeLocksFrail(&universe->random(), node);
+  };
+  TransactionClusterOptions options = DenseCluster(universe, /*reshapes=*/true, adjust);
+  options.workload = "mixed";
+  TransactionCluster cluster(universe, std::move(options));
+  const std::vector<const char*> waits = {"workload.wait.between_reads", "txn.wait.locks",
+                                          "txn.wait.commit_reply", "txn.wait.commit_entry"};
+  RunSteered(universe, &cluster, 6s,
+             {{waits, ReshapingHarms(universe), /*every=*/2s, /*lasts=*/1ms},
+              {waits, Outages(universe), /*every=*/5s, /*lasts=*/300ms}});
+}
+
 }  // namespace
+
+Scenario ReadsScenario() {
+  return {"reads",
+          "reads of every kind while locks are lost: each answer fits the true versions",
+          RunReads,
+          {"workload.changed_since_snapshot"}};
+}
 
 Scenario ReshapeScenario() {
   return {"reshape", "shards change at every wait of a transaction: reads stay right and prompt",

@@ -99,6 +99,9 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
   if (options_.adjust) options_.adjust(&node_options_);
   AddGroups(groups);
   truth_.workload = workload::MakeWorkload(options_.workload, &truth_.journal, groups);
+  for (const NodeId node : nodes_) {
+    for (txn::Key& key : LifeKeys(truth_, node)) truth_.journal.answers().LeaveOut(std::move(key));
+  }
   AddNodes();
   if (options_.sizes != TransactionClusterOptions::Sizes::kDefault) DrawDistances();
   if (options_.distance) frame_.SetDistance(*options_.distance);
@@ -501,7 +504,8 @@ void TransactionCluster::Judge() {
 void TransactionCluster::JudgeWorkload() {
   universe_.Note(truth_.journal.committed());
   universe_.Note(truth_.journal.read_only());
-  const absl::Status judged = truth_.workload->Judge();
+  absl::Status judged = truth_.workload->Judge();
+  if (judged.ok() && !options_.clocks_lie) judged = truth_.journal.answers().Judge();
   if (!judged.ok()) return universe_.Fail(std::string(judged.message()));
   if (options_.clocks_lie) JudgeLiars();
 }

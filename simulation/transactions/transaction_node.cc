@@ -35,6 +35,11 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
                                    : std::nullopt),
       shards_(world, &truetime(), map(), WithNews(options.shards)),
       gateway_(world, &truetime(), map(), &shards_, options.gateway) {
+  if (!options.local_reads.empty()) {
+    gateway_.SetLocalReads(
+        [range = options.local_reads](const txn::Key& key) { return range.Contains(key); });
+    if (options.promises_ahead) shards_.SetLocalReads({options.local_reads});
+  }
   Begin();
   if (options.reshaping) {
     directory_->Start();
@@ -57,6 +62,9 @@ txn::ShardMap* TransactionNode::map() {
 
 txn::ShardServerOptions TransactionNode::WithNews(txn::ShardServerOptions options) {
   if (directory_) options.range_changed = [this](GroupId group) { Tell(group); };
+  options.committed = [truth = &truth_](const txn::TransactionId& id, runtime::Timestamp at) {
+    truth->journal.answers().Committed(id, at);
+  };
   return options;
 }
 

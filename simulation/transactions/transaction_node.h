@@ -29,6 +29,10 @@ struct TransactionNodeOptions {
   TransactionClientOptions client;
   // If set, shards split, merge and move. Otherwise all nodes use a static shard map.
   std::optional<ShardOperatorOptions> reshaping;
+  // The keys that gateways read without locks, and whether their leaders promise safe time ahead
+  // (TX-LOCAL-READS). Without those promises, the reads are only slower.
+  storage::KeyRange local_reads = {"-", "-"};  // No keys.
+  bool promises_ahead = false;
 };
 
 class TransactionNode final : public HostNode {

@@ -55,7 +55,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
         paxos-witness paxos-slow witnesses
         ${transactional}
-        hot-row reference large hand-over cycles wound-wait ${steered}
+        hot-row reads reference large hand-over cycles wound-wait ${steered}
         truetime-leap truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-bulk sql-forward sql-local-reads sql-cut-off
@@ -101,7 +101,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)
-  elseif(scenario MATCHES "^(sql-|reference|large|hand-over)")
+  elseif(scenario MATCHES "^(sql-|reads|reference|large|hand-over)")
     # About a second for each seed.
     set(first 1-12 1-1)
     set(more 13-20 2-5)

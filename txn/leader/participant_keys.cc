@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/calls.h"
@@ -88,6 +89,7 @@ void Participant::Inherit(const std::string& bytes, const ShardDescriptor& descr
     for (const uint64_t heir : holder.heirs()) open.heirs.emplace_back(heir);
     absl::StatusOr<std::vector<Lock>> locks = wire::Decode(holder.locks());
     if (!locks.ok() || open_.contains(id)) continue;
+    context_.world.experiments().Probe("txn.locks_inherited");
     if (locks_.TryAcquire(id, open.age, *std::move(locks))) open_.emplace(id, std::move(open));
   }
   // The predecessor may have handed over before it applied a split.

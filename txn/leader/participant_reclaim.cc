@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/blocking.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
@@ -100,6 +101,7 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
   reply.set_held_at(certified.held_at.nanoseconds());
   const Timestamp since(request.held_at());
   if (!(never_lost && held) && MachineOf(group).newest_commit() > since) {
+    context_.world.experiments().Probe("txn.reclaim_searched");
     CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead({}));
     auto check = [read = std::move(read), locks = std::move(locks), since]() mutable {
       return CheckUnchanged(&read.view(), std::move(locks), since);

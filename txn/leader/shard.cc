@@ -110,6 +110,9 @@ void Shard::RangeChanged(const ShardDescriptor& descriptor) {
 // --- Events from the state machine ---
 
 void Shard::HasEnded(const Ended& ended) {
+  if (context_.options.committed && ended.outcome.committed) {
+    context_.options.committed(ended.id, *ended.outcome.committed);
+  }
   participant_.HasEnded(ended);
   if (participant_.ballot()) coordinator_.HasEnded(ended, *machine_);
 }

@@ -53,6 +53,8 @@ struct CoordinatorOptions {
 struct ShardServerOptions {
   // Called on the shards' loop when a local shard's range changes, so the map can be updated.
   std::function<void(storage::GroupId)> range_changed = {};
+  // For the simulator's invariants: called whenever a local replica has applied a commit.
+  std::function<void(const TransactionId&, runtime::Timestamp)> committed = {};
   ShardOptions machine;
   ParticipantOptions participant;
   CoordinatorOptions coordinator;
