@@ -1,7 +1,7 @@
 // TransactionPart: state that follows a transaction's savepoints, or has work to do at its commit.
 //
 // A part overrides only the methods that concern it. The transaction calls them on all its parts,
-// in the order in which these have joined (sql/frame/transaction/transaction_parts.h).
+// in the order in which these have joined, or for a rollback in reverse.
 //
 // Owner:       the transaction.
 // Concurrency: the transaction's loop, one call at a time.

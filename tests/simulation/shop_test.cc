@@ -119,5 +119,28 @@ TEST(FamilyTest, CommitsInOneGroupUnlessAnIndexLiesElsewhere) {
   EXPECT_EQ(groups_after("CREATE INDEX ON orders (customer, code)", 12), "2");
 }
 
+// A transaction that draws an id under an explicit lock writes a mark (TX-REPLAY).
+TEST(FamilyTest, TheMarkOfALockedParentAddsNoGroup) {
+  ZonedCluster cluster(4ms, {"us", "eu", "asia"});
+  ASSERT_EQ(cluster
+                .Run(1, {R"(
+      CREATE TABLE customers (id int PRIMARY KEY) WITH (split_at = '(10)');
+      CREATE TABLE orders (customer int, number serial, PRIMARY KEY (customer, number))
+        WITH (interleave_in = 'customers');
+      INSERT INTO customers VALUES (11))"})
+                .status,
+            absl::OkStatus());
+  cluster.universe().RunFor(10s);
+  for (const std::string level : {"SERIALIZABLE", "READ COMMITTED"}) {
+    const ZonedCluster::Answer groups = cluster.Run(
+        1, {"SET isochron.keep_timeline = on", "SET isochron.isolation_levels = on",
+            "BEGIN ISOLATION LEVEL " + level, "SELECT id FROM customers WHERE id = 11 FOR UPDATE",
+            "INSERT INTO orders VALUES (11)", "COMMIT",
+            "SELECT count(DISTINCT shard) FROM isochron.timeline"});
+    EXPECT_EQ(groups.status, absl::OkStatus()) << level;
+    EXPECT_EQ(groups.value, "1") << level;
+  }
+}
+
 }  // namespace
 }  // namespace simulation

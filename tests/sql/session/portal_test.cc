@@ -151,6 +151,24 @@ TEST_F(PortalTest, IsRefusedInAFailedBlock) {
   EXPECT_EQ(session().state(), TransactionState::kIdle);
 }
 
+TEST_F(PortalTest, ALockingPortalSkipsTheRowsThatItsTransactionHasChanged) {
+  cluster_.Run("ada",
+               "INSERT INTO t VALUES (4, 'four'), (5, 'five');"
+               "SET isochron.isolation_levels = on");
+  ASSERT_TRUE(Prepare("lock", "SELECT v FROM t ORDER BY id FOR UPDATE").ok());
+  for (const std::string level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    SCOPED_TRACE(level);
+    cluster_.Run("ada", "BEGIN ISOLATION LEVEL " + level);
+    ASSERT_TRUE(Bind("parts", "lock").ok());
+    ASSERT_TRUE(Bind("whole", "lock").ok());
+    EXPECT_THAT(Execute("parts", 1), ElementsAre("one"));
+    cluster_.Run("ada", "DELETE FROM t WHERE id = 2; UPDATE t SET v = 'new' WHERE id = 4");
+    EXPECT_THAT(Execute("parts"), ElementsAre("three", "five", "SELECT 2"));
+    EXPECT_THAT(Execute("whole"), ElementsAre("one", "three", "five", "SELECT 3"));
+    cluster_.Run("ada", "ROLLBACK");
+  }
+}
+
 Task<bool> CancelLater(Session* session) {
   (co_await runtime::SleepFor(std::chrono::milliseconds(100))).IgnoreError();
   session->Cancel();

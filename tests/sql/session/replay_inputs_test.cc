@@ -5,13 +5,14 @@
 
 #include <chrono>
 #include <cstdint>
-#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/task.h"
+#include "sql/catalog/key_space.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/lock_marks.h"
 #include "tests/sql/session/replay_fixture.h"
@@ -120,8 +121,8 @@ TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfAnotherHasOnlyLockedItsRow) {
 
 runtime::Task<absl::StatusOr<bool>> HasRecentLockMark(LoopShared* database, TableId table) {
   const auto since = database->catalogs().truetime().Now().earliest - std::chrono::seconds(5);
-  std::set<TableId> tables = {table};
-  co_return co_await HasLockMarks(database, std::move(tables), since);
+  std::vector<txn::Key> any_row = {IndexPrefix(table, IndexId(1))};
+  co_return co_await HasLockMarks(database, std::move(any_row), since);
 }
 
 // A mark would make each order that locks a price wait like a change of that price.
@@ -141,6 +142,25 @@ TEST_F(ReplayInputsTest, ATableWithLocalReadsGetsNoMarkAndCountsAsMarked) {
     ASSERT_EQ(marked.status(), absl::OkStatus());
     EXPECT_EQ(*marked, name == "plain") << name;
   }
+}
+
+TEST_F(ReplayInputsTest, TheMarkOfALockedRowConcernsNoOtherRow) {
+  Begin();
+  Ada("UPDATE t SET n = n + 1 WHERE id = 1");
+  Ada("INSERT INTO entry DEFAULT VALUES RETURNING id");
+  EXPECT_EQ(Bob("BEGIN; SELECT FROM t WHERE id = 2 FOR UPDATE; INSERT INTO entry DEFAULT VALUES;"
+                "COMMIT"),
+            "COMMIT");
+  CommitAfterReplay();
+}
+
+TEST_F(ReplayInputsTest, ReadCommittedDoesNotTakeTheMarkOfALockForADeletion) {
+  Ada("SET isochron.isolation_levels = on; BEGIN ISOLATION LEVEL READ COMMITTED");
+  Bob("BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE; INSERT INTO entry DEFAULT VALUES;"
+      "UPDATE t SET n = n + 1 WHERE id = 2");
+  EXPECT_TRUE(Waits("ada", "UPDATE t SET n = n + 1"));
+  EXPECT_EQ(Bob("COMMIT"), "COMMIT");
+  EXPECT_EQ(Await("ada"), "UPDATE 3");
 }
 
 TEST_F(ReplayInputsTest, ASeenValueIsKeptIfTheOtherHolderHasDrawnNothingUnderTheLock) {
