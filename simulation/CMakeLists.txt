@@ -43,8 +43,9 @@ add_floor(
           transactions/transaction_client.cc transactions/transaction_cluster.cc
           transactions/transaction_node.cc
           scenarios/paxos_slow_scenario.cc
+          scenarios/liveness_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
-         sql/coordination sql/session sql/catalog server workload
+         sql/liveness sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)
 
 file(GLOB story_files CONFIGURE_DEPENDS story/*.txt story/page/*)

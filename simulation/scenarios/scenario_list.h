@@ -51,6 +51,7 @@ Scenario SqlForwardScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlHistoryScenario(simulated::Universe* universe);
 void RunSqlJobsScenario(simulated::Universe* universe);
+void RunSqlLivenessScenario(simulated::Universe* universe);
 void RunSqlBulkScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);

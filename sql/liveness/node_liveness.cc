@@ -94,7 +94,7 @@ Task<absl::Status> NodeLiveness::Renew(uint64_t incarnation, Timestamp now, Leas
     lease->Extend(now + lease->terms.length);
     lease->due = runtime::Now() + lease->terms.renewal;
   }
-  // Whoever adds a record deletes the old ones, so an idle cluster need not look for them.
+  // A node that adds a record deletes the old ones, so an idle cluster need not look for them.
   if (created && !scope_.closed()) scope_.Spawn(DeleteOldRecords());
   co_return absl::OkStatus();
 }

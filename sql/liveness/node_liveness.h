@@ -61,7 +61,7 @@ class NodeLiveness {
     const LeaseTerms terms;
     std::atomic<int64_t> until_nanoseconds = 0;
     std::atomic<uint64_t> incarnation = 0;  // The one that its row is known to name, or 0.
-    runtime::MonotonicTime due = {};        // Of the next renewal. Only the loop uses it.
+    runtime::MonotonicTime due = {};        // Its next renewal. Only the loop uses this.
   };
   using Leases = std::vector<std::shared_ptr<Lease>>;
 

@@ -58,7 +58,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         hot-row reads reference large hand-over cycles wound-wait ${steered}
         truetime-leap truetime-neighbours gossip
         sql-constraints sql-levels sql-load
-        sql-history sql-jobs sql-bulk sql-forward sql-local-reads sql-cut-off
+        sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-loops sql-regions sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
@@ -82,7 +82,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|bulk|loops|stream)|hot-row)$")
+  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)

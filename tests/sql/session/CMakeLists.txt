@@ -44,6 +44,7 @@ add_isochron_test(
     replay_inputs_test.cc
     past_rights_test.cc
     audit_trail_test.cc
+    liveness_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test
