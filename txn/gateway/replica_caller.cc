@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/backoff.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/event.h"
@@ -157,7 +158,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadAtAny(ReplicaRead read,
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
                                                               MonotonicTime deadline,
                                                               Duration attempt_max) {
-  Duration backoff = options_.backoff_min;
+  runtime::Backoff backoff(options_.backoff_min, options_.backoff_max);
   absl::Status last = Refuse(Refusal::Kind::kNotNow,
                              absl::StrCat("no replica of group ", read.group.value(), " is known"));
   // Start no round after the deadline: its timeout would hide the previous, more useful error.
@@ -174,8 +175,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
       }
       last = rows.status();
     }
-    const Duration pause = world_.random().Uniform(backoff / 2, backoff);
-    backoff = std::min(2 * backoff, options_.backoff_max);
+    const Duration pause = backoff.NextWithJitter(world_.random());
     CO_RETURN_IF_ERROR(co_await runtime::SleepUntil(std::min(Now() + pause, deadline)));
   }
   co_return Refuse(Refusal::Kind::kNotNow,
