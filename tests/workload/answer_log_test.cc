@@ -51,7 +51,8 @@ TEST_F(AnswerLogTest, AcceptsReadsOfOneState) {
   Show(old, Says("a", "1"));
   Show(old, Says("c", std::nullopt));
   const auto writer = Begin();
-  Show(writer, log_.OfPage({.backward = true}, {.rows = {{"c", "2"}, {"a", "2"}}}, {}));
+  const txn::ScanPage page{.rows = {{"c", "2"}, {"a", "2"}}, .rest = {}};
+  Show(writer, log_.OfPage({.range = {}, .backward = true}, page, {}));
   Commit(writer, 40, {{"a", "3"}, {"b", "3"}});
   log_.AnsweredAt(Says("b", "1"), Time(19));
   log_.FoundVersions({"b", "c"}, Time(10), Time(20), {{"b", Time(20), std::nullopt, "1"}});
@@ -100,7 +101,7 @@ TEST_F(AnswerLogTest, APageSaysNothingOfItsRest) {
   const txn::ScanPage page{.rows = {{"a", "2"}}, .rest = txn::KeyRange{"c", ""}};
   log_.AnsweredAt(log_.OfPage({}, page, {}), Time(20));
   EXPECT_EQ(BrokenRule(), "");
-  log_.AnsweredAt(log_.OfPage({}, {.rows = page.rows}, {}), Time(20));
+  log_.AnsweredAt(log_.OfPage({}, {.rows = page.rows, .rest = {}}, {}), Time(20));
   EXPECT_EQ(BrokenRule(), "TX-EXTERNAL");
 }
 
