@@ -18,13 +18,13 @@ add_floor(
           shard/shard_state_merge.cc shard/shard_state_split.cc shard/wire.cc calls/leader_watch.cc
           calls/value_shelf.cc gateway/part_cutter.cc gateway/range_cover.cc
           gateway/part_sender.cc
-          gateway/promised_reads.cc gateway/read_write_promises.cc leader/local_reads.cc
+          gateway/transaction.cc gateway/read_write_extend.cc leader/local_reads.cc
           gateway/read_write_locks.cc gateway/read_write_stage.cc gateway/write_reader.cc
           gateway/write_run.cc gateway/write_spiller.cc leader/participant_reclaim.cc
           leader/stager.cc shard/part.cc shard/shard_state_stage.cc shard/staging_area.cc
-          gateway/read_write_programs.cc shard/vacant_state.cc leader/deadlock_detector.cc
-          leader/proposed_commits.cc gateway/unlocked_reads.cc leader/locked_read.cc
-          gateway/attempts.cc
+          gateway/read_write_reads.cc shard/vacant_state.cc leader/deadlock_detector.cc
+          leader/proposed_commits.cc gateway/contended_keys.cc leader/locked_read.cc
+          gateway/attempts.cc kernel/range_set.cc kernel/read_set.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor

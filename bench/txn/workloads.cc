@@ -273,8 +273,8 @@ Task<absl::Status> PrepareInBothShards(Node* node, OneByOne how) {
   using Kind = txn::TimelineStep::Kind;
   for (int i = 0; i < how.count; ++i) {
     CO_RETURN_IF_ERROR(co_await Pause(&how));
-    const std::unique_ptr<txn::Transaction> transaction = GatewayOf(node).Begin();
-    transaction->KeepTimeline();
+    const std::unique_ptr<txn::Transaction> transaction =
+        GatewayOf(node).Begin({.keeps_timeline = true});
     CO_RETURN_IF_ERROR(co_await Transfer(transaction.get(), DrawKey(node, 1, how.keys),
                                          DrawKey(node, 2, how.keys)));
     CO_RETURN_IF_ERROR((co_await transaction->Commit()).status());

@@ -196,11 +196,12 @@ void LockWatcher::Core::WatchLedgers(const NodeHosts& sight, Node* node) {
   for (const txn::GatewayCore* const gateway : sight.gateways) {
     for (const auto& [id, transaction] : gateway->transactions()) {
       for (const auto& [group, known] : transaction->ledger().groups()) {
-        if (!known.ballot) continue;
+        const auto locked = transaction->reads().locked().find(group);
+        if (!known.ballot || locked == transaction->reads().locked().end()) continue;
         uint64_t& fingerprint = ledgers_.emplace_back(id.sequence);
         Mix(&fingerprint, group.value(), known.ballot->round, known.generation);
         size_t ranges = 0;
-        for (const auto& [mode, held] : known.held) {
+        for (const auto& [mode, held] : locked->second.ranges) {
           Mix(&fingerprint, mode, held.bytes());
           ranges += held.size();
         }
@@ -339,7 +340,7 @@ void LockWatcher::Core::CheckLedger(const LeaderSight& leader, const txn::ReadWr
     return;
   }
   const KeyRange range = leader.range();
-  for (const Lock& lock : transaction->ledger().LocksIn(leader.group->id())) {
+  for (const Lock& lock : transaction->reads().LocksIn(leader.group->id())) {
     // The guard of a committing transaction covers the keys that a split takes away.
     // A leader that replays its log after a disk fault has the range of its checkpoint meanwhile.
     const bool owns = open.committing || !leader.group->current() || range.Contains(lock.range);
@@ -358,7 +359,7 @@ void LockWatcher::Core::CheckNoneLost(const LeaderSight& leader,
   const KeyRange range = leader.range();
   for (const auto& [group, known] : transaction->ledger().groups()) {
     if (!known.ballot) continue;
-    for (Lock& lock : transaction->ledger().LocksIn(group)) {
+    for (Lock& lock : transaction->reads().LocksIn(group)) {
       lock.range = txn::Intersection(lock.range, range);
       if (lock.range.empty()) continue;
       if (leader.table().Holds(transaction->id(), lock)) {

@@ -130,9 +130,10 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
 }
 
 Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction) {
-  CO_ASSIGN_OR_RETURN(const txn::Values values,
-                      co_await transaction->GetLast({SystemPrefix(SystemRows::kCatalogVersion)},
-                                                    txn::LockMode::kExclusive));
+  CO_ASSIGN_OR_RETURN(
+      const txn::Values values,
+      co_await transaction->Get({SystemPrefix(SystemRows::kCatalogVersion)},
+                                txn::LockMode::kExclusive, txn::AtConflict::kWaitLast));
   co_return VersionIn(values);
 }
 
@@ -141,7 +142,8 @@ Task<absl::StatusOr<CatalogVersion>> LockVersionAndLeases(txn::Transaction* tran
   std::vector<txn::Key> keys = {SystemPrefix(SystemRows::kCatalogVersion)};
   for (uint64_t row = 0; row < kLeaseRows; ++row) keys.push_back(LeaseKey(row));
   CO_ASSIGN_OR_RETURN(const txn::Values values,
-                      co_await transaction->GetLast(std::move(keys), txn::LockMode::kExclusive));
+                      co_await transaction->Get(std::move(keys), txn::LockMode::kExclusive,
+                                                txn::AtConflict::kWaitLast));
   for (size_t i = 1; i < values.size(); ++i) CO_RETURN_IF_ERROR(AddLeases(values[i], holders));
   co_return VersionIn(values);
 }
@@ -160,9 +162,9 @@ absl::Status WriteChangeList(txn::Transaction* transaction, uint64_t version,
 }
 
 Task<absl::StatusOr<LeaseEnds>> LockLeaseRow(txn::Transaction* transaction, runtime::NodeId node) {
-  CO_ASSIGN_OR_RETURN(
-      const txn::Values values,
-      co_await transaction->GetLast({LeaseKey(node.value())}, txn::LockMode::kExclusive));
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await transaction->Get({LeaseKey(node.value())}, txn::LockMode::kExclusive,
+                                                txn::AtConflict::kWaitLast));
   LeaseEnds ends;
   CO_RETURN_IF_ERROR(AddLeases(values.front(), &ends));
   co_return ends;

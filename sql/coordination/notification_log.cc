@@ -69,7 +69,8 @@ Task<absl::Status> NotificationLog::Append(txn::Transaction* transaction,
   const bool locks_counter_last = entries.size() == 1;
   if (locks_counter_last) CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
-                      co_await transaction->GetLast({LogCounterKey()}, txn::LockMode::kExclusive));
+                      co_await transaction->Get({LogCounterKey()}, txn::LockMode::kExclusive,
+                                                txn::AtConflict::kWaitLast));
   if (!locks_counter_last) {
     // All other senders wait for the counter now, and one may hold a lock that this commit needs.
     transaction->LimitLockWaits(

@@ -18,11 +18,32 @@ bool IsNoWait(RowLock lock) {
   return lock == RowLock::kSharedNoWait || lock == RowLock::kExclusiveNoWait;
 }
 
+// Returns one part of a read's result.
+template <typename T>
+Task<absl::StatusOr<T>> ReadPart(txn::Transaction* transaction, txn::ReadQuery query,
+                                 T txn::ReadResult::* part) {
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction->Read(std::move(query)));
+  co_return std::move(result.*part);
+}
+
+Task<absl::StatusOr<txn::ScanPage>> ReadPage(txn::Transaction* transaction, txn::ReadQuery query) {
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction->Read(std::move(query)));
+  co_return std::move(result.pages.front());
+}
+
+Task<absl::StatusOr<std::vector<bool>>> LockFreeKeys(txn::Transaction* transaction,
+                                                     std::vector<txn::Key> keys,
+                                                     txn::LockMode mode) {
+  return ReadPart(transaction,
+                  {.keys = std::move(keys), .lock = mode, .at_conflict = txn::AtConflict::kSkip},
+                  &txn::ReadResult::locked);
+}
+
 Task<absl::Status> LockAtOnce(txn::Transaction* transaction, std::vector<txn::Key> keys,
                               txn::LockMode mode) {
   if (keys.empty()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const std::vector<bool> granted,
-                      co_await transaction->TryLock(std::move(keys), mode));
+                      co_await LockFreeKeys(transaction, std::move(keys), mode));
   if (std::ranges::count(granted, false) == 0) co_return absl::OkStatus();
   co_return SqlError(sqlstate::kLockNotAvailable, "could not obtain lock on row");
 }
@@ -36,20 +57,11 @@ Task<absl::StatusOr<txn::Values>> GetAtOnce(txn::Transaction* transaction,
 // Locks the page's rows without waiting. The scan itself then adds the gaps between them.
 Task<absl::StatusOr<txn::ScanPage>> ScanAtOnce(txn::Transaction* transaction, txn::ScanQuery query,
                                                txn::LockMode mode) {
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->PeekScan(query));
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->Scan(query, txn::kNoLock));
   std::vector<txn::Key> keys;
   for (txn::ScannedRow& row : page.rows) keys.push_back(std::move(row.key));
   CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, std::move(keys), mode));
   co_return co_await transaction->Scan(std::move(query), mode);
-}
-
-Task<absl::StatusOr<std::vector<bool>>> FindPromised(txn::Transaction* transaction,
-                                                     std::vector<txn::Key> keys) {
-  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await transaction->GetPromised(std::move(keys)));
-  std::vector<bool> exist;
-  exist.reserve(values.size());
-  for (const auto& value : values) exist.push_back(value.has_value());
-  co_return exist;
 }
 
 absl::Status ReadOnlyError() {
@@ -116,44 +128,48 @@ Task<absl::StatusOr<std::vector<bool>>> RowAccess::TryLock(std::vector<txn::Key>
   co_return std::vector<bool>(values.size(), true);
 }
 
+txn::ReadQuery TransactionRows::QueryFor(RowLock lock) const {
+  if (lock == RowLock::kNone) return {.lock = txn::kNoLock};
+  if (for_update_ && IsShared(lock)) return {.lock = txn::LockMode::kUpdate};
+  // A locking clause always takes its locks.
+  return {.lock = ModeOf(lock), .lock_is_optional = lock == RowLock::kPlain};
+}
+
 Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
-  if (lock == RowLock::kNone) return transaction_.Peek(std::move(keys));
   if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
-  const auto is_promised = [&](const txn::Key& key) { return IsPromised(key, lock); };
-  if (!keys.empty() && std::ranges::all_of(keys, is_promised))
-    return transaction_.GetPromised(std::move(keys));
-  return transaction_.Get(std::move(keys), ReadMode(lock));
+  txn::ReadQuery read = QueryFor(lock);
+  read.keys = std::move(keys);
+  return ReadPart(&transaction_, std::move(read), &txn::ReadResult::values);
 }
 
 Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, RowLock lock) {
-  if (lock == RowLock::kNone) return transaction_.PeekScan(std::move(query));
   if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
-  if (IsPromised(query.range.start, lock)) return transaction_.ScanPromised(std::move(query));
-  return transaction_.Scan(std::move(query), ReadMode(lock));
+  txn::ReadQuery read = QueryFor(lock);
+  read.scans.push_back(std::move(query));
+  return ReadPage(&transaction_, std::move(read));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  if (queries.empty() || IsNoWait(lock))
+    return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
   // Reading a few small pages one by one costs less than the two round trips of reading at once.
   const bool large = std::ranges::any_of(
       queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
-  if ((queries.size() <= 2 && (program == nullptr || !large)) || lock == RowLock::kNone ||
-      IsNoWait(lock) || (!queries.empty() && IsPromised(queries.front().range.start, lock))) {
-    return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
-  }
-  return transaction_.ScanWith(std::move(queries), ReadMode(lock), std::move(program));
+  txn::ReadQuery read = QueryFor(lock);
+  read.at_once = queries.size() > 2 || (program != nullptr && large);
+  read.scans = std::move(queries);
+  read.program = std::move(program);
+  return ReadPart(&transaction_, std::move(read), &txn::ReadResult::pages);
 }
 
 Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {
-  const auto is_promised = [this](const txn::Key& key) { return transaction_.IsPromised(key); };
-  if (!keys.empty() && std::ranges::all_of(keys, is_promised))
-    return FindPromised(&transaction_, std::move(keys));
-  return transaction_.LockExistence(std::move(keys));
+  return txn::LockExistence(&transaction_, std::move(keys), /*lock_is_optional=*/true);
 }
 
 Task<absl::StatusOr<std::vector<bool>>> TransactionRows::TryLock(std::vector<txn::Key> keys,
                                                                  RowLock lock) {
-  return transaction_.TryLock(std::move(keys), ModeOf(lock));
+  return LockFreeKeys(&transaction_, std::move(keys), ModeOf(lock));
 }
 
 absl::Status TransactionRows::Put(txn::Key key, std::string value) {

@@ -100,13 +100,7 @@ class TransactionRows final : public RowAccess {
   absl::Status Delete(txn::Key key) override;
 
  private:
-  // Whether a read needs no lock (TX-PROMISED-READS). A locking clause always takes its locks.
-  bool IsPromised(const txn::Key& key, RowLock lock) const {
-    return lock == RowLock::kPlain && !for_update_ && transaction_.IsPromised(key);
-  }
-  txn::LockMode ReadMode(RowLock lock) const {
-    return for_update_ && IsShared(lock) ? txn::LockMode::kUpdate : ModeOf(lock);
-  }
+  txn::ReadQuery QueryFor(RowLock lock) const;
 
   txn::Transaction& transaction_;
   bool for_update_ = false;

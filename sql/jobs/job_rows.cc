@@ -116,7 +116,7 @@ Task<absl::Status> InsertJob(JobRecord* job, txn::Transaction* transaction) {
   if (job->id > kEndedJobsKept) {
     const txn::ScanQuery query{.range = {JobKey(SystemRows::kEndedJobs, 0),
                                          JobKey(SystemRows::kEndedJobs, job->id - kEndedJobsKept)}};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage old, co_await transaction->PeekScan(query));
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage old, co_await transaction->Scan(query, txn::kNoLock));
     for (const txn::ScannedRow& row : old.rows) CO_RETURN_IF_ERROR(transaction->Delete(row.key));
   }
   co_return PutJob(*job, transaction);

@@ -33,8 +33,8 @@ class LockWaits : public testing::Test {
     co_return (co_await runtime::WithTimeout(limit, transaction->Commit())).status();
   }
   runtime::Task<Transaction*> BeginOn(int node, std::string name) {
-    std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin();
-    transaction->WaitPatiently([name] { return name; });
+    std::unique_ptr<Transaction> transaction =
+        cluster_.gateway(node)->Begin({.patient_owner = [name] { return name; }});
     Transaction* const begun = transaction.get();
     cluster_.Begin(node, BeOwner(std::move(transaction)));
     co_return begun;
@@ -210,7 +210,7 @@ TEST_F(LockWaits, TryLockPassesAWaitingReaderButDoesNotStarveIt) {
   size_t passes = 0;
   for (; passes < 1000; ++passes) {
     Transaction* const worker = Begin();
-    if (!cluster_.Await(4, worker->TryLock({"b"}, kExclusive)).value()->front()) break;
+    if (!cluster_.Await(4, TryLock(worker, {"b"}, kExclusive)).value()->front()) break;
     Commit(worker);
   }
   EXPECT_EQ(passes, LockTableOptions().passes_max);

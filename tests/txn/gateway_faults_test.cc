@@ -48,24 +48,24 @@ TEST(OverloadTest, AnOverloadedShardIsReportedAsOne) {
   EXPECT_TRUE(absl::IsResourceExhausted(error) && IsOverload(error)) << error;
 }
 
-struct ReadResult {
+struct TimedValues {
   Values values;
   Timestamp at;
 };
 
-Task<absl::StatusOr<ReadResult>> Read(Gateway* gateway, std::vector<Key> keys, ReadBound bound) {
+Task<absl::StatusOr<TimedValues>> Read(Gateway* gateway, std::vector<Key> keys, ReadBound bound) {
   const std::unique_ptr<ReadOnly> reads = gateway->BeginReadOnly(bound);
   CO_ASSIGN_OR_RETURN(Values values, co_await reads->Get(std::move(keys)));
-  co_return ReadResult{std::move(values), *reads->timestamp()};
+  co_return TimedValues{std::move(values), *reads->timestamp()};
 }
 
-absl::StatusOr<ReadResult> ReadAt(TransactionCluster& cluster, int node, std::vector<Key> keys,
-                                  ReadBound bound) {
+absl::StatusOr<TimedValues> ReadAt(TransactionCluster& cluster, int node, std::vector<Key> keys,
+                                   ReadBound bound) {
   const auto read = cluster.Await(node, Read(cluster.gateway(node), std::move(keys), bound));
   return read ? *read : absl::UnavailableError("the node went down");
 }
 
-std::string Text(const absl::StatusOr<ReadResult>& read) {
+std::string Text(const absl::StatusOr<TimedValues>& read) {
   if (!read.ok()) return read.status().ToString();
   std::string text;
   for (const auto& value : read->values) absl::StrAppend(&text, value.value_or("-"), " ");

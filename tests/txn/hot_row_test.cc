@@ -79,7 +79,7 @@ class HotRowTest : public testing::Test {
   Transaction* Begin(int node = 1) { return Await(BeginOn(node), node); }
   Transaction* BeginFollowing() {
     Transaction* const transaction = Begin();
-    transaction->FollowWriters();
+    transaction->Speculate({.follows_writers = true});
     return transaction;
   }
   // Starts a commit that sets the keys to `value`.
@@ -100,7 +100,7 @@ class HotRowTest : public testing::Test {
   // Appends a byte to the row `hot`, and sets the row `other`, if any.
   Task<absl::Status> Increment(Key hot, Key other, bool follow) {
     const std::unique_ptr<Transaction> transaction = cluster_.gateway(1)->Begin();
-    if (follow) transaction->FollowWriters();
+    if (follow) transaction->Speculate({.follows_writers = true});
     CO_ASSIGN_OR_RETURN(const Values values,
                         co_await transaction->Get({hot}, LockMode::kExclusive));
     CO_RETURN_IF_ERROR(transaction->Put(hot, values[0].value_or("") + "."));

@@ -73,7 +73,7 @@ TEST_F(OpenTransactions, KeepTheirLocksThroughHandOvers) {
   ASSERT_TRUE(Await(open->Get({"a", "m", "z"}, LockMode::kExclusive)).ok());
   ASSERT_TRUE(open->Put("a", "1").ok() && open->Put("m", "1").ok());
   for (const int group : {1, 2, 3, 1}) HandOver(group);
-  EXPECT_THAT(*Await(Begin()->TryLock({"a", "b", "z"}, LockMode::kShared)),
+  EXPECT_THAT(*Await(TryLock(Begin(), {"a", "b", "z"}, LockMode::kShared)),
               testing::ElementsAre(false, true, false));
   EXPECT_EQ(Await(open->Commit()).status(), absl::OkStatus());
 }
@@ -83,7 +83,7 @@ TEST_F(OpenTransactions, ALargeOneOutlivesItsLeader) {
   cluster_.world(cluster_.AwaitLeader(1)).Crash();
   Store("c", "unrelated");
   EXPECT_EQ(Await(large->Commit()).status(), absl::OkStatus());
-  EXPECT_EQ(Await(Begin()->PeekScan({.range = {"b", "c"}}))->rows.size(), 100u);
+  EXPECT_EQ(Await(Begin()->Scan({.range = {"b", "c"}}, kNoLock))->rows.size(), 100u);
 }
 
 TEST_F(OpenTransactions, ALargeOneAbortsIfItsReadWasOverwrittenAfterACrash) {
@@ -113,7 +113,7 @@ class Loads : public OpenTransactions {
   }
   void ExpectToCommit(const std::string& value) {
     ASSERT_EQ(Await(load_->Commit()).status(), absl::OkStatus());
-    const ScanPage page = *Await(Begin()->PeekScan({.range = {"b", "c"}}));
+    const ScanPage page = *Await(Begin()->Scan({.range = {"b", "c"}}, kNoLock));
     EXPECT_EQ(std::ranges::count(page.rows, value, &ScannedRow::value), 200);
   }
 
@@ -123,7 +123,7 @@ class Loads : public OpenTransactions {
 TEST_F(Loads, AreStagedAheadAndKeepTheirLastWrites) {
   Write("first");
   EXPECT_GT(StagedParts(), 0u);
-  EXPECT_TRUE(Await(Begin()->PeekScan({.range = {"b", "c"}}))->rows.empty());
+  EXPECT_TRUE(Await(Begin()->Scan({.range = {"b", "c"}}, kNoLock))->rows.empty());
   cluster_.world(cluster_.AwaitLeader(1)).Crash();
   Write("second");
   Write("third", 77);
@@ -168,7 +168,7 @@ TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
               Values({"a", value, std::nullopt, "c"}));
   for (const bool backward : {false, true}) {
     const ScanPage page =
-        *Await(reader->PeekScan({.range = {}, .backward = backward, .bytes_max = 6 << 20}));
+        *Await(reader->Scan({.range = {}, .backward = backward, .bytes_max = 6 << 20}, kNoLock));
     ASSERT_EQ(page.rows.size(), 3u);
     EXPECT_TRUE(page.rows[1].value == value);
   }
@@ -177,9 +177,9 @@ TEST_F(OpenTransactions, AValueMayExceedALogEntryAndAReply) {
 TEST_F(OpenTransactions, AnExistenceLockAdmitsUpdatesButNoDeletionOrInsert) {
   Store("a", "1");
   Transaction* const child = Begin();
-  EXPECT_THAT(*Await(child->LockExistence({"a", "b"})), testing::ElementsAre(true, false));
+  EXPECT_THAT(*Await(LockExistence(child, {"a", "b"})), testing::ElementsAre(true, false));
   Store("a", "2");
-  EXPECT_THAT(*Await(Begin()->TryLock({"b"}, LockMode::kExclusive)), testing::ElementsAre(false));
+  EXPECT_THAT(*Await(TryLock(Begin(), {"b"}, LockMode::kExclusive)), testing::ElementsAre(false));
   Transaction* const deleter = Begin();
   ASSERT_TRUE(deleter->Delete("a").ok());
   EXPECT_THAT(Await(deleter->LockWrites()).ToString(), testing::HasSubstr("an existence lock"));
@@ -194,9 +194,10 @@ class OpenTransactionsWithWounds : public OpenTransactions {
 TEST_F(OpenTransactionsWithWounds, TheLastLockWoundsNoYoungerHolder) {
   Transaction* const older = Begin();
   Transaction* const younger = Begin();
-  ASSERT_TRUE(Await(younger->GetLast({"a"}, LockMode::kExclusive)).ok());
+  ASSERT_TRUE(Await(younger->Get({"a"}, LockMode::kExclusive, AtConflict::kWaitLast)).ok());
   const auto read = std::make_shared<std::optional<absl::StatusOr<Values>>>();
-  cluster_.Begin(kGateway, KeepResult(older->GetLast({"a"}, LockMode::kExclusive), read));
+  cluster_.Begin(kGateway,
+                 KeepResult(older->Get({"a"}, LockMode::kExclusive, AtConflict::kWaitLast), read));
   cluster_.RunFor(std::chrono::seconds(1));
   ASSERT_TRUE(younger->Put("a", "younger").ok());
   EXPECT_EQ(Await(younger->Commit()).status(), absl::OkStatus());

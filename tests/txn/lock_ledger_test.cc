@@ -4,9 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/random.h"
-#include "tests/trials.h"
-#include "tests/walk_seeds.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/nearest.h"
 
@@ -19,81 +16,21 @@ using runtime::NodeId;
 using namespace std::chrono_literals;
 using storage::GroupId;
 using ::testing::ElementsAre;
-using ::testing::IsEmpty;
 
 constexpr GroupId kLedgerGroup{1};
 
-TEST(RangeSet, MergesOverlappingOrAdjacentRanges) {
-  RangeSet set;
-  set.Add({"a", "c"});
-  set.Add({"e", "g"});
-  EXPECT_FALSE(set.Contains({"a", "g"}));
-  set.Add({"c", "e"});
-  EXPECT_EQ(set.size(), 1);
-  EXPECT_TRUE(set.Contains({"a", "g"}));
-  set.Add({"f", ""});
-  EXPECT_TRUE(set.Contains({"b", ""}));
-  EXPECT_FALSE(set.Contains({"", "b"}));
-  set.Add({"", ""});
-  EXPECT_EQ(set.size(), 1);
-  EXPECT_TRUE(set.Contains({"", ""}));
-}
-
-std::string WalkRanges(uint64_t seed) {
-  runtime::Random random(seed);
-  RangeSet set;
-  // The model has one flag per key a, b, ... The last flag covers all higher keys too.
-  std::vector<bool> in(11, false);
-  const auto key = [](int64_t i) { return i == 11 ? Key() : Key(1, static_cast<char>('a' + i)); };
-  for (int step = 0; step < 20; ++step) {
-    const int64_t from = random.Uniform(0, 10);
-    const int64_t to = random.Uniform(from + 1, 11);
-    const KeyRange range{key(from), key(to)};
-    const auto first = in.begin() + from;
-    const auto last = in.begin() + to;
-    if (random.Chance(0.3)) {
-      set.Add(range);
-      std::fill(first, last, true);
-    } else if (set.Contains(range) != std::all_of(first, last, [](bool one) { return one; })) {
-      return "a range is in it, or not";
-    } else if (set.Overlaps(range) != std::any_of(first, last, [](bool one) { return one; })) {
-      return "some of a range is in it, or nothing";
-    }
-  }
-  return "";
-}
-
-TEST(RangeSetWalk, ContainsTheAddedRanges) { tests::WalkSeeds(tests::Trials(2000), WalkRanges); }
-
-TEST(LockLedger, RequestsOnlyLocksNotYetHeld) {
+TEST(LockLedger, JoinsLocksThatOutgrowTheLimit) {
   LockLedger ledger;
-  const Lock shared{{"a", "f"}, LockMode::kShared};
-  const Lock update{PointRange("b"), LockMode::kUpdate};
-  EXPECT_THAT(ledger.Missing(kLedgerGroup, {shared, update}), ElementsAre(shared, update));
-  ledger.At(kLedgerGroup);
-  EXPECT_FALSE(ledger.Holds(kLedgerGroup));
-  ledger.Granted(kLedgerGroup, {shared, update}, {}, MonotonicTime(1));
-  EXPECT_TRUE(ledger.Holds(kLedgerGroup));
-  EXPECT_THAT(ledger.Missing(kLedgerGroup, {shared, update}), IsEmpty());
-  const Lock weaker{PointRange("b"), LockMode::kShared};
-  const Lock exclusive{PointRange("b"), LockMode::kExclusive};
-  const Lock elsewhere{PointRange("f"), LockMode::kShared};
-  EXPECT_THAT(ledger.Missing(kLedgerGroup, {weaker, exclusive, elsewhere}),
-              ElementsAre(exclusive, elsewhere));
-  EXPECT_THAT(ledger.Missing(GroupId(2), {weaker}), ElementsAre(weaker));
-}
-
-TEST(LockLedger, FindsTheEarlierOwnerOfMovedKeys) {
-  LockLedger ledger;
-  ledger.Granted(kLedgerGroup, {{{"a", "f"}, LockMode::kExclusive}}, {}, MonotonicTime(1));
-  ledger.Granted(GroupId(2), {{{"f", "m"}, LockMode::kShared}}, {}, MonotonicTime(1));
-  const auto owner = [&ledger](GroupId group, const KeyRange& range) {
-    return ledger.FindEarlierOwner(group, {{PointRange("x"), LockMode::kShared}, {range, {}}});
-  };
-  EXPECT_EQ(owner(kLedgerGroup, {"a", "f"}), std::nullopt);
-  EXPECT_EQ(owner(kLedgerGroup, {"a", "g"}), GroupId(2)) << "group 1 took over its neighbour";
-  EXPECT_EQ(owner(GroupId(2), {"e", "f"}), kLedgerGroup);
-  EXPECT_EQ(owner(GroupId(3), {"m", "x"}), std::nullopt);
+  ReadSet reads;
+  const Lock held{PointRange("a"), LockMode::kShared};
+  const Lock wanted{PointRange("c"), LockMode::kShared};
+  reads.AddLocked(kLedgerGroup, {held}, runtime::Timestamp(1));
+  const size_t both = LockBytes(held.range) + LockBytes(wanted.range);
+  EXPECT_THAT(ledger.Escalate(reads, kLedgerGroup, {wanted}, both), ElementsAre(wanted));
+  EXPECT_FALSE(ledger.At(kLedgerGroup).escalated);
+  const Lock joined{{held.range.start, wanted.range.end}, LockMode::kShared};
+  EXPECT_THAT(ledger.Escalate(reads, kLedgerGroup, {wanted}, both - 1), ElementsAre(joined));
+  EXPECT_TRUE(ledger.At(kLedgerGroup).escalated);
 }
 
 // --- Choosing the nearest replica ---

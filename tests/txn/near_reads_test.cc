@@ -148,7 +148,7 @@ TEST(PromiseTest, AShardServesWhileItsHandOverWaitsForAPromise) {
 // Appends "+" to the value of "a", after it has read `keys` ahead. Returns the transaction.
 Transaction* ExtendAhead(SpreadCluster& cluster, int node, std::vector<Key> keys) {
   Transaction* const transaction = cluster.Begin(node);
-  transaction->ReadAhead();
+  transaction->Speculate({.reads_ahead = true});
   const Values values =
       cluster.Await(node, transaction->Get(std::move(keys), LockMode::kExclusive)).value();
   EXPECT_EQ(transaction->Put("a", values[0].value_or("") + "+"), absl::OkStatus());
@@ -157,7 +157,7 @@ Transaction* ExtendAhead(SpreadCluster& cluster, int node, std::vector<Key> keys
 
 bool IsLocked(SpreadCluster& cluster, const Key& key) {
   Transaction* const rival = cluster.Begin(4);
-  const bool granted = cluster.Await(4, rival->TryLock({key}, LockMode::kExclusive)).value()[0];
+  const bool granted = cluster.Await(4, TryLock(rival, {key}, LockMode::kExclusive)).value()[0];
   cluster.Await(4, rival->Commit()).IgnoreError();
   return !granted;
 }
@@ -212,14 +212,14 @@ TEST(ForeseenLocksTest, TravelWithTheNextRead) {
                         {PointRange("l"), LockMode::kExistence},
                         {PointRange("y"), LockMode::kExclusive}});
   EXPECT_EQ(cluster.Await(4, transaction->Get({"b"}, LockMode::kExclusive)).value(), Values(1));
-  EXPECT_THAT(cluster.Await(4, transaction->LockExistence({"a", "k"})).value(),
+  EXPECT_THAT(cluster.Await(4, LockExistence(transaction, {"a", "k"})).value(),
               testing::ElementsAre(true, true));
   ASSERT_EQ(transaction->Put("y", "1"), absl::OkStatus());
   EXPECT_EQ(cluster.Await(4, transaction->LockWrites()), absl::OkStatus());
   EXPECT_EQ(cluster.TakeTrips(), 1);
 
   ASSERT_EQ(transaction->Delete("k"), absl::OkStatus());
-  EXPECT_THAT(cluster.Await(4, transaction->LockExistence({"k", "l"})).value(),
+  EXPECT_THAT(cluster.Await(4, LockExistence(transaction, {"k", "l"})).value(),
               testing::ElementsAre(false, false));
 }
 

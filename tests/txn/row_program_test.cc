@@ -82,11 +82,12 @@ Task<absl::StatusOr<std::string>> LargeKeys(Transaction* transaction, bool backw
   const auto program = std::make_shared<const KeepValue>("large");
   std::string keys;
   for (std::optional<KeyRange> left = KeyRange{"a", ""}; left;) {
-    std::vector<ScanQuery> queries = {{.range = *left, .backward = backward, .rows_max = 2}};
-    CO_ASSIGN_OR_RETURN(std::vector<ScanPage> pages,
-                        co_await transaction->ScanWith(queries, LockMode::kShared, program));
-    for (const ScannedRow& row : pages[0].rows) keys += row.key;
-    left = std::move(pages[0].rest);
+    ReadQuery query{.scans = {{.range = *left, .backward = backward, .rows_max = 2}},
+                    .at_once = true,
+                    .program = program};
+    CO_ASSIGN_OR_RETURN(ReadResult read, co_await transaction->Read(std::move(query)));
+    for (const ScannedRow& row : read.pages[0].rows) keys += row.key;
+    left = std::move(read.pages[0].rest);
   }
   co_return keys;
 }

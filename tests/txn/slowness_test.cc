@@ -129,7 +129,8 @@ absl::Status CommitAfterStall(uint64_t seed, bool staged, bool overwritten) {
   cluster->world(4).Resume();
   cluster->RunFor(static_cast<int64_t>(seed % 3) * 400ms);
   RETURN_IF_ERROR(cluster.Await(large->Commit()).status());
-  ASSIGN_OR_RETURN(const ScanPage page, cluster.Await(cluster.Begin()->PeekScan({{"b", "n"}})));
+  ASSIGN_OR_RETURN(const ScanPage page,
+                   cluster.Await(cluster.Begin()->Scan({{"b", "n"}}, kNoLock)));
   return page.rows.size() == 100 ? absl::OkStatus() : absl::DataLossError("rows are missing");
 }
 

@@ -7,12 +7,15 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "paxos/host.h"
 #include "runtime/blocking.h"
 #include "runtime/event.h"
 #include "runtime/forwarding_world.h"
 #include "runtime/simulated/universe.h"
+#include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "truetime/truetime.h"
 #include "txn/calls/shard_map.h"
@@ -129,6 +132,15 @@ template <typename T>
 runtime::Task<void> BeOwner([[maybe_unused]] std::unique_ptr<T> object) {
   runtime::Event never;
   (co_await never.Wait()).IgnoreError();
+}
+
+// Locks those keys that are free, and returns which they were.
+inline runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(Transaction* transaction,
+                                                                std::vector<Key> keys,
+                                                                LockMode mode) {
+  ReadQuery query{.keys = std::move(keys), .lock = mode, .at_conflict = AtConflict::kSkip};
+  CO_ASSIGN_OR_RETURN(ReadResult result, co_await transaction->Read(std::move(query)));
+  co_return std::move(result.locked);
 }
 
 template <typename T>

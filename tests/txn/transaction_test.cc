@@ -393,8 +393,7 @@ struct Timed {
 
 Task<absl::StatusOr<Timed>> TimeATransfer(Gateway* gateway) {
   const runtime::MonotonicTime begin = runtime::Executor::Current().Now();
-  const std::unique_ptr<Transaction> transaction = gateway->Begin();
-  transaction->KeepTimeline();
+  const std::unique_ptr<Transaction> transaction = gateway->Begin({.keeps_timeline = true});
   CO_RETURN_IF_ERROR((co_await transaction->Get({"a", "k"}, LockMode::kExclusive)).status());
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(3ms));
   CO_RETURN_IF_ERROR(transaction->Put("a", "1"));

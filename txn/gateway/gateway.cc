@@ -54,19 +54,12 @@ Gateway::~Gateway() = default;
 
 Task<void> Gateway::Close() { return core_->Close(); }
 
-std::unique_ptr<Transaction> Gateway::Begin(std::optional<Age> age) {
+std::unique_ptr<Transaction> Gateway::Begin(TransactionOptions options) {
+  // A delegated attempt is refused whenever an id of its own would be.
   absl::Status refused;
-  const TransactionId id = core_->NewId(&refused);
-  return std::make_unique<ReadWrite>(core_.get(), id, age.value_or(Age::Of(id)),
-                                     std::move(refused));
-}
-
-std::unique_ptr<Transaction> Gateway::BeginFor(const Delegation& delegation,
-                                               std::optional<Age> age) {
-  // An id of its own would be refused for the same reasons.
-  return std::make_unique<ReadWrite>(core_.get(), delegation.id,
-                                     age.value_or(Age::Of(delegation.id)), NewId().status(),
-                                     delegation.coordinator);
+  const TransactionId own = core_->NewId(&refused);
+  const TransactionId id = options.delegation ? options.delegation->id : own;
+  return std::make_unique<ReadWrite>(core_.get(), id, std::move(options), std::move(refused));
 }
 
 absl::StatusOr<TransactionId> Gateway::NewId() {

@@ -22,10 +22,10 @@
 #include "truetime/truetime.h"
 #include "txn/calls/group_caller.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/contended_keys.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/open_snapshots.h"
 #include "txn/gateway/replica_caller.h"
-#include "txn/gateway/unlocked_reads.h"
 #include "txn/kernel/shard_uses.h"
 #include "txn/leader/locked_read.h"
 

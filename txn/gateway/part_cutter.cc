@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/lock_ledger.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/shard/part.h"
 

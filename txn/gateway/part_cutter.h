@@ -16,7 +16,7 @@
 
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
-#include "txn/gateway/lock_ledger.h"
+#include "txn/gateway/range_cover.h"
 #include "txn/gateway/write_reader.h"
 
 namespace txn {

@@ -12,13 +12,9 @@
 
 #include "absl/strings/string_view.h"
 #include "txn/kernel/lock.h"
+#include "txn/kernel/range_set.h"
 
 namespace txn {
-
-// The approximate memory that a lock on the range takes.
-inline size_t LockBytes(const KeyRange& range) {
-  return 64 + range.start.size() + range.end.size();
-}
 
 class RangeCover {
  public:

@@ -5,9 +5,9 @@
 //              is only cancelled (TX-WITHDRAW).
 // Locks:       are taken at the groups' leaders. Each request repeats the group's ballot, so locks
 //              lost in a change of leader are detected (TX-EPOCH).
-// Reads:       return only when all locks are known to last up to the newest version that was read
-//              (TX-TRUE-READS). The leaders' promises usually show that without a message.
-// Commit:      Commit() in read_write_commit.cc follows the steps in docs/transactions.md.
+// Reads:       enter the read set (read_write_reads.cc). Before the transaction relies on a
+//              timestamp, it extends the set to it (read_write_extend.cc, TX-READ-SET).
+// Commit:      Commit() in read_write_commit.cc has the steps of the Spanner paper.
 // Moved keys:  a request for keys that have moved is retried at their new shard, after the
 //              transaction has reclaimed its locks there (read_write_locks.cc).
 // Large ones:  spill their writes, and stage them before the commit (read_write_stage.cc).
@@ -32,54 +32,35 @@
 #include "txn/gateway/lock_ledger.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/part_sender.h"
-#include "txn/gateway/promised_reads.h"
 #include "txn/gateway/timeline.h"
 #include "txn/gateway/transaction.h"
-#include "txn/gateway/unlocked_reads.h"
 #include "txn/gateway/write_buffer.h"
 #include "txn/gateway/write_spiller.h"
+#include "txn/kernel/read_set.h"
 #include "txn/leader/locked_read.h"
 
 namespace txn {
 
 class ReadWrite final : public Transaction {
  public:
-  // If `refused` is an error, every call returns it. `fixed_coordinator` is that of a Delegation.
-  ReadWrite(GatewayCore* core, TransactionId id, Age age, absl::Status refused,
-            std::optional<storage::GroupId> fixed_coordinator = std::nullopt);
+  // If `refused` is an error, every call returns it.
+  ReadWrite(GatewayCore* core, TransactionId id, TransactionOptions options, absl::Status refused);
   ~ReadWrite() override;
 
   const TransactionId& id() const override { return id_; }
   const Age& age() const override { return age_; }
   bool lost() const override { return absl::IsAborted(end_) || absl::IsUnavailable(end_); }
   std::optional<storage::GroupId> coordinator() const override { return coordinator_; }
-  void WaitPatiently(std::function<std::string()> owner) override { owner_ = std::move(owner); }
-  void LimitLockWaits(runtime::Duration limit, absl::Status error) override;
+  const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
 
-  runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, LockMode mode) override;
-  runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, LockMode mode) override;
-  runtime::Task<absl::StatusOr<std::vector<ScanPage>>> ScanWith(std::vector<ScanQuery> queries,
-                                                                LockMode mode,
-                                                                RowProgramPtr program) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(std::vector<Key> keys) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<Key> keys,
-                                                           LockMode mode) override;
-  runtime::Task<absl::StatusOr<Values>> GetLast(std::vector<Key> keys, LockMode mode) override;
-  runtime::Task<absl::StatusOr<std::optional<Key>>> LockUnchanged(
-      std::vector<Lock> locks, runtime::Timestamp since) override;
+  runtime::Task<absl::StatusOr<ReadResult>> Read(ReadQuery query) override;
+  void Foresee(std::vector<Lock> locks) override;
+  void LimitLockWaits(runtime::Duration limit, absl::Status error) override;
+  void Speculate(Speculation speculation) override;
+  runtime::Task<absl::Status> ConfirmReads() override;
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
-  runtime::Task<absl::Status> Flush() override;
-  runtime::Task<absl::Status> LockWrites() override;
-  runtime::Task<absl::StatusOr<Values>> Peek(std::vector<Key> keys) override;
-  runtime::Task<absl::StatusOr<ScanPage>> PeekScan(ScanQuery query) override;
-  void TrustPromises() override { promised_.Allow(); }
-  bool IsPromised(const Key& key) const override { return promised_.Wants(key); }
-  runtime::Task<absl::StatusOr<Values>> GetPromised(std::vector<Key> keys) override;
-  runtime::Task<absl::StatusOr<ScanPage>> ScanPromised(ScanQuery query) override;
-  void Foresee(std::vector<Lock> locks) override;
-  void ReadAhead() override { unlocked_.Allow(); }
-  runtime::Task<absl::Status> ConfirmReads() override;
+
   absl::Status Put(Key key, std::string value) override;
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }
@@ -87,15 +68,16 @@ class ReadWrite final : public Transaction {
   const WriteBuffer& writes() const override { return writes_; }
   ReadPoint TakeReadPoint() override { return writes_.TakeReadPoint(); }
   void ReadAt(const ReadPoint& point) override { writes_.ReadAt(point); }
+
+  runtime::Task<absl::Status> Flush() override;
+  runtime::Task<absl::Status> LockWrites() override;
   void CommitBy(runtime::Timestamp latest) override { commit_by_ = latest; }
-  void KeepTimeline() override { timeline_.emplace(GatewayCore::Now(), &core_.caller()); }
-  const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
   runtime::Task<absl::StatusOr<runtime::Timestamp>> Commit() override;
   runtime::Task<bool> Reopen() override;
-  void FollowWriters() override { may_follow_ = true; }
   runtime::Task<void> Rollback() override;
 
   const LockLedger& ledger() const { return ledger_; }
+  const ReadSet& reads() const { return reads_; }
   // Sends keep-alives to the groups with no recent contact (TX-ALIVE).
   void KeepAlive(MonotonicTime now);
   void KeptAlive(storage::GroupId group, const absl::Status& kept);
@@ -105,13 +87,14 @@ class ReadWrite final : public Transaction {
   using Groups = std::vector<storage::GroupId>;
   using OnConflict = isochron::txn::AccessRequest::OnConflict;
   using LocksByGroup = std::map<storage::GroupId, std::vector<Lock>>;
-  // A locking read of single keys. With SKIP, each key that was locked gets an empty value.
+  // A locking read of single keys.
   struct Lookup {
     std::vector<Key> keys;
     LockMode mode;
     OnConflict on_conflict;
     Values values = {};
     std::vector<bool> written = {};  // The value is the transaction's own.
+    std::vector<bool> locked = {};   // Only with SKIP.
     std::vector<bool> done = {};
     ForeseenLocks::ByGroup foreseen = {};
   };
@@ -123,6 +106,19 @@ class ReadWrite final : public Transaction {
   };
   // The writes for each group, sorted by key.
   using Plan = std::map<storage::GroupId, std::vector<Write>>;
+  struct PendingCommit {
+    MonotonicTime deadline;
+    Plan plan = {};
+    bool local = false;      // It is a single request to a single group.
+    bool contended = false;  // Such a request has had to wait for a lock.
+  };
+  // What replaces the ledger and the locks if all of them can be reclaimed.
+  struct Reclaimed {
+    LockLedger ledger;
+    ReadSet reads;
+  };
+  // Extending a read to this timestamp makes it hold for as long as the transaction keeps its locks.
+  static constexpr runtime::Timestamp kForGood = runtime::Timestamp::Max();
 
   // The lock wait reported in the most recent reply.
   struct LockWait {
@@ -145,36 +141,63 @@ class ReadWrite final : public Transaction {
 
   absl::Status Set(Key key, WriteBuffer::Value value);
 
-  // --- Reads ---
+  // --- Reads; read_write_reads.cc ---
 
-  runtime::Task<absl::StatusOr<Values>> LookUp(Lookup lookup);
-  // Ends a locking read that has fetched its rows, or has failed with `status` (TX-TRUE-READS).
-  // Returns the error for the session.
-  runtime::Task<absl::Status> FinishRead(absl::Status status);
-  runtime::Task<absl::StatusOr<Values>> GetAhead(std::vector<Key> keys, LockMode mode);
-  // Locks the keys that were read ahead, together with `others`, and checks that they are
-  // unchanged. Errors are refusals.
-  runtime::Task<absl::Status> LockReadAhead(std::vector<Lock> others, MonotonicTime deadline);
-  // Locks and reads one shard's part of a scan. Errors are refusals.
-  runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,
-                                     MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<ReadResult>> GetUnrecorded(std::vector<Key> keys);
+  runtime::Task<absl::StatusOr<ReadResult>> LookUp(Lookup lookup);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
   // Locks and reads the keys at `positions`. Errors are refusals.
   runtime::Task<absl::Status> LookUpIn(storage::GroupId group, std::vector<size_t> positions,
                                        Lookup* lookup, MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<ReadResult>> FindChange(std::vector<Key> keys, LockMode mode,
+                                                       runtime::Timestamp since);
+  runtime::Task<absl::StatusOr<ReadResult>> ScanInTurn(ReadQuery query);
+  runtime::Task<absl::StatusOr<ReadResult>> ScanAtOnce(std::vector<ScanQuery> queries,
+                                                       LockMode mode, RowProgramPtr program);
+  runtime::Task<absl::StatusOr<ScanPage>> ScanLocked(ScanQuery query, LockMode mode);
+  // Locks and reads one shard's part of a scan. Errors are refusals.
+  runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+                                     MonotonicTime deadline);
 
-  // --- Reads under promises; read_write_promises.cc ---
+  // Whether a read under a safe time saves a trip, and there is room to record it.
+  bool MaySpareLock(const Key& key) const;
+  // Returns the timestamp of such a read.
+  absl::StatusOr<runtime::Timestamp> BeginUnderSafeTime();
+  runtime::Task<absl::StatusOr<ReadResult>> GetUnderSafeTime(std::vector<Key> keys);
+  runtime::Task<absl::StatusOr<ScanPage>> ScanUnderSafeTime(ScanQuery query);
 
-  // Returns the timestamp of the read.
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> BeginPromisedRead();
-  runtime::Task<absl::Status> FinishPromisedRead(absl::Status status, std::vector<KeyRange> ranges,
-                                                 runtime::Timestamp at);
-  // Returns true if the promises leave time for the commit. Otherwise it has locked their keys.
-  runtime::Task<absl::StatusOr<bool>> CoverPromisedReads(const Plan* plan, MonotonicTime deadline);
-  // Its two steps. Errors are refusals.
-  runtime::Task<absl::StatusOr<bool>> RenewPromises(const Plan* plan);
-  runtime::Task<absl::Status> LockPromised(MonotonicTime deadline);
+  bool ShouldReadAhead(const std::vector<Key>& keys) const;
+  runtime::Task<absl::StatusOr<ReadResult>> GetAhead(std::vector<Key> keys, LockMode mode);
+  runtime::Task<absl::Status> GetAheadIn(std::vector<size_t> positions, Lookup* lookup);
+  // After an abort, makes later transactions lock the keys that this one has read ahead.
+  void NoteContendedKeys() const;
+
+  // --- Extending the read set; read_write_extend.cc ---
+
+  // Ends a read that has fetched its rows, or has failed with `status`. This and AwaitWriters()
+  // return the error for the session. The errors of the others are refusals.
+  runtime::Task<absl::Status> FinishRead(absl::Status status);
+  // Waits for the commits that the transaction follows.
+  runtime::Task<absl::Status> AwaitWriters();
+  // Makes the reads on `ground` hold through `t`.
+  runtime::Task<absl::Status> Extend(Ground ground, runtime::Timestamp t, MonotonicTime deadline);
+  runtime::Task<absl::Status> Do(Duty duty, MonotonicTime deadline);
+  runtime::Task<absl::Status> ConfirmLocks(Duty duty, MonotonicTime deadline);
+  runtime::Task<absl::Status> RenewSafeTime(Duty duty, runtime::Timestamp at_least);
+  runtime::Task<absl::Status> AwaitWriter(Duty duty);
+  // Takes the duty's locks together with `others`, and refuses if one of its keys has changed.
+  // With `changed`, the keys are single and not in the read set, and such a key is stored there.
+  runtime::Task<absl::Status> LockUnchanged(Duty duty, std::vector<Lock> others,
+                                            MonotonicTime deadline,
+                                            std::optional<Key>* changed = nullptr);
+  // Checks that every lock is still held.
+  runtime::Task<absl::Status> ConfirmAllLocks();
+  // Returns whether the safe times now leave enough time to commit the plan.
+  runtime::Task<absl::StatusOr<bool>> RenewSafeTimeFor(const Plan* plan);
+  runtime::Task<absl::Status> LockInPlaceOfSafeTime(MonotonicTime deadline);
+  // Returns a timestamp above every write that came before the locks (TX-LOCKED-SNAPSHOT).
+  absl::StatusOr<runtime::Timestamp> TimeUnderLocks() const;
 
   // --- Locks: errors are refusals; read_write_locks.cc ---
 
@@ -188,6 +211,7 @@ class ReadWrite final : public Transaction {
   WaitTerms TermsFor(storage::GroupId group, bool first_try) const;
   // Moves a deadline so that the time in a lock queue does not count.
   MonotonicTime AfterWaits(MonotonicTime deadline) const;
+  bool HoldsIn(storage::GroupId group) const { return reads_.locked().contains(group); }
   bool patient() const { return owner_ != nullptr; }
   // Takes locks in any number of groups. The optional `watch` must outlive the task.
   runtime::Task<absl::Status> LockAll(std::vector<Lock> locks, MonotonicTime deadline,
@@ -198,13 +222,6 @@ class ReadWrite final : public Transaction {
   // Like Fail(), unless the read was only cancelled and its requests can be withdrawn.
   runtime::Task<absl::Status> FailRead(absl::Status error);
   runtime::Task<absl::Status> WithdrawIn(storage::GroupId group);
-  // Checks that the locks are still held. With `through`, it makes sure that no conflicting write
-  // gets a timestamp at or below that, and skips the groups for which this is known.
-  runtime::Task<absl::Status> ConfirmLocks(std::optional<runtime::Timestamp> through,
-                                           MonotonicTime deadline);
-  runtime::Task<absl::Status> ConfirmLocksIn(storage::GroupId group,
-                                             std::optional<runtime::Timestamp> through,
-                                             MonotonicTime deadline);
   // Returns `error`. If it says that the group's keys have moved, updates the map first.
   runtime::Task<absl::Status> NoteMove(storage::GroupId group, absl::Status error,
                                        MonotonicTime deadline);
@@ -218,7 +235,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> Recover(absl::Status error, MonotonicTime* deadline);
   runtime::Task<absl::Status> ReclaimAll();
   runtime::Task<absl::Status> Reclaim(storage::GroupId from, storage::GroupId at,
-                                      std::vector<Lock> locks, LockLedger* reclaimed);
+                                      std::vector<Lock> locks, Reclaimed* reclaimed);
 
   // --- Large transactions: errors are refusals; read_write_stage.cc ---
 
@@ -233,10 +250,23 @@ class ReadWrite final : public Transaction {
   // Waits until the committed rows are readable, for as long as the leaders answer.
   runtime::Task<void> AwaitInstalls();
 
-  // --- Commits: errors are refusals; a plan outlives its task ---
+  // --- The steps of Commit(): errors are for the session; arguments outlive their tasks ---
 
-  // Like LockPlan(). Returns ABORTED, and stays open, if the commit deadline passed meanwhile.
-  runtime::Task<absl::Status> LockForCommit(Plan* plan, MonotonicTime deadline);
+  // Returns ABORTED, and stays open, if the commit deadline passed while it waited for locks.
+  runtime::Task<absl::Status> LockForCommit(PendingCommit* commit);
+  runtime::Task<absl::Status> ExtendForCommit(PendingCommit* commit);
+  // Whether a local commit has not begun, and can be requested again after TakeBack().
+  bool WasTurnedBack(const PendingCommit& commit, const absl::Status& error) const;
+  runtime::Task<absl::Status> TakeBack(PendingCommit* commit, absl::Status error);
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> FinishCommit(
+      const Plan* plan, absl::StatusOr<runtime::Timestamp> outcome);
+  absl::Status UpdatePlan(Plan* plan);
+  // Takes the locks that the plan's writes lack, and updates the plan if keys have moved.
+  runtime::Task<absl::Status> LockPlan(Plan* plan, MonotonicTime deadline);
+
+  // --- Their requests: errors are refusals ---
+
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> PrepareAndDecide(PendingCommit* commit);
   template <typename T>
   runtime::Task<T> ShieldedIfPatient(runtime::Task<T> task) const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitReads(MonotonicTime deadline);
@@ -249,17 +279,12 @@ class ReadWrite final : public Transaction {
                                                            isochron::txn::CommitRequest request,
                                                            MonotonicTime deadline);
   absl::StatusOr<Plan> MakePlan() const;
-  bool HoldsBesides(storage::GroupId group) const;
   // Returns the locks that `writes` need and that the transaction does not yet hold.
   std::vector<Lock> MissingLocks(storage::GroupId group, const std::vector<Write>& writes) const;
-  // Waits for the commits that the transaction follows.
-  runtime::Task<absl::Status> AwaitWriters();
   // Whether the plan's one entry can name all the commits that the transaction follows.
   bool CanFollow(const Plan& plan) const;
   // Whether the commit is a single request to a single group.
   bool IsLocal(const Plan& plan) const;
-  // Takes the locks that the plan's writes lack, and updates the plan if keys have moved.
-  runtime::Task<absl::Status> LockPlan(Plan* plan, MonotonicTime deadline);
   storage::GroupId ChooseCoordinator(const Plan& plan) const;
   isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan);
   runtime::Task<void> SendPrepare(storage::GroupId group, isochron::txn::PrepareRequest request,
@@ -270,7 +295,7 @@ class ReadWrite final : public Transaction {
   GatewayCore& core_;
   TransactionId id_;
   const Age age_;
-  const std::optional<storage::GroupId> fixed_coordinator_;
+  std::optional<storage::GroupId> fixed_coordinator_;  // That of a Delegation.
   State state_ = State::kOpen;
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;
@@ -280,10 +305,11 @@ class ReadWrite final : public Transaction {
   WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;
   ForeseenLocks foreseen_;
-  UnlockedReads unlocked_{&core_};
-  PromisedReads promised_{&core_};
-  MonotonicTime active_at_;             // The last reply, apart from background keep-alives.
-  std::function<std::string()> owner_;  // Set by WaitPatiently().
+  ReadSet reads_;
+  Speculation speculation_;
+  bool spares_locks_;
+  MonotonicTime active_at_;                   // The last reply, apart from background keep-alives.
+  const std::function<std::string()> owner_;  // Null unless it is patient.
   runtime::Duration lock_wait_max_ = runtime::Duration::max();
   absl::Status lock_wait_error_;
   MonotonicTime waited_at_ = MonotonicTime::Min();  // The last reply that a request still waits.
@@ -292,14 +318,9 @@ class ReadWrite final : public Transaction {
   bool commit_failed_ = false;  // A commit request has certainly not committed.
   int reopenings_ = 0;
   uint64_t withdrawals_ = 0;
-  bool may_follow_ = false;
-  // The proposed commits whose rows it has read, and their groups (TX-FOLLOW).
-  std::map<TransactionId, storage::GroupId> followed_;
   std::optional<storage::GroupId> coordinator_;
   Groups participants_;  // The groups that the commit may have prepared.
   runtime::Timestamp commit_by_ = runtime::Timestamp::Max();
-  runtime::Timestamp read_through_ =
-      runtime::Timestamp::Min();  // An upper bound on the timestamps of the rows read.
   std::optional<Timeline> timeline_;
   LockWait last_wait_;
 };

@@ -1,4 +1,4 @@
-// The gateway's commit paths: without writes, in one group, and across groups.
+// How a transaction commits. Commit() follows section 4.2.1 of the Spanner paper.
 #include <algorithm>
 #include <utility>
 
@@ -23,17 +23,6 @@ namespace {
 // How long a commit request waits for its locks. It cannot be cancelled meanwhile.
 constexpr runtime::Duration kCommitTryMax = std::chrono::milliseconds(100);
 
-// Returns OK once another transaction has committed in `group`, and its timestamp has passed.
-Task<absl::Status> AwaitFollowed(GatewayCore* core, TransactionId id, GroupId group) {
-  const absl::StatusOr<Outcome> outcome =
-      co_await core->Conclude(id, group, "", {}, core->Deadline());
-  if (outcome.ok() && outcome->committed) co_return absl::OkStatus();
-  if (!outcome.ok() && !RefusalOf(outcome.status())) co_return outcome.status();
-  co_return Refuse(Refusal::Kind::kAborted,
-                   absl::StrCat("it has read rows of transaction ", ToText(id),
-                                ", which is not known to have committed"));
-}
-
 }  // namespace
 
 template <typename T>
@@ -46,65 +35,24 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   // A session that sets a commit deadline has flushed before.
   if (NeedsStaging() || commit_by_ == Timestamp::Max()) CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
-  MonotonicTime deadline = core_.Deadline();
-  absl::StatusOr<Plan> plan;
-  absl::StatusOr<Timestamp> committed;
-  for (bool contended = false;;) {
-    plan = MakePlan();
-    if (!plan.ok()) co_return Fail(plan.status());
-    // TX-2PC: a prepared transaction must not wait for a lock, so all locks are taken first.
-    if ((!plan->empty() || !unlocked_.empty()) && (contended || !IsLocal(*plan))) {
-      CO_RETURN_IF_ERROR(co_await LockForCommit(&*plan, deadline));
+  PendingCommit commit{.deadline = core_.Deadline()};
+  while (true) {
+    // 1. Lock the writes. A prepared transaction must not wait for a lock (TX-2PC).
+    CO_RETURN_IF_ERROR(co_await LockForCommit(&commit));
+    // 2. Extend the read set, so that the reads hold at the commit timestamp (TX-READ-SET).
+    CO_RETURN_IF_ERROR(co_await ExtendForCommit(&commit));
+    // 3. Every group prepares. 4. The coordinator decides, and chooses the timestamp
+    // (TX-COMMIT-TS). 5. It waits until that has passed, and only then answers (TX-COMMIT-WAIT).
+    absl::StatusOr<Timestamp> outcome = co_await PrepareAndDecide(&commit);
+    // A single group does all five steps in one request, and may turn it back at the first.
+    if (!WasTurnedBack(commit, outcome.status())) {
+      co_return co_await FinishCommit(&commit.plan, std::move(outcome));
     }
-    if (!CanFollow(*plan)) {
-      CO_RETURN_IF_ERROR(co_await AwaitWriters());
-      CO_RETURN_IF_ERROR(CheckOpen());
-    }
-    if (!promised_.empty() && !plan->empty()) {
-      CO_ASSIGN_OR_RETURN(const bool renewed, co_await CoverPromisedReads(&*plan, deadline));
-      if (!renewed) continue;
-    }
-    deadline = AfterWaits(deadline);
-    state_ = State::kCommitting;
-    if (!IsLocal(*plan)) {
-      committed = co_await (plan->empty() ? CommitReads(deadline)
-                                          : ShieldedIfPatient(CommitInGroups(&*plan, deadline)));
-      break;
-    }
-    const GroupId group = plan->begin()->first;
-    committed = co_await ShieldedIfPatient(CommitInOneGroup(&*plan, deadline));
-    if (StillWaits(committed.status())) {
-      // Nothing has begun. The wait goes on in an ordinary request, which can be cancelled.
-      state_ = State::kOpen;
-      contended = true;
-      ledger_.At(group).promised = Timestamp::Min();
-      continue;
-    }
-    if (committed.ok() || !ledger_.Holds(group) || !MayRecoverFrom(committed.status())) break;
-    // The shard refuses every request with the old ballot and generation, so nothing has begun.
-    state_ = State::kOpen;
-    const absl::Status recovered = co_await Recover(committed.status(), &deadline);
-    if (!recovered.ok() || state_ != State::kOpen) co_return Fail(recovered);
+    CO_RETURN_IF_ERROR(co_await TakeBack(&commit, outcome.status()));
   }
-  Spend(TimelineStep::Kind::kWay);
-  if (committed.ok() || absl::IsUnknown(committed.status())) unlocked_.Confirmed();
-  if (!absl::IsAborted(committed.status())) followed_.clear();
-  if (!committed.ok()) {
-    commit_failed_ = !absl::IsUnknown(committed.status());
-    if (commit_failed_) co_return Fail(committed.status());
-    // The transaction may still commit, so its read locks must stay too (TX-READ-GUARD).
-    End(State::kEnded, TransactionError(committed.status()));
-    co_return end_;
-  }
-  // The written groups release their locks when they apply the outcome.
-  ReleaseAllBut(*plan, *committed);
-  End(State::kEnded, absl::FailedPreconditionError("the transaction has committed"));
-  if (!staged_.empty()) {
-    co_await ShieldedIfPatient(AwaitInstalls());
-    Spend(TimelineStep::Kind::kApply);
-  }
-  co_return committed;
 }
+
+// --- Locking the writes ---
 
 absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
   Plan plan;
@@ -115,86 +63,207 @@ absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
     if (!location) return NoShard(PointRange(key));
     plan[location->group].push_back({key, written.value});
   }
+  if (!fixed_coordinator_ || plan.empty()) return plan;
   // TX-FORWARD: the outcome will be asked for there, even if nothing is written there.
-  if (fixed_coordinator_ && !plan.empty()) plan.try_emplace(*fixed_coordinator_);
-  return plan;
+  const GroupId coordinator = *fixed_coordinator_;
+  if (!plan.try_emplace(coordinator).second || HoldsIn(coordinator) ||
+      !MissingLocks(coordinator, {}).empty() ||
+      core_.world().experiments().Without("TX-FORWARD/merges")) {
+    return plan;
+  }
+  core_.world().experiments().Probe("txn.coordinator_without_keys");
+  return Refuse(Refusal::Kind::kNotNow, absl::StrCat("shard ", coordinator.value(),
+                                                     " has no keys, so it cannot coordinate"));
 }
 
-bool ReadWrite::CanFollow(const Plan& plan) const {
-  return std::ranges::all_of(followed_, [&](const auto& writer) {
-    return plan.size() == 1 && staged_.empty() && plan.contains(writer.second);
-  });
-}
-
-Task<absl::Status> ReadWrite::AwaitWriters() {
-  may_follow_ = false;
-  if (followed_.empty()) co_return absl::OkStatus();
-  std::vector<Task<absl::Status>> tasks;
-  tasks.reserve(followed_.size());
-  for (const auto& [id, group] : followed_) tasks.push_back(AwaitFollowed(&core_, id, group));
-  const absl::Status committed = co_await AllOrFirstError(std::move(tasks));
-  SpendOnLocks(TimelineStep::Kind::kLock);
-  if (!committed.ok())
-    co_return state_ == State::kOpen ? Fail(committed) : TransactionError(committed);
-  followed_.clear();
-  co_return absl::OkStatus();
+absl::Status ReadWrite::UpdatePlan(Plan* plan) {
+  absl::StatusOr<Plan> made = MakePlan();
+  if (!made.ok()) return Fail(made.status());
+  *plan = *std::move(made);
+  return absl::OkStatus();
 }
 
 bool ReadWrite::IsLocal(const Plan& plan) const {
-  if (plan.size() != 1 || !staged_.empty() || HoldsBesides(plan.begin()->first)) return false;
-  return std::ranges::all_of(unlocked_.locks(), [&](const Lock& lock) {
+  if (plan.size() != 1 || !staged_.empty()) return false;
+  const GroupId group = plan.begin()->first;
+  if (reads_.Count(Ground::kLock) > reads_.locked().count(group)) return false;
+  const auto is_in_group = [&](const Lock& lock) {
     const std::optional<ShardLocation> shard = core_.map().Find(lock.range.start);
-    return shard && shard->group == plan.begin()->first;
+    return shard && shard->group == group;
+  };
+  return std::ranges::all_of(reads_.Duties(Ground::kNone, kForGood), [&](const Duty& duty) {
+    return std::ranges::all_of(duty.locks, is_in_group);
   });
-}
-
-bool ReadWrite::HoldsBesides(GroupId group) const {
-  for (const auto& [other, known] : ledger_.groups()) {
-    if (other != group && known.ballot) return true;
-  }
-  return false;
 }
 
 std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write>& writes) const {
   std::vector<Lock> locks;
   locks.reserve(writes.size());
   for (const Write& write : writes) locks.push_back(LockFor(write));
-  if (writes.empty() && group == fixed_coordinator_ && !ledger_.Holds(group)) {
+  if (writes.empty() && group == fixed_coordinator_ && !HoldsIn(group)) {
     // A leader coordinates only a transaction that has a lock in its group. Any will do.
     if (const auto shard = core_.map().FindGroup(group); shard && !shard->range.empty())
       locks.push_back({PointRange(shard->range.start), LockMode::kExistence});
   }
-  return ledger_.Missing(group, std::move(locks));
+  return reads_.Missing(group, std::move(locks));
+}
+
+Task<absl::Status> ReadWrite::LockWrites() {
+  CO_RETURN_IF_ERROR(co_await Flush());
+  Spend(TimelineStep::Kind::kSession);
+  Plan plan;
+  CO_RETURN_IF_ERROR(UpdatePlan(&plan));
+  co_return co_await LockPlan(&plan, core_.Deadline());
+}
+
+Task<absl::Status> ReadWrite::LockForCommit(PendingCommit* commit) {
+  CO_RETURN_IF_ERROR(UpdatePlan(&commit->plan));
+  if (commit->plan.empty() && reads_.Count(Ground::kNone) == 0) co_return absl::OkStatus();
+  if (!commit->contended && IsLocal(commit->plan)) co_return absl::OkStatus();
+  const MonotonicTime before = active_at_;
+  CO_RETURN_IF_ERROR(co_await LockPlan(&commit->plan, commit->deadline));
+  if (!patient() || active_at_ == before ||
+      core_.NowLatest().value_or(Timestamp::Min()) <= commit_by_) {
+    co_return absl::OkStatus();
+  }
+  // A commit request would fail, and give up the locks that took so long to get.
+  waited_past_deadline_ = true;
+  co_return absl::AbortedError("the transaction missed its commit deadline");
+}
+
+Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
+  // The keys that were read ahead are locked and checked in the same round trip.
+  for (Duty& duty : reads_.Duties(Ground::kNone, kForGood)) {
+    std::vector<Lock> locks;
+    for (const auto& [group, writes] : *plan) {
+      for (const Write& write : writes) locks.push_back(LockFor(write));
+    }
+    const absl::Status locked = co_await LockUnchanged(std::move(duty), std::move(locks), deadline);
+    if (!locked.ok()) co_return Fail(locked);
+    CO_RETURN_IF_ERROR(UpdatePlan(plan));  // Keys may have moved meanwhile.
+  }
+  while (true) {
+    std::vector<Task<absl::Status>> tasks;
+    for (const auto& [group, writes] : *plan) {
+      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
+      std::vector<Lock> missing = MissingLocks(group, writes);
+      if (!missing.empty()) tasks.push_back(LockIn(group, std::move(missing), deadline));
+    }
+    absl::Status locked = co_await AllOrFirstError(std::move(tasks));
+    SpendOnLocks(TimelineStep::Kind::kLock);
+    if (locked.ok()) co_return CheckOpen();
+    locked = co_await Recover(locked, &deadline);
+    if (!locked.ok()) co_return Fail(locked);
+    CO_RETURN_IF_ERROR(UpdatePlan(plan));
+  }
+}
+
+// --- Extending the read set ---
+
+bool ReadWrite::CanFollow(const Plan& plan) const {
+  const auto is_named = [&](const Duty& duty) {
+    return plan.size() == 1 && staged_.empty() && plan.contains(duty.group);
+  };
+  return std::ranges::all_of(reads_.Duties(Ground::kProposedCommit, kForGood), is_named);
+}
+
+// The commit itself does what it can without a further round trip. Each group guards its locks when
+// it prepares (TX-READ-GUARD). A single group checks the keys that were read ahead, and the commits
+// that were followed. The coordinator refuses a timestamp above the safe times.
+Task<absl::Status> ReadWrite::ExtendForCommit(PendingCommit* commit) {
+  while (true) {
+    if (!CanFollow(commit->plan)) {
+      CO_RETURN_IF_ERROR(co_await AwaitWriters());
+      CO_RETURN_IF_ERROR(CheckOpen());
+    }
+    if (commit->plan.empty() || reads_.Count(Ground::kSafeTime) == 0) co_return absl::OkStatus();
+    const absl::StatusOr<bool> renewed = co_await RenewSafeTimeFor(&commit->plan);
+    if (!renewed.ok()) co_return Fail(renewed.status());
+    if (*renewed) co_return CheckOpen();
+    const absl::Status locked = co_await LockInPlaceOfSafeTime(commit->deadline);
+    if (!locked.ok()) co_return Fail(locked);
+    CO_RETURN_IF_ERROR(CheckOpen());
+    // With those locks, the commit may need more groups than one.
+    CO_RETURN_IF_ERROR(co_await LockForCommit(commit));
+  }
+}
+
+// --- Preparing and deciding ---
+
+Task<absl::StatusOr<Timestamp>> ReadWrite::PrepareAndDecide(PendingCommit* commit) {
+  state_ = State::kCommitting;
+  commit->deadline = AfterWaits(commit->deadline);
+  commit->local = IsLocal(commit->plan);
+  if (commit->plan.empty()) return CommitReads(commit->deadline);
+  return ShieldedIfPatient(commit->local ? CommitInOneGroup(&commit->plan, commit->deadline)
+                                         : CommitInGroups(&commit->plan, commit->deadline));
+}
+
+// After a refusal for an old ballot or generation, the shard refuses every copy of the request too.
+bool ReadWrite::WasTurnedBack(const PendingCommit& commit, const absl::Status& error) const {
+  if (error.ok() || !commit.local) return false;
+  return StillWaits(error) || (HoldsIn(commit.plan.begin()->first) && MayRecoverFrom(error));
+}
+
+Task<absl::Status> ReadWrite::TakeBack(PendingCommit* commit, absl::Status error) {
+  state_ = State::kOpen;
+  if (StillWaits(error)) {
+    // The wait goes on in an ordinary request, which can be cancelled.
+    commit->contended = true;
+    reads_.EndGuard(commit->plan.begin()->first);
+    co_return absl::OkStatus();
+  }
+  const absl::Status recovered = co_await Recover(error, &commit->deadline);
+  co_return recovered.ok() && state_ == State::kOpen ? recovered : Fail(recovered);
+}
+
+Task<absl::StatusOr<Timestamp>> ReadWrite::FinishCommit(const Plan* plan,
+                                                        absl::StatusOr<Timestamp> outcome) {
+  Spend(TimelineStep::Kind::kWay);
+  if (outcome.ok() || absl::IsUnknown(outcome.status())) reads_.Settle(Ground::kNone);
+  if (!absl::IsAborted(outcome.status())) reads_.Settle(Ground::kProposedCommit);
+  if (!outcome.ok()) {
+    commit_failed_ = !absl::IsUnknown(outcome.status());
+    if (commit_failed_) co_return Fail(outcome.status());
+    // The transaction may still commit, so its read locks must stay too (TX-READ-GUARD).
+    End(State::kEnded, TransactionError(outcome.status()));
+    co_return end_;
+  }
+  // The written groups release their locks when they apply the outcome.
+  ReleaseAllBut(*plan, *outcome);
+  End(State::kEnded, absl::FailedPreconditionError("the transaction has committed"));
+  if (!staged_.empty()) {
+    co_await ShieldedIfPatient(AwaitInstalls());
+    Spend(TimelineStep::Kind::kApply);
+  }
+  co_return outcome;
 }
 
 // --- Without writes ---
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   // TX-NO-WRITES: the reads hold at every timestamp from their newest version to the present. One
-  // that has passed already needs no commit wait. The leaders' promises usually reach the present,
-  // so that no leader is asked.
+  // that has passed already needs no commit wait. The guards of the locks usually reach the
+  // present, so that no leader is asked.
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
-  // Reads under promises stay true at their own time, even if their rows have changed since.
-  Timestamp floor = promised_.empty() ? core_.Passed() : Timestamp::Min();
-  for (const auto& [group, known] : ledger_.groups()) {
-    floor = std::max(floor, known.held_at);
-  }
-  const Timestamp commits_at = std::max({id_.begun, read_through_, std::min(floor, now)});
+  // Reads under a safe time stay true at their own time, even if their rows have changed since.
+  const Timestamp passed = reads_.Count(Ground::kSafeTime) == 0 ? core_.Passed() : Timestamp::Min();
+  const Timestamp floor = std::min(std::max(passed, reads_.LockedAt()), now);
+  const Timestamp commits_at = std::max({id_.begun, reads_.newest(), floor});
   const Timestamp held_through = std::max(now, commits_at);
   if (held_through > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
-  if (!promised_.empty()) CO_RETURN_IF_ERROR(co_await promised_.Extend(commits_at));
+  CO_RETURN_IF_ERROR(co_await Extend(Ground::kSafeTime, commits_at, deadline));
   core_.world().experiments().Probe("txn.wait.read_only_commit");
   if (commits_at > core_.Passed()) {
     CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));
   }
   Spend(TimelineStep::Kind::kCommitWait);
-  if (ledger_.LastsThrough(held_through)) {
+  if (reads_.HoldsThrough(Ground::kLock) >= held_through) {
     core_.world().experiments().Probe("txn.commit_under_promises");
-  } else {
-    CO_RETURN_IF_ERROR(co_await ConfirmLocks(held_through, deadline));
   }
+  CO_RETURN_IF_ERROR(co_await Extend(Ground::kLock, held_through, deadline));
   co_return commits_at;
 }
 
@@ -208,10 +277,10 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
   wire::Sign(AttemptIn(group), &request);
   wire::Encode(writes, request.mutable_writes());
   std::vector<Lock> locks = MissingLocks(group, writes);
-  if (!unlocked_.empty()) {
-    locks.insert(locks.end(), unlocked_.locks().begin(), unlocked_.locks().end());
-    wire::Encode(unlocked_.locks(), request.mutable_watched());
-    request.set_unchanged_since(unlocked_.since().nanoseconds());
+  for (const Duty& duty : reads_.Duties(Ground::kNone, kForGood)) {
+    locks.insert(locks.end(), duty.locks.begin(), duty.locks.end());
+    wire::Encode(duty.locks, request.mutable_watched());
+    request.set_unchanged_since(duty.since.nanoseconds());
   }
   wire::Encode(locks, request.mutable_locks());
   if (request.locks_size() > 0) {
@@ -244,55 +313,6 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
       co_await Decide(coordinator, std::move(commit), deadline);
   co_await prepares.Close();
   co_return decided;
-}
-
-Task<absl::Status> ReadWrite::LockWrites() {
-  CO_RETURN_IF_ERROR(co_await Flush());
-  Spend(TimelineStep::Kind::kSession);
-  absl::StatusOr<Plan> plan = MakePlan();
-  if (!plan.ok()) co_return Fail(plan.status());
-  co_return co_await LockPlan(&*plan, core_.Deadline());
-}
-
-Task<absl::Status> ReadWrite::LockForCommit(Plan* plan, MonotonicTime deadline) {
-  const MonotonicTime before = active_at_;
-  CO_RETURN_IF_ERROR(co_await LockPlan(plan, deadline));
-  if (!patient() || active_at_ == before ||
-      core_.NowLatest().value_or(Timestamp::Min()) <= commit_by_) {
-    co_return absl::OkStatus();
-  }
-  // A commit request would fail, and give up the locks that took so long to get.
-  waited_past_deadline_ = true;
-  co_return absl::AbortedError("the transaction missed its commit deadline");
-}
-
-Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
-  if (!unlocked_.empty()) {
-    std::vector<Lock> locks;
-    for (const auto& [group, writes] : *plan) {
-      for (const Write& write : writes) locks.push_back(LockFor(write));
-    }
-    const absl::Status locked = co_await LockReadAhead(std::move(locks), deadline);
-    // Keys may have moved meanwhile.
-    absl::StatusOr<Plan> again = locked.ok() ? MakePlan() : locked;
-    if (!again.ok()) co_return Fail(again.status());
-    *plan = *std::move(again);
-  }
-  while (true) {
-    std::vector<Task<absl::Status>> tasks;
-    for (const auto& [group, writes] : *plan) {
-      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
-      std::vector<Lock> missing = MissingLocks(group, writes);
-      if (!missing.empty()) tasks.push_back(LockIn(group, std::move(missing), deadline));
-    }
-    absl::Status locked = co_await AllOrFirstError(std::move(tasks));
-    SpendOnLocks(TimelineStep::Kind::kLock);
-    if (locked.ok()) co_return CheckOpen();
-    locked = co_await Recover(locked, &deadline);
-    absl::StatusOr<Plan> again = locked.ok() ? MakePlan() : locked;
-    if (!again.ok()) co_return Fail(again.status());
-    *plan = *std::move(again);
-  }
 }
 
 GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
@@ -345,10 +365,12 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::Co
                                                   MonotonicTime deadline) {
   coordinator_ = coordinator;
   const bool held_locks = request.has_ballot();
-  const Timestamp commit_by = std::min(commit_by_, promised_.through());  // TX-PROMISED-READS.
+  const Timestamp commit_by = std::min(commit_by_, reads_.HoldsThrough(Ground::kSafeTime));
   if (commit_by != Timestamp::Max()) request.set_commit_by(commit_by.nanoseconds());
   request.set_timed(timeline_.has_value());
-  for (const auto& [id, group] : followed_) wire::Encode(id, request.add_follows());
+  for (const Duty& duty : reads_.Duties(Ground::kProposedCommit, kForGood)) {
+    wire::Encode(duty.writer, request.add_follows());
+  }
   core_.world().experiments().Probe("txn.wait.commit_reply");
   const absl::StatusOr<proto::CommitReply> reply = co_await core_.caller().Call(
       kCommit, coordinator, std::move(request), deadline, GroupCaller::Repeat::kOnce);

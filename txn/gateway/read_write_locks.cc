@@ -55,7 +55,7 @@ WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
     if (other != group) terms.groups.push_back(other);
   }
   // A transaction without locks is in no deadlock.
-  if (patient() && (!terms.groups.empty() || ledger_.Holds(group))) terms.owner = owner_();
+  if (patient() && (!terms.groups.empty() || HoldsIn(group))) terms.owner = owner_();
   return terms;
 }
 
@@ -81,13 +81,13 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
 Task<absl::StatusOr<LockedRows>> ReadWrite::Access(LockedRead read, MonotonicTime deadline) {
   const GroupId group = read.group;
   std::vector<Lock>& locks = read.locks;
-  locks = ledger_.Missing(group, std::move(locks));
+  locks = reads_.Missing(group, std::move(locks));
   if (read.on_conflict == proto::AccessRequest::WOUND) {
-    locks = ledger_.Escalate(group, std::move(locks), core_.options().lock_bytes_max);
+    locks = ledger_.Escalate(reads_, group, std::move(locks), core_.options().lock_bytes_max);
   }
   // If locked keys have moved, others may have written them, and this read could contradict an
   // earlier one.
-  if (ledger_.FindEarlierOwner(group, locks)) {
+  if (reads_.FindEarlierOwner(group, locks)) {
     co_return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
   }
   LockLedger::Group& known = ledger_.At(group);
@@ -109,11 +109,13 @@ Task<absl::StatusOr<LockedRows>> ReadWrite::Access(LockedRead read, MonotonicTim
     if (!std::ranges::binary_search(reply->skipped, i)) granted.push_back(std::move(locks[i]));
   }
   if (!known.ballot) known.generation = reply->generation;
-  if (known.ballot || !granted.empty()) ledger_.Granted(group, granted, reply->ballot, active_at_);
-  known.held_at = std::max(known.held_at, reply->held_at);
-  known.promised = std::max(known.promised, reply->promised);
-  read_through_ = std::max(read_through_, reply->read_through);
-  for (const TransactionId& writer : reply->follows) followed_[writer] = group;
+  if (known.ballot || !granted.empty()) {
+    known.ballot = reply->ballot;
+    known.heard_at = active_at_;
+  }
+  reads_.AddLocked(group, granted, reply->held_at, reply->promised);
+  reads_.Saw(reply->read_through);
+  for (const TransactionId& writer : reply->follows) reads_.AddProposed(writer, group);
   if (timeline_) {
     // The locks may have been granted between two tries.
     const runtime::Duration tried = std::max(waited_at_, sent) - sent;
@@ -165,24 +167,11 @@ Task<absl::Status> ReadWrite::LockIn(GroupId group, std::vector<Lock> locks, Mon
     }
     read.unchanged_since = watch->since;
   } else {
-    read.locks = ledger_.Missing(group, std::move(read.locks));
+    read.locks = reads_.Missing(group, std::move(read.locks));
     if (read.locks.empty()) co_return absl::OkStatus();
   }
   CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
   if (watch != nullptr && reply.changed) watch->changed = std::move(reply.changed);
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> ReadWrite::LockReadAhead(std::vector<Lock> others, MonotonicTime deadline) {
-  if (unlocked_.empty()) co_return absl::OkStatus();
-  others.insert(others.end(), unlocked_.locks().begin(), unlocked_.locks().end());
-  Watch watch{.since = unlocked_.since(), .only = &unlocked_.locks()};
-  const absl::Status locked = co_await LockAll(std::move(others), deadline, &watch);
-  SpendOnLocks(TimelineStep::Kind::kLock);
-  CO_RETURN_IF_ERROR(locked);
-  if (watch.changed) co_return ChangedAfterRead(*watch.changed);
-  read_through_ = std::max(read_through_, unlocked_.through());
-  unlocked_.Confirmed();
   co_return absl::OkStatus();
 }
 
@@ -193,8 +182,8 @@ Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
   const bool interrupted = cancel != nullptr && cancel->cancelled() && error == cancel->reason();
   // A transaction that has read rows before it locked them, or rows of a commit in progress, cannot
   // go on: only the end of this call would have confirmed them.
-  if (!interrupted || !patient() || state_ != State::kOpen || !unlocked_.empty() ||
-      !followed_.empty() || !core_.world().level().Allows(runtime::feature::kWithdrawals)) {
+  if (!interrupted || !patient() || state_ != State::kOpen || reads_.IsSpeculative() ||
+      !core_.world().level().Allows(runtime::feature::kWithdrawals)) {
     co_return Fail(error);
   }
   ++withdrawals_;
@@ -218,41 +207,6 @@ Task<absl::Status> ReadWrite::WithdrawIn(GroupId group) {
       co_await core_.caller().Call(kKeepAlive, group, std::move(request), deadline);
   ledger_.At(group).visited = true;
   co_return reply.status();
-}
-
-// --- Confirming them ---
-
-Task<absl::Status> ReadWrite::ConfirmLocks(std::optional<Timestamp> through,
-                                           MonotonicTime deadline) {
-  while (true) {
-    std::vector<Task<absl::Status>> tasks;
-    for (const auto& [group, known] : ledger_.groups()) {
-      const bool lasts = through && known.LastsThrough(*through);
-      if (known.ballot && !lasts) tasks.push_back(ConfirmLocksIn(group, through, deadline));
-    }
-    const absl::Status confirmed = co_await AllOrFirstError(std::move(tasks));
-    if (confirmed.ok()) break;
-    CO_RETURN_IF_ERROR(co_await Recover(confirmed, &deadline));
-  }
-  if (through) co_return absl::OkStatus();  // Some groups may not have been asked.
-  active_at_ = GatewayCore::Now();
-  must_reclaim_ = false;
-  co_return absl::OkStatus();
-}
-
-Task<absl::Status> ReadWrite::ConfirmLocksIn(GroupId group, std::optional<Timestamp> through,
-                                             MonotonicTime deadline) {
-  proto::KeepAliveRequest request;
-  wire::Sign(AttemptIn(group), &request);
-  if (through) request.set_commits_at(through->nanoseconds());
-  if (through && state_ == State::kOpen)
-    request.set_promise_for(core_.options().promise_length.count());
-  const absl::StatusOr<proto::KeepAliveReply> reply =
-      co_await core_.caller().Call(kKeepAlive, group, std::move(request), AfterWaits(deadline));
-  if (!reply.ok()) co_return co_await NoteMove(group, reply.status(), deadline);
-  Timestamp& promised = ledger_.At(group).promised;
-  promised = std::max({promised, through.value_or(promised), Timestamp(reply->promised())});
-  co_return absl::OkStatus();
 }
 
 // --- Reclaiming them ---
@@ -312,7 +266,7 @@ Task<bool> ReadWrite::Reopen() {
   if (fixed_coordinator_) co_return false;
   const absl::Status aborted = end_;
   // The rows that it has read may have changed, or may never have existed.
-  if (!unlocked_.empty() || !followed_.empty()) co_return false;
+  if (reads_.IsSpeculative()) co_return false;
   // Staged parts are bound to the old id.
   if (!std::exchange(commit_failed_, false) || !absl::IsAborted(aborted) || !staged_.empty() ||
       ExplainsConflict(aborted.message()) || !CanReclaim() || ++reopenings_ > kReopeningsMax) {
@@ -326,7 +280,7 @@ Task<bool> ReadWrite::Reopen() {
   end_ = absl::OkStatus();
   coordinator_.reset();
   participants_.clear();
-  promised_.Forbid();  // The commit may have missed their end, so the next one locks their keys.
+  spares_locks_ = false;  // The commit may have missed a safe time, so the next one takes locks.
   commit_by_ = Timestamp::Max();
   for (auto& [group, known] : ledger_.groups()) {
     known.ballot.reset();
@@ -342,13 +296,13 @@ Task<bool> ReadWrite::Reopen() {
   co_return state_ == State::kOpen;
 }
 
-// The ledger changes only if all locks are confirmed. Until then it names the old generations, and
-// the shards that gave keys away refuse the transaction.
+// The ledger and the read set change only if all locks are confirmed. Until then the ledger names
+// the old generations, and the shards that gave keys away refuse the transaction.
 Task<absl::Status> ReadWrite::ReclaimAll() {
-  LockLedger reclaimed;
+  Reclaimed reclaimed;
   std::vector<Task<absl::Status>> tasks;
-  for (const auto& [from, known] : ledger_.groups()) {
-    absl::StatusOr<LocksByGroup> cut = CutAtShards(ledger_.LocksIn(from));
+  for (const auto& [from, locked] : reads_.locked()) {
+    absl::StatusOr<LocksByGroup> cut = CutAtShards(reads_.LocksIn(from));
     if (!cut.ok()) co_return Refuse(Refusal::Kind::kWrongRange, cut.status().message());
     for (auto& [at, locks] : *cut) {
       ledger_.At(at).visited = true;
@@ -357,22 +311,23 @@ Task<absl::Status> ReadWrite::ReclaimAll() {
   }
   CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
   for (auto& [group, known] : ledger_.groups()) {
-    LockLedger::Group& now = reclaimed.At(group);
+    LockLedger::Group& now = reclaimed.ledger.At(group);
     now.escalated = known.escalated;
     now.telling = known.telling;
     now.visited = true;
     known = std::move(now);
   }
+  reads_.ReplaceLocks(std::move(reclaimed.reads));
   must_reclaim_ = false;
   co_return absl::OkStatus();
 }
 
 Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock> locks,
-                                      LockLedger* reclaimed) {
+                                      Reclaimed* reclaimed) {
   proto::ReclaimRequest request;
   wire::Sign(AttemptIn(at), &request);
   if (from != at) request.clear_ballot();
-  request.set_held_at(ledger_.At(from).held_at.nanoseconds());
+  request.set_held_at(reads_.locked().at(from).at.nanoseconds());
   request.set_acquire(true);
   wire::Encode(locks, request.mutable_locks());
   const auto send = [this, at, &request](bool first_try, MonotonicTime end) {
@@ -383,14 +338,15 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
     absl::StatusOr<proto::ReclaimReply> reply =
         co_await AskForLocks<proto::ReclaimReply>(at, send, core_.Deadline());
     CO_RETURN_IF_ERROR(reply.status());
-    LockLedger::Group& known = reclaimed->At(at);
+    LockLedger::Group& known = reclaimed->ledger.At(at);
     const paxos::Ballot ballot = wire::Decode(reply->ballot());
     if (known.ballot && (known.ballot != ballot || known.generation != reply->generation())) {
       co_return Refuse(Refusal::Kind::kWrongRange, "a shard changed while locks were reclaimed");
     }
     known.generation = reply->generation();
-    known.held_at = std::max(known.held_at, Timestamp(reply->held_at()));
-    reclaimed->Granted(at, std::exchange(locks, {}), ballot, GatewayCore::Now());
+    known.ballot = ballot;
+    known.heard_at = GatewayCore::Now();
+    reclaimed->reads.AddLocked(at, std::exchange(locks, {}), Timestamp(reply->held_at()));
     request.mutable_locks()->Swap(reply->mutable_unchecked());
   }
   co_return absl::OkStatus();

@@ -33,7 +33,7 @@ Task<absl::Status> ReadWrite::Flush() {
   Spend(TimelineStep::Kind::kSession);
   absl::Status flushed;
   if (stages) flushed = co_await StageWrites();
-  if (flushed.ok()) flushed = co_await ConfirmLocks(std::nullopt, core_.Deadline());
+  if (flushed.ok()) flushed = co_await ConfirmAllLocks();
   Spend(stages ? TimelineStep::Kind::kReplication : TimelineStep::Kind::kLock);
   co_return flushed.ok() ? CheckOpen() : Fail(flushed);
 }
@@ -67,10 +67,10 @@ Task<absl::Status> ReadWrite::StageWrites() {
 }
 
 Task<absl::Status> ReadWrite::OpenGroupsOf(PartCutter::Wave wave) {
-  if (must_reclaim_) CO_RETURN_IF_ERROR(co_await ConfirmLocks(std::nullopt, core_.Deadline()));
+  if (must_reclaim_) CO_RETURN_IF_ERROR(co_await ConfirmAllLocks());
   std::vector<Lock> locks;
   for (const PartCutter::Part* const part : wave) {
-    if (!ledger_.Holds(part->group)) {
+    if (!HoldsIn(part->group)) {
       locks.push_back({PointRange(part->first_key), LockMode::kExclusive});
     }
   }

@@ -17,6 +17,7 @@ add_isochron_test(
     spanner_paper_test.cc
     values_test.cc
     walk_test.cc
+    read_set_test.cc
   LINK txn absl::flat_hash_set
   SLICES LockWalk=1-100)
 target_compile_definitions(

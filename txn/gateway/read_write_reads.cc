@@ -1,0 +1,442 @@
+// The ways in which a transaction reads. Each adds to the read set, and most end in FinishRead().
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "runtime/check.h"
+#include "runtime/cluster_level.h"
+#include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "txn/gateway/first_error.h"
+#include "txn/gateway/page_maker.h"
+#include "txn/gateway/read_write.h"
+#include "txn/gateway/session_errors.h"
+#include "txn/gateway/snapshot_reads.h"
+#include "txn/gateway/write_reader.h"
+
+namespace txn {
+
+using runtime::Task;
+using runtime::Timestamp;
+using storage::GroupId;
+
+namespace {
+
+// The more keys a statement reads ahead, the more likely it is that one of them changes.
+constexpr size_t kKeysAheadMax = 64;
+// The safe time of an idle shard's followers lags by up to a second.
+constexpr runtime::Duration kAheadStalenessMax = std::chrono::seconds(3);
+// Each renewal of a safe time names all keys. A transaction with this many locks the further ones.
+constexpr size_t kSparedLocksMax = 1024;
+constexpr size_t kWatchedKeysPerRequest = 4096;
+
+proto::AccessRequest::OnConflict OnConflictFor(AtConflict at_conflict) {
+  if (at_conflict == AtConflict::kSkip) return proto::AccessRequest::SKIP;
+  return at_conflict == AtConflict::kWait ? proto::AccessRequest::WOUND
+                                          : proto::AccessRequest::WAIT;
+}
+
+// Reads one page of `stretch`, the first part of the query's range.
+Task<absl::Status> ScanStretch(ReadOnly* snapshot, ScanQuery query, KeyRange stretch,
+                               RowProgramPtr program, ScanPage* page) {
+  KeyRange rest = std::exchange(query.range, stretch);
+  CO_ASSIGN_OR_RETURN(*page, co_await snapshot->ScanWith(query, std::move(program)));
+  if (rest == stretch) co_return absl::OkStatus();
+  if (query.backward) {
+    rest.end = page->rest ? page->rest->end : stretch.start;
+  } else {
+    rest.start = page->rest ? page->rest->start : stretch.end;
+  }
+  page->rest = std::move(rest);
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
+  const auto may_spare = [&](const Key& key) {
+    return query.lock_is_optional && MaySpareLock(key);
+  };
+  if (!query.scans.empty()) {
+    CHECK(query.keys.empty()) << "a read has either keys or scans";
+    if (!query.lock || !query.at_once || may_spare(query.scans.front().range.start)) {
+      return ScanInTurn(std::move(query));
+    }
+    return ScanAtOnce(std::move(query.scans), *query.lock, std::move(query.program));
+  }
+  if (!query.lock) return GetUnrecorded(std::move(query.keys));
+  const LockMode mode = *query.lock;
+  if (query.changed_since) return FindChange(std::move(query.keys), mode, *query.changed_since);
+  if (query.at_conflict == AtConflict::kWait && !query.keys.empty()) {
+    if (std::ranges::all_of(query.keys, may_spare)) return GetUnderSafeTime(std::move(query.keys));
+    if (speculation_.reads_ahead) return GetAhead(std::move(query.keys), mode);
+  }
+  return LookUp({std::move(query.keys), mode, OnConflictFor(query.at_conflict)});
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::ScanInTurn(ReadQuery query) {
+  ReadResult result;
+  for (ScanQuery& scan : query.scans) {
+    const bool spares = query.lock_is_optional && MaySpareLock(scan.range.start);
+    CO_RETURN_IF_ERROR(CheckOpen());
+    absl::StatusOr<ScanPage> page;
+    if (!query.lock) {
+      SnapshotReads reads(&core_, {.single = true}, &writes_);
+      page = co_await reads.Scan(std::move(scan));
+    } else if (spares) {
+      page = co_await ScanUnderSafeTime(std::move(scan));
+    } else {
+      page = co_await ScanLocked(std::move(scan), *query.lock);
+    }
+    CO_RETURN_IF_ERROR(page.status());
+    if (query.program != nullptr) page->rows = query.program->Run(page->rows);
+    result.pages.push_back(*std::move(page));
+  }
+  co_return result;
+}
+
+// --- Not recorded ---
+
+std::unique_ptr<ReadOnly> ReadWrite::Snapshot(const ReadBound& bound) {
+  return std::make_unique<SnapshotReads>(&core_, bound, &writes_);
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::GetUnrecorded(std::vector<Key> keys) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  SnapshotReads reads(&core_, {.single = true}, &writes_);
+  CO_ASSIGN_OR_RETURN(Values values, co_await reads.Get(std::move(keys)));
+  co_return ReadResult{.values = std::move(values)};
+}
+
+// --- Under locks ---
+
+void ReadWrite::Foresee(std::vector<Lock> locks) {
+  std::erase_if(locks, [this](const Lock& lock) {
+    return lock.mode == LockMode::kExistence && MaySpareLock(lock.range.start);
+  });
+  // A leader of release 0.1.0 cannot mix reads under existence locks with others.
+  if (core_.world().level().Allows(runtime::feature::kForeseenLocks))
+    foreseen_.Set(std::move(locks));
+}
+
+absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
+  const size_t count = lookup->keys.size();
+  lookup->values.resize(count);
+  lookup->written.resize(count);
+  lookup->done.resize(count);
+  if (lookup->on_conflict == proto::AccessRequest::SKIP) {
+    lookup->locked.resize(count);
+    return absl::OkStatus();
+  }
+  for (size_t i = 0; i < count; ++i) {
+    ASSIGN_OR_RETURN(std::optional<WriteBuffer::Value> own, FindWrite(writes_, lookup->keys[i]));
+    if (!own && lookup->mode == LockMode::kExistence && foreseen_.WasFound(lookup->keys[i])) {
+      own.emplace("");
+    }
+    if (!own) continue;
+    lookup->values[i] = *std::move(own);
+    lookup->written[i] = true;
+    // A shared read of a buffered write needs no request. The commit will lock the key.
+    lookup->done[i] = lookup->mode <= LockMode::kShared;
+  }
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  MonotonicTime deadline = core_.Deadline();
+  absl::Status status = FindWrites(&lookup);
+  while (status.ok()) {
+    std::map<GroupId, std::vector<size_t>> positions;
+    std::optional<ShardLocation> shard;
+    for (size_t i = 0; i < lookup.keys.size(); ++i) {
+      if (lookup.done[i]) continue;
+      const Key& key = lookup.keys[i];
+      if (!shard || !shard->range.Contains(key)) shard = core_.map().Find(key);
+      if (!shard) co_return Fail(NoShard(PointRange(key)));
+      positions[shard->group].push_back(i);
+    }
+    if (positions.empty()) break;
+    if (lookup.on_conflict != proto::AccessRequest::SKIP) {
+      lookup.foreseen = foreseen_.Take(core_.map());
+      for (const auto& [group, locks] : lookup.foreseen) positions.try_emplace(group);
+    }
+    std::vector<Task<absl::Status>> tasks;
+    tasks.reserve(positions.size());
+    for (auto& [group, its] : positions) {
+      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
+      tasks.push_back(LookUpIn(group, std::move(its), &lookup, deadline));
+    }
+    status = co_await AllOrFirstError(std::move(tasks));
+    if (!status.ok()) status = co_await Recover(status, &deadline);
+  }
+  SpendOnLocks(TimelineStep::Kind::kRead);
+  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
+  if (lookup.on_conflict == proto::AccessRequest::SKIP) {
+    co_return ReadResult{.locked = std::move(lookup.locked)};
+  }
+  co_return ReadResult{.values = std::move(lookup.values)};
+}
+
+Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positions, Lookup* lookup,
+                                       MonotonicTime deadline) {
+  const bool only_locks = lookup->on_conflict == proto::AccessRequest::SKIP;
+  LockedRead read{
+      .group = group,
+      .on_conflict = lookup->on_conflict,
+      .may_follow = speculation_.follows_writers && lookup->mode >= LockMode::kExclusive};
+  std::vector<Key>& get = read.wanted.get;
+  read.locks.reserve(positions.size());
+  for (const size_t i : positions) {
+    if (!only_locks && !lookup->written[i]) get.push_back(lookup->keys[i]);
+    read.locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
+  }
+  const size_t own_cells = get.size();
+  std::vector<Key> sought;
+  if (const auto foreseen = lookup->foreseen.extract(group)) {
+    for (Lock& lock : reads_.Missing(group, std::move(foreseen.mapped()))) {
+      if (lock.mode == LockMode::kExistence) get.push_back(sought.emplace_back(lock.range.start));
+      read.locks.push_back(std::move(lock));
+    }
+  }
+  if (read.locks.empty()) co_return absl::OkStatus();
+  read.existence_gets = lookup->mode == LockMode::kExistence ? get.size() : sought.size();
+  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
+  for (size_t i = 0; i < sought.size(); ++i) {
+    if (reply.found.cells[own_cells + i]) foreseen_.Found(std::move(sought[i]));
+  }
+  size_t next = 0;
+  for (const size_t i : positions) {
+    lookup->done[i] = true;
+    if (only_locks) {
+      const Lock lock{PointRange(lookup->keys[i]), lookup->mode};
+      lookup->locked[i] = reads_.Missing(group, {lock}).empty();
+    } else if (!lookup->written[i]) {
+      std::optional<storage::Cell>& cell = reply.found.cells[next++];
+      if (cell) lookup->values[i] = std::move(cell->value);
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<ScanPage>> ReadWrite::ScanLocked(ScanQuery query, LockMode mode) {
+  Spend(TimelineStep::Kind::kSession);
+  MonotonicTime deadline = core_.Deadline();
+  PageMaker page(query, &writes_);
+  while (!page.done()) {
+    absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
+    if (!stretches.ok()) co_return Fail(stretches.status());
+    std::vector<Task<absl::Status>> tasks;
+    for (PageMaker::Stretch& stretch : *stretches) {
+      ledger_.At(stretch.group);  // TX-DEADLOCK: each request names the groups of the others.
+      tasks.push_back(ScanIn(&stretch, mode, deadline));
+    }
+    const absl::Status read = co_await AllOrFirstError(std::move(tasks));
+    SpendOnLocks(TimelineStep::Kind::kRead);
+    if (!read.ok()) {
+      const absl::Status recovered = co_await Recover(read, &deadline);
+      if (!recovered.ok()) co_return co_await FailRead(recovered);
+      continue;
+    }
+    deadline = core_.Deadline();  // A page may need any number of requests over deleted rows.
+    CO_RETURN_IF_ERROR(CheckOpen());
+    page.AddAll(*std::move(stretches));
+  }
+  CO_RETURN_IF_ERROR(co_await FinishRead(page.status()));
+  co_return page.Take();
+}
+
+Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+                                     MonotonicTime deadline) {
+  LockedRead read{.group = stretch->group,
+                  .locks = {{stretch->query.range, mode}},
+                  .wanted = {.scan = wire::WithinLimits(stretch->query)}};
+  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
+  stretch->rows.reserve(reply.found.scanned.rows.size());
+  for (storage::Row& row : reply.found.scanned.rows) {
+    stretch->rows.push_back({std::move(row.key), std::move(row.value)});
+  }
+  stretch->rest = std::move(reply.found.scanned.rest);
+  co_return absl::OkStatus();
+}
+
+// TX-LOCKED-SNAPSHOT: a locked range cannot change, so a snapshot that is taken under the lock has
+// its newest rows. Any replica can serve that snapshot, and many parts of it can be read at once.
+Task<absl::StatusOr<ReadResult>> ReadWrite::ScanAtOnce(std::vector<ScanQuery> queries,
+                                                       LockMode mode, RowProgramPtr program) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  ReadResult result{.pages = std::vector<ScanPage>(queries.size())};
+  std::vector<Lock> locks;
+  std::vector<size_t> positions;  // The query of each lock.
+  for (size_t i = 0; i < queries.size(); ++i) {
+    const KeyRange& range = queries[i].range;
+    if (range.empty()) continue;
+    const std::optional<ShardLocation> shard =
+        queries[i].backward ? core_.map().FindBelow(range.end) : core_.map().Find(range.start);
+    if (!shard) co_return Fail(NoShard(range));
+    locks.push_back({Intersection(range, shard->range), mode});
+    positions.push_back(i);
+  }
+  if (locks.empty()) co_return result;
+  absl::Status status = co_await LockAll(locks, core_.Deadline());
+  if (!status.ok()) co_return co_await FailRead(status);
+
+  const absl::StatusOr<Timestamp> at = TimeUnderLocks();
+  if (!at.ok()) co_return Fail(at.status());
+  reads_.Saw(*at);
+  SnapshotReads snapshot(&core_, ReadBound::At(*at), &writes_);
+  std::vector<Task<absl::Status>> scans;
+  scans.reserve(locks.size());
+  for (size_t i = 0; i < locks.size(); ++i) {
+    scans.push_back(ScanStretch(&snapshot, queries[positions[i]], locks[i].range, program,
+                                &result.pages[positions[i]]));
+  }
+  status = co_await AllOrFirstError(std::move(scans));
+  SpendOnLocks(TimelineStep::Kind::kRead);
+  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
+  co_return result;
+}
+
+// The caller has read these keys in a snapshot, and judges the result (TX-FIRST-WRITER).
+Task<absl::StatusOr<ReadResult>> ReadWrite::FindChange(std::vector<Key> keys, LockMode mode,
+                                                       Timestamp since) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  ReadResult result;
+  for (size_t next = 0; next < keys.size();) {
+    Duty duty{.ground = Ground::kNone, .since = since};
+    while (next < keys.size() && duty.locks.size() < kWatchedKeysPerRequest) {
+      duty.locks.push_back({PointRange(std::move(keys[next++])), mode});
+    }
+    const absl::Status locked =
+        co_await LockUnchanged(std::move(duty), {}, core_.Deadline(), &result.changed);
+    if (!locked.ok()) co_return co_await FailRead(locked);
+  }
+  CO_RETURN_IF_ERROR(CheckOpen());
+  co_return result;
+}
+
+// --- Under a safe time that lies ahead (TX-PROMISED-READS) ---
+
+bool ReadWrite::MaySpareLock(const Key& key) const {
+  if (!spares_locks_ || !core_.HasLocalReads(key)) return false;
+  const std::optional<ShardLocation> shard = core_.map().Find(key);
+  return shard && shard->nodes.size() > 1 && !core_.caller().LeadsHere(shard->group) &&
+         reads_.Count(Ground::kSafeTime) < kSparedLocksMax;
+}
+
+absl::StatusOr<Timestamp> ReadWrite::BeginUnderSafeTime() {
+  RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  core_.world().experiments().Probe("txn.promised_read");
+  const absl::StatusOr<Timestamp> now = core_.NowLatest();
+  if (!now.ok()) return Fail(now.status());
+  reads_.Saw(*now);
+  return reads_.newest();
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::GetUnderSafeTime(std::vector<Key> keys) {
+  CO_ASSIGN_OR_RETURN(const Timestamp at, BeginUnderSafeTime());
+  SnapshotReads snapshot(&core_, ReadBound::At(at), &writes_);
+  absl::StatusOr<Values> values = co_await snapshot.Get(keys);
+  Spend(TimelineStep::Kind::kRead);
+  CO_RETURN_IF_ERROR(co_await FinishRead(values.status()));
+  for (Key& key : keys) reads_.AddUnlocked(Ground::kSafeTime, {PointRange(std::move(key))}, at);
+  co_return ReadResult{.values = *std::move(values), .lock_was_spared = true};
+}
+
+Task<absl::StatusOr<ScanPage>> ReadWrite::ScanUnderSafeTime(ScanQuery query) {
+  CO_ASSIGN_OR_RETURN(const Timestamp at, BeginUnderSafeTime());
+  SnapshotReads snapshot(&core_, ReadBound::At(at), &writes_);
+  absl::StatusOr<ScanPage> page = co_await snapshot.Scan(query);
+  Spend(TimelineStep::Kind::kRead);
+  CO_RETURN_IF_ERROR(co_await FinishRead(page.status()));
+  if (page->rest && query.backward) query.range.start = page->rest->end;
+  if (page->rest && !query.backward) query.range.end = page->rest->start;
+  reads_.AddUnlocked(Ground::kSafeTime, {std::move(query.range)}, at);
+  co_return page;
+}
+
+// --- Ahead of their locks (TX-READ-AHEAD) ---
+
+void ReadWrite::Speculate(Speculation speculation) {
+  speculation_ = speculation;
+  // A leader of release 0.1.0 would commit without the check.
+  if (!core_.world().level().Allows(runtime::feature::kReadAhead)) speculation_.reads_ahead = false;
+}
+
+bool ReadWrite::ShouldReadAhead(const std::vector<Key>& keys) const {
+  const size_t earlier = reads_.Count(Ground::kNone);
+  if (earlier + keys.size() > kKeysAheadMax) return false;
+  const MonotonicTime now = GatewayCore::Now();
+  bool saves_a_trip = earlier > 0;
+  for (const Key& key : keys) {
+    const std::optional<ShardLocation> shard = core_.map().Find(key);
+    if (!shard || shard->nodes.size() <= 1) return false;
+    const bool is_near = std::ranges::count(shard->nodes, core_.world().node()) > 0;
+    if (!is_near || core_.contended_keys().Contains(key, now)) return false;
+    saves_a_trip = saves_a_trip || !core_.caller().LeadsHere(shard->group);
+  }
+  return saves_a_trip;
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(std::vector<Key> keys, LockMode mode) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  // After one read with locks, all further ones take them too.
+  speculation_.reads_ahead = speculation_.reads_ahead && ShouldReadAhead(keys);
+  Lookup lookup{std::move(keys), mode, proto::AccessRequest::WOUND};
+  if (!speculation_.reads_ahead) co_return co_await LookUp(std::move(lookup));
+  Spend(TimelineStep::Kind::kSession);
+  core_.world().experiments().Probe("txn.read_ahead");
+  foreseen_.Set({});  // The commit takes all locks at once.
+  lookup.values.resize(lookup.keys.size());
+  std::map<GroupId, std::vector<size_t>> positions;
+  for (size_t i = 0; i < lookup.keys.size(); ++i) {
+    const std::optional<ShardLocation> shard = core_.map().Find(lookup.keys[i]);
+    positions[shard ? shard->group : GroupId()].push_back(i);
+  }
+  std::vector<Task<absl::Status>> tasks;
+  tasks.reserve(positions.size());
+  for (auto& [group, its] : positions) tasks.push_back(GetAheadIn(std::move(its), &lookup));
+  absl::Status status = co_await AllOrFirstError(std::move(tasks));
+  Spend(TimelineStep::Kind::kRead);
+  // The next attempt goes to the leaders, which do not need this replica's old versions.
+  if (absl::IsOutOfRange(status)) status = absl::AbortedError(status.message());
+  if (!status.ok()) co_return Fail(status);
+  co_return ReadResult{.values = std::move(lookup.values)};
+}
+
+// Each shard is read at its own safe time, so that no read waits.
+Task<absl::Status> ReadWrite::GetAheadIn(std::vector<size_t> positions, Lookup* lookup) {
+  std::vector<Key> keys;
+  keys.reserve(positions.size());
+  for (const size_t i : positions) keys.push_back(lookup->keys[i]);
+  SnapshotReads snapshot(&core_, ReadBound::Bounded(kAheadStalenessMax), &writes_);
+  CO_ASSIGN_OR_RETURN(Values found, co_await snapshot.Get(keys));
+  // There is no timestamp if all the rows are the transaction's own. Those need no check.
+  const std::optional<Timestamp> at = snapshot.timestamp();
+  for (size_t i = 0; i < positions.size(); ++i) {
+    lookup->values[positions[i]] = std::move(found[i]);
+    if (at) reads_.AddUnlocked(Ground::kNone, {PointRange(std::move(keys[i])), lookup->mode}, *at);
+  }
+  co_return absl::OkStatus();
+}
+
+void ReadWrite::NoteContendedKeys() const {
+  for (const Duty& duty : reads_.Duties(Ground::kNone, kForGood)) {
+    for (const Lock& lock : duty.locks) {
+      // Many statements share a referenced row, and it is seldom the one that has changed.
+      if (lock.mode == LockMode::kExistence) continue;
+      core_.contended_keys().Add(lock.range.start, GatewayCore::Now());
+    }
+  }
+}
+
+}  // namespace txn
