@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import psycopg2
 from psycopg2 import errors
+from psycopg2.extras import wait_select
 
 from databases import isochron, postgresql
 from node_process import until
@@ -93,6 +94,41 @@ class Sessions(unittest.TestCase):
             with self.assertRaises(errors.DeadlockDetected):
                 older.execute("SET lock_timeout = '60s'; SELECT pg_advisory_lock(1)")
             update.result()
+
+    @unittest.skipIf(SERVER == "postgresql", "its readers take no row locks")
+    def test_wait_behind_an_idle_reader_names_the_remedy(self):
+        reader, writer = self.connect(0), self.connect(0)
+        reader.execute("CREATE TABLE seen (id int PRIMARY KEY); CREATE TABLE gone (LIKE seen)")
+        reader.execute("INSERT INTO seen VALUES (1), (2), (3); INSERT INTO gone VALUES (1)")
+        reader.execute("BEGIN; SELECT * FROM seen")
+        writer.execute("BEGIN; DELETE FROM gone")
+
+        def hint_of(timeout, statement):
+            cursor = self.connect(1)
+            cursor.execute(f"SET {timeout} = '5s'")
+            with self.assertRaises((errors.LockNotAvailable, errors.QueryCanceled)) as raised:
+                cursor.execute(statement)
+            self.assertIn("It is idle after: BEGIN", raised.exception.diag.message_detail)
+            return raised.exception.diag.message_hint
+
+        patient = psycopg2.connect(self.connect(2).connection.dsn, async_=True)
+        self.addCleanup(patient.close)
+        wait_select(patient)
+        deletion = patient.cursor()
+        deletion.execute("DELETE FROM seen WHERE id = 3")
+        with ThreadPoolExecutor(3) as pool:
+            *hints, behind_writer = pool.map(
+                hint_of, ["lock_timeout", "statement_timeout", "lock_timeout"],
+                ["DELETE FROM seen WHERE id = 1", "DELETE FROM seen WHERE id = 2",
+                 "DELETE FROM gone"])
+        until("a notice during the wait", lambda: patient.poll() and patient.notices)
+        for text in hints + patient.notices:
+            self.assertIn("BEGIN READ ONLY", text)
+            self.assertIn("ALTER DATABASE postgres SET default_transaction_isolation", text)
+        self.assertIsNone(behind_writer)
+        reader.execute("COMMIT")
+        wait_select(patient)
+        self.assertEqual((1, 1), (deletion.rowcount, len(patient.notices)))
 
     def test_database_in_use_is_dropped_only_by_force(self):
         self.nodes[0].create("busy")
