@@ -5,7 +5,7 @@
 // Reading:     at its start and every kReadEvery, the node adopts the row's new kinds.
 //              It forgets a kind only by its own experience, which may differ from that of others.
 // Failures:    it tries again later. No statement waits for it, and a wrong list costs only time.
-// Format:      docs/formats.md, "System rows". It needs level 3.
+// Format:      docs/formats.md, "Catalog". It needs level 3.
 // Owner:       the primary Database, on its loop.
 #ifndef SQL_FRAME_SHARED_LEARNED_LOCKS_KEEPER_H_
 #define SQL_FRAME_SHARED_LEARNED_LOCKS_KEEPER_H_
