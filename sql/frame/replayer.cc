@@ -294,7 +294,7 @@ void Replayer::StepOfBlock::Restore(const LoggedStep& step) const {
   session().ApplySettings();
   session().request.statement_start = step.statement_start;
   transaction().RefuseWrites(step.read_only);
-  transaction().RepeatStatementAt(step.snapshot);
+  transaction().reader().RepeatStatementAt(step.snapshot);
 }
 
 void Replayer::StepOfBlock::Log(const absl::Status& status) {
@@ -317,7 +317,7 @@ void Replayer::StepOfBlock::Log(const absl::Status& status) {
     log.Drop("isochron.replay was off");
   } else {
     // A snapshot that follows a lock must show all that the lock's earlier holders have written.
-    if (!had_begun_) step_.snapshot = transaction().statement_snapshot();
+    if (!had_begun_) step_.snapshot = transaction().reader().statement_snapshot();
     step_.ran_after = step_.drawn_after;
     if (block_.has_savepoints()) step_.current_values = CurrentValuesAfter(step_, state.sequences);
     step_.settings_after = state.settings.Save();

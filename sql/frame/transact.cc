@@ -136,7 +136,7 @@ Task<absl::Status> LoneStep::Try() {
     SqlTransaction transaction(&state.database.schema(), options_);
     if (options_.one_query && !state.is_guest && MayBeDiagnosis(step_.statement)) {
       if (auto known = co_await CatalogForDiagnosis(&caller(), step_.statement))
-        transaction.AssumeCatalog(std::move(known));
+        transaction.reader().AssumeCatalog(known);
     }
     if (!state.is_guest && (!options_.read_only || route_ != nullptr))
       held.BeforeSending([&] { return ConfirmResults(&state, &transaction); });
@@ -231,7 +231,7 @@ Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
   const SqlTransactionOptions options = session.ReadOptions();
   if (options.time.is_past() && query != nullptr && query->IsPlainSelect()) {
     SqlTransaction snapshot(&session.database.schema(), options);
-    snapshot.ExpectTables({});
+    snapshot.reader().ExpectTables({});
     co_return co_await TakeCatalogFrom(&snapshot, frame);
   }
   CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await session.database.catalogs().NewestOrKept());

@@ -25,7 +25,7 @@ Task<absl::Status> OwnerSession::Run(Options options, const Table* table, Work w
 Task<absl::Status> OwnerSession::RunIn(const Options* options, const Work* work, Frame* base) {
   SqlTransaction snapshot(&options->database->core().schema(),
                           {.read_only = true, .time = {.at = options->at}});
-  snapshot.AssumeCatalog(options->catalog);
+  snapshot.reader().AssumeCatalog(options->catalog);
   OwnerSession session;
   session.frame_ = std::make_shared<Frame>(base, nullptr, &snapshot);
   session.frame_->UseCatalog(options->catalog);

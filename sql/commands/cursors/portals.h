@@ -2,8 +2,8 @@
 // unnamed portal has the empty name.
 //
 // A cursor that is opened inside a step, as by a function, belongs to the attempt of the
-// transaction (SqlTransaction::cursors()). It is lost with the attempt, and a replay opens it again. Each
-// FETCH or CLOSE of it is a step too, so the replay also brings it to the same row.
+// transaction (SqlTransaction::cursors()). It is lost with the attempt, and a replay opens it
+// again. Each FETCH or CLOSE of it is a step too, so the replay also brings it to the same row.
 //
 // Concurrency: the session's loop.
 #ifndef SQL_COMMANDS_CURSORS_PORTALS_H_

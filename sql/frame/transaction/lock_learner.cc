@@ -93,9 +93,9 @@ Task<absl::Status> LockLearner::RunForUpdate(LoggedStep* step, Frame* frame,
   }
   PatienceScope scope(co_await runtime::CurrentCancelScope(), patience, results);
   locked_ = true;
-  transaction->ReadForUpdate(true);
+  transaction->reader().ReadForUpdate(true);
   absl::Status status = co_await runtime::Under(&scope, step->step.work(frame, sink));
-  transaction->ReadForUpdate(false);
+  transaction->reader().ReadForUpdate(false);
   if (status.ok() || !scope.expired()) co_return status;
   waited_in_vain_ = true;
   node_.learned_locks().Report(KindOf(*step), LearnedLocks::Use::kNotGranted);

@@ -107,17 +107,6 @@ class SqlTransaction final : public RowAccess {
   txn::ReadPoint TakeReadPoint() { return core_.transaction.TakeReadPoint(); }
   void ReadAt(const txn::ReadPoint& point);
 
-  // These are the methods of Reader that a repeated attempt needs.
-  void AssumeCatalog(const std::shared_ptr<const sql::Catalog>& catalog) {
-    reader_->AssumeCatalog(catalog);
-  }
-  void ExpectTables(const std::vector<TableId>& tables) { reader_->ExpectTables(tables); }
-  void ReadForUpdate(bool on) { reader_->ReadForUpdate(on); }
-  std::optional<runtime::Timestamp> statement_snapshot() const {
-    return reader_->statement_snapshot();
-  }
-  void RepeatStatementAt(std::optional<runtime::Timestamp> at) { reader_->RepeatStatementAt(at); }
-
   // --- Parts ---
 
   // Requires a read-write transaction, and an earlier call of Catalog().
