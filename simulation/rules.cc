@@ -36,10 +36,30 @@ const std::vector<RuleSwitch>& RuleSwitches() {
   return *switches;
 }
 
-absl::Status CheckRuleHasSwitch(absl::string_view rule) {
-  for (const RuleSwitch& known : RuleSwitches()) {
-    if (rule == known.name) return absl::OkStatus();
+const std::vector<RuleSwitch>& ClauseSwitches() {
+  static const auto* const switches = new std::vector<RuleSwitch>{
+      {"TX-REPLAY/values", "sql-serial",
+       "a new attempt keeps an id or a time that is older than the rows which it reads"},
+      {"TX-REPLAY/calls", "sql-serial", "a call with a lasting effect is made twice"},
+      {"TX-REPLAY/settings", "sql-serial", "a block writes a setting that it took from an old row"},
+      {"TX-REPLAY/errors", "sql-serial", "a block relies on an error that an old row has raised"},
+      {"TX-REPLAY/locks", "sql-serial", "two holders of one explicit lock commit"},
+      {"TX-FORWARD/merges", "sql-serial", "a merge fails a forwarded write with an internal error"},
+  };
+  return *switches;
+}
+
+const RuleSwitch* FindSwitch(absl::string_view name) {
+  for (const auto* const switches : {&RuleSwitches(), &ClauseSwitches()}) {
+    for (const RuleSwitch& known : *switches) {
+      if (name == known.name) return &known;
+    }
   }
+  return nullptr;
+}
+
+absl::Status CheckRuleHasSwitch(absl::string_view rule) {
+  if (FindSwitch(rule) != nullptr) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("there is no switch for a rule '",
                                                  std::string(rule),
                                                  "'; isochron sim --list shows the rules"));

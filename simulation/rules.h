@@ -16,6 +16,11 @@ struct RuleSwitch {
 };
 
 const std::vector<RuleSwitch>& RuleSwitches();
+// Each of these switches off one clause of a rule. Its name is like TX-REPLAY/locks.
+const std::vector<RuleSwitch>& ClauseSwitches();
+
+// Searches both lists. Returns null for an unknown name.
+const RuleSwitch* FindSwitch(absl::string_view name);
 
 // Fails with INVALID_ARGUMENT if the rule has no switch.
 absl::Status CheckRuleHasSwitch(absl::string_view rule);

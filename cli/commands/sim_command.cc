@@ -124,6 +124,10 @@ int List() {
     std::printf("%-16s %s\n", rule.name, rule.lets_in);
   }
   ListStories();
+  std::printf("\nclauses of rules with a switch (--without, --show):\n");
+  for (const simulation::RuleSwitch& clause : simulation::ClauseSwitches()) {
+    std::printf("%-18s %s\n", clause.name, clause.lets_in);
+  }
   return kExitOk;
 }
 

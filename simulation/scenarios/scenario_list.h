@@ -48,6 +48,7 @@ Scenario SqlConstraintsScenario();
 Scenario SqlLevelsScenario();
 Scenario SqlLoadScenario();
 Scenario SqlForwardScenario();
+Scenario SqlSerialScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlHistoryScenario(simulated::Universe* universe);
 void RunSqlJobsScenario(simulated::Universe* universe);

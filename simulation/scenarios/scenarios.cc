@@ -160,6 +160,7 @@ std::vector<Scenario> SqlScenarios() {
        RunSqlLivenessScenario,
        {"sql.incarnation_expired", "sql.lease_lost"}},
       SqlForwardScenario(),
+      SqlSerialScenario(),
       {"sql-bulk",
        "commit timestamp columns, bulk DML and expiry stay exact under faults",
        RunSqlBulkScenario,

@@ -304,9 +304,10 @@ std::vector<std::string> Narrator::Sentences(const std::set<std::string>& withou
   if (has_testimony()) return testimony_.sentences;
   std::vector<std::string> sentences = {
       absl::StrFormat("The run has %d nodes and lasts %.3f s.", nodes_.size(), now_)};
-  for (const RuleSwitch& rule : RuleSwitches()) {
-    if (!without.contains(rule.name)) continue;
-    absl::StrAppend(&sentences.back(), " Without ", rule.name, ", the risk is that ", rule.lets_in,
+  for (const std::string& name : without) {
+    const RuleSwitch* const rule = FindSwitch(name);
+    if (rule == nullptr) continue;
+    absl::StrAppend(&sentences.back(), " Without ", name, ", the risk is that ", rule->lets_in,
                     ".");
   }
   if (cued_at_) {

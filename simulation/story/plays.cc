@@ -88,6 +88,11 @@ const std::vector<ShownRule>& ShownRules() {
   static const auto* const rules = [] {
     auto* const all = new std::vector<ShownRule>(ReadProtocol());
     for (ShownRule& rule : *all) FindScenarioOf(&rule);
+    for (const RuleSwitch& clause : ClauseSwitches()) {
+      const absl::string_view name = clause.name;
+      const auto rule = std::ranges::find(*all, name.substr(0, name.find('/')), &ShownRule::name);
+      all->push_back({clause.name, rule->wording, FindScenario(clause.scenario)});
+    }
     return all;
   }();
   return *rules;

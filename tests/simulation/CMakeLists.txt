@@ -16,6 +16,7 @@ add_isochron_test(
     replica_contents_test.cc
     round_trips_test.cc
     sent_messages_test.cc
+    serial_test.cc
     shop_test.cc
     steering_test.cc
     true_reads_test.cc
@@ -60,7 +61,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
-        sql-rights sql-loops sql-regions sql-stream sql-backup
+        sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
@@ -86,7 +87,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
-  elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
+  elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights|serial)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
   elseif(scenario MATCHES "^sql-(local-reads|cut-off)$")

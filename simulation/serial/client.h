@@ -1,0 +1,69 @@
+// Client: one client of sql-serial. It sends the transactions that the Author draws, and records
+// them in the History. It never sends one twice.
+//
+// A transaction is a lone piece, or a block of pieces and savepoints, which nest. After an error in
+// a savepoint, the client rolls back to it and goes on. An error that neither the piece nor an
+// accident explains fails the run.
+//
+// Owner:       the scenario, on the universe's loop. The arguments must outlive it.
+#ifndef SIMULATION_SERIAL_CLIENT_H_
+#define SIMULATION_SERIAL_CLIENT_H_
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/random.h"
+#include "runtime/simulated/universe.h"
+#include "runtime/task.h"
+#include "simulation/serial/author.h"
+#include "simulation/serial/history.h"
+#include "simulation/serial/repertoire.h"
+#include "workload/sql_connection.h"
+
+namespace simulation::serial {
+
+class Client {
+ public:
+  // If `stays_home`, all its statements run on the first node.
+  Client(simulated::Universe* universe, Author* author, History* history, bool stays_home);
+
+  // Runs until the author has no more transactions.
+  runtime::Task<absl::Status> Work();
+
+ private:
+  // The replacements for the placeholders of one piece.
+  using Choices = std::map<std::string, std::string>;
+
+  runtime::Task<void> Connect();
+  runtime::Task<void> RunLonePiece();
+  runtime::Task<void> RunBlock();
+  // Records what the last request says about the commit, and asks for its timestamp.
+  runtime::Task<void> NoteCommit();
+
+  // These return false if a request has failed, and no savepoint of theirs has caught that.
+  runtime::Task<bool> RunPieces(Author::Context context, int depth);
+  runtime::Task<bool> RunPiece(Author::Context context, int depth);
+  runtime::Task<bool> RunInSavepoint(runtime::Task<bool> work);
+  runtime::Task<bool> Send(std::string text, std::vector<std::string> errors = {},
+                           std::string lock = "");
+
+  Choices Choose();
+
+  simulated::Universe& universe_;
+  Author& author_;
+  History& history_;
+  const bool stays_home_;
+  runtime::Random random_;
+  std::unique_ptr<workload::SqlConnection> connection_;  // Null if it is broken.
+  std::string last_commit_;                              // The session's, as SHOW gives it.
+  Transaction* transaction_ = nullptr;
+  size_t names_ = 0;  // The number of savepoints and cursors that it has named.
+};
+
+}  // namespace simulation::serial
+
+#endif  // SIMULATION_SERIAL_CLIENT_H_

@@ -1,0 +1,49 @@
+// Tests that sql-serial finds the fault of each clause that is switched off. The same seeds pass
+// with all clauses in simulation.seeds.sql-serial and its long variant.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdio>
+#include <map>
+#include <string>
+
+#include "absl/strings/str_replace.h"
+#include "simulation/rules.h"
+#include "simulation/scenario.h"
+#include "simulation/scenarios/campaign.h"
+#include "simulation/story/plays.h"
+
+namespace simulation {
+namespace {
+
+class ClauseSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};
+
+TEST_P(ClauseSwitchTest, TheJudgeFindsTheFault) {
+#ifdef ISOCHRON_SANITIZED
+  GTEST_SKIP() << "the ordinary build looks for the seed";
+#endif
+  const std::map<std::string, std::string> anomalies = {
+      {"TX-REPLAY/values", "is out of order|unexpected error 22000"},
+      {"TX-REPLAY/calls", "has taken effect twice"},
+      {"TX-REPLAY/settings", "a (result|table) differs"},
+      {"TX-REPLAY/errors", "a result differs.*error 53400"},
+      {"TX-REPLAY/locks", "two holders of one explicit lock"},
+      {"TX-FORWARD/merges", "unexpected error XX000"}};
+  const RuleSwitch clause = GetParam();
+  CampaignOptions options;
+  options.last_seed = 40;
+  options.without = {clause.name};
+  const CampaignResult result = RunCampaign(*ScenarioThatShows(clause.name), options);
+  ASSERT_TRUE(result.failure.has_value()) << "nobody misses " << clause.name;
+  EXPECT_THAT(std::string(result.failure->violation.message()),
+              ::testing::ContainsRegex(anomalies.at(clause.name)));
+  std::printf("without %s: seed %d\n", clause.name, static_cast<int>(result.failure->seed));
+}
+
+INSTANTIATE_TEST_SUITE_P(Serial, ClauseSwitchTest, ::testing::ValuesIn(ClauseSwitches()),
+                         [](const auto& info) {
+                           return absl::StrReplaceAll(info.param.name, {{"-", "_"}, {"/", "_"}});
+                         });
+
+}  // namespace
+}  // namespace simulation
