@@ -1,11 +1,15 @@
 #include "sql/migration/migration.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "runtime/cluster_level.h"
+#include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
@@ -100,16 +104,19 @@ void AddUnchanged(const Catalog& catalog, const std::set<TableId>& ids, CatalogC
   }
 }
 
-// See SchemaStep::ids_to_keep.
-std::vector<TableId> IdsToKeep(std::vector<TableId> ids, const CatalogChanges& changes) {
-  for (TableId& id : ids) {
-    const auto change = changes.find(id);
-    const Table* const table =
-        change != changes.end() ? ObjectAs<Table>(change->second.get()) : nullptr;
-    if (id.value() / kIdsPerPart == kOwnShardsPart || (table != nullptr && table->sequence))
-      id = TableId();
+// A sequence that keeps its id must not find the counter that the aborted attempt has used.
+void RenewCounters(const std::vector<TableId>& kept, const EditContext& context,
+                   CatalogChanges* changes) {
+  for (const TableId id : kept) {
+    const auto change = changes->find(id);
+    if (change == changes->end()) continue;
+    const Table* const table = ObjectAs<Table>(change->second.get());
+    if (table == nullptr || !table->sequence) continue;
+    auto renewed = std::make_shared<Table>(*table);
+    renewed->sequence->generation =
+        static_cast<uint32_t>(context.session->random().Uniform(1, INT32_MAX));
+    change->second = std::move(renewed);
   }
-  return ids;
 }
 
 }  // namespace
@@ -169,10 +176,13 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
     for (; !ids.empty(); ids.pop_back()) service_.table_ids().GiveBack(ids.back());
     co_return edit.status();
   }
+  RenewCounters(kept, context, &edit->changes);
   SchemaStep step = StepOf(std::move(edit->changes));
   step.edit = *std::move(edit);
   step.new_ids = std::move(ids);
-  step.ids_to_keep = IdsToKeep(std::move(given), step.changes);
+  const auto has_shards = [](TableId id) { return id.value() / kIdsPerPart == kOwnShardsPart; };
+  std::ranges::replace_if(given, has_shards, TableId());
+  step.ids_to_keep = std::move(given);
   for (const RowWork& work : step.edit.row_work) step.affected.insert(work.table);
   co_return step;
 }

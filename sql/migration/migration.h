@@ -29,8 +29,8 @@ struct SchemaStep {
   // a partition's ancestors.
   std::set<TableId> affected = {};
   std::vector<TableId> new_ids = {};  // Those that were reserved for it.
-  // The ids that the statement has used, in order, for another attempt to use again. An id is 0 if
-  // it has left something outside the transaction: a sequence's counter, or a table's own shards.
+  // The ids that the statement has used, in order, for another attempt to use again. That of a
+  // table with its own shards is 0, because the shards outlast the attempt.
   std::vector<TableId> ids_to_keep = {};
 };
 
