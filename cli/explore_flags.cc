@@ -67,8 +67,8 @@ void PrintFindings(const explorer::Search& search, const explorer::Findings& fou
 void ExploreFlags::Describe(CLI::App* sim) {
   sim_ = sim;
   sim->add_option("--explore", names_,
-                  "Run the Paxos and lock kernels through every order of events: all searches, or "
-                  "those named")
+                  "Run Paxos, the lock table and the read set through every order of events: all "
+                  "searches, or those named")
       ->expected(0, 1);
 }
 

@@ -31,9 +31,11 @@ struct Search {
 
 std::vector<Search> PaxosSearches();
 std::vector<Search> LockSearches();
+Search ReadSearch();
 
 inline std::vector<Search> AllSearches() {
   std::vector<Search> all = LockSearches();
+  all.push_back(ReadSearch());
   for (const Search& search : PaxosSearches()) all.push_back(search);
   return all;
 }
