@@ -2,7 +2,7 @@
 //
 // The steps are consecutive and add up to the elapsed time, including the session's own work
 // between calls. Steps for which beside() is true overlap the others and are not part of the sum.
-// Nothing is measured unless Transaction::KeepTimeline() was called.
+// Nothing is measured unless TransactionOptions::keeps_timeline is set.
 #ifndef TXN_GATEWAY_TIMELINE_H_
 #define TXN_GATEWAY_TIMELINE_H_
 
