@@ -1,9 +1,11 @@
 #include "sql/exec/row_access.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/types/error.h"
 #include "txn/gateway/first_error.h"
@@ -62,6 +64,14 @@ Task<absl::StatusOr<txn::ScanPage>> ScanAtOnce(txn::Transaction* transaction, tx
   for (txn::ScannedRow& row : page.rows) keys.push_back(std::move(row.key));
   CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, std::move(keys), mode));
   co_return co_await transaction->Scan(std::move(query), mode);
+}
+
+// Such scans are those of partitions in several regions. The gateway sends them in one round trip.
+bool AreOfDifferentTables(const std::vector<txn::ScanQuery>& queries) {
+  std::set<TableId> tables;
+  return std::ranges::all_of(queries, [&tables](const txn::ScanQuery& query) {
+    return tables.insert(TableOfKey(query.range.start)).second;
+  });
 }
 
 absl::Status ReadOnlyError() {
@@ -132,7 +142,9 @@ txn::ReadQuery TransactionRows::QueryFor(RowLock lock) const {
   if (lock == RowLock::kNone) return {.lock = txn::kNoLock};
   if (for_update_ && IsShared(lock)) return {.lock = txn::LockMode::kUpdate};
   // A locking clause always takes its locks.
-  return {.lock = ModeOf(lock), .lock_is_optional = lock == RowLock::kPlain};
+  return {.lock = ModeOf(lock),
+          .lock_is_optional = lock == RowLock::kPlain,
+          .may_lock_later = lock == RowLock::kForWrite};
 }
 
 Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
@@ -157,7 +169,8 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
   const bool large = std::ranges::any_of(
       queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
   txn::ReadQuery read = QueryFor(lock);
-  read.at_once = queries.size() > 2 || (program != nullptr && large);
+  read.at_once =
+      (queries.size() > 2 && !AreOfDifferentTables(queries)) || (program != nullptr && large);
   read.scans = std::move(queries);
   read.program = std::move(program);
   return ReadPart(&transaction_, std::move(read), &txn::ReadResult::pages);

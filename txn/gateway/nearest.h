@@ -41,6 +41,7 @@ class Nearest {
 
   // Tells which nodes are in other regions. They count as far until they are measured.
   void SetDistant(std::set<runtime::NodeId> nodes) { distant_ = std::move(nodes); }
+  bool IsDistant(runtime::NodeId node) const { return distant_.contains(node); }
   // Records a measured round trip.
   void Answered(runtime::NodeId node, runtime::Duration round_trip, runtime::MonotonicTime now);
   // Records that the node did not answer.

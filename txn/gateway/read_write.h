@@ -27,6 +27,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "txn/calls/call_parts.h"
+#include "txn/gateway/distant_rows.h"
 #include "txn/gateway/foreseen_locks.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/lock_ledger.h"
@@ -92,6 +93,7 @@ class ReadWrite final : public Transaction {
     std::vector<Key> keys;
     LockMode mode;
     OnConflict on_conflict;
+    bool may_lock_later = false;
     Values values = {};
     std::vector<bool> written = {};  // The value is the transaction's own.
     std::vector<bool> locked = {};   // Only with SKIP.
@@ -147,6 +149,9 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<ReadResult>> LookUp(Lookup lookup);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
+  // Fills in the rows that it has read at distant leaders, unless they need a stronger lock now.
+  void FindDistantRows(Lookup* lookup);
+  bool HasDistantLeader(storage::GroupId group) const;
   // Locks and reads the keys at `positions`. Errors are refusals.
   runtime::Task<absl::Status> LookUpIn(storage::GroupId group, std::vector<size_t> positions,
                                        Lookup* lookup, MonotonicTime deadline);
@@ -155,7 +160,11 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<ReadResult>> ScanInTurn(ReadQuery query);
   runtime::Task<absl::StatusOr<ReadResult>> ScanAtOnce(std::vector<ScanQuery> queries,
                                                        LockMode mode, RowProgramPtr program);
-  runtime::Task<absl::StatusOr<ScanPage>> ScanLocked(ScanQuery query, LockMode mode);
+  // Whether the scans take shared locks, and one of them goes to another region.
+  bool ShouldScanTogether(const ReadQuery& query) const;
+  // Scans of different groups run at once.
+  runtime::Task<absl::StatusOr<ReadResult>> ScanLocked(std::vector<ScanQuery> queries,
+                                                       LockMode mode);
   // Locks and reads one shard's part of a scan. Errors are refusals.
   runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,
                                      MonotonicTime deadline);
@@ -167,8 +176,11 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<ReadResult>> GetUnderSafeTime(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<ScanPage>> ScanUnderSafeTime(ScanQuery query);
 
-  bool ShouldReadAhead(const std::vector<Key>& keys) const;
-  runtime::Task<absl::StatusOr<ReadResult>> GetAhead(std::vector<Key> keys, LockMode mode);
+  // `fetches` is false if the values are at hand.
+  bool ShouldReadAhead(const std::vector<Key>& keys, bool fetches) const;
+  bool HasNearReplica(const ShardLocation& shard) const;
+  runtime::Task<absl::StatusOr<ReadResult>> GetAhead(Lookup lookup,
+                                                     std::optional<EarlierValues> earlier);
   runtime::Task<absl::Status> GetAheadIn(std::vector<size_t> positions, Lookup* lookup);
   // After an abort, makes later transactions lock the keys that this one has read ahead.
   void NoteContendedKeys() const;
@@ -305,6 +317,7 @@ class ReadWrite final : public Transaction {
   WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;
   ForeseenLocks foreseen_;
+  DistantRows distant_rows_;
   ReadSet reads_;
   Speculation speculation_;
   bool spares_locks_;

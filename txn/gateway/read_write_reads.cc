@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -41,6 +43,26 @@ proto::AccessRequest::OnConflict OnConflictFor(AtConflict at_conflict) {
                                           : proto::AccessRequest::WAIT;
 }
 
+using Stretches = std::vector<PageMaker::Stretch>;
+
+// Returns what each page reads next. A page sits out if an earlier one asks the same group.
+absl::StatusOr<std::vector<Stretches>> NextRound(const std::vector<PageMaker>& pages,
+                                                 const ShardMap& map) {
+  std::vector<Stretches> round(pages.size());
+  std::set<GroupId> asked;
+  const auto is_asked = [&asked](const PageMaker::Stretch& one) {
+    return asked.contains(one.group);
+  };
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (pages[i].done()) continue;
+    ASSIGN_OR_RETURN(Stretches next, pages[i].NextStretches(map));
+    if (std::ranges::any_of(next, is_asked)) continue;
+    for (size_t j = 0; i + 1 < pages.size() && j < next.size(); ++j) asked.insert(next[j].group);
+    round[i] = std::move(next);
+  }
+  return round;
+}
+
 // Reads one page of `stretch`, the first part of the query's range.
 Task<absl::Status> ScanStretch(ReadOnly* snapshot, ScanQuery query, KeyRange stretch,
                                RowProgramPtr program, ScanPage* page) {
@@ -64,6 +86,7 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
   };
   if (!query.scans.empty()) {
     CHECK(query.keys.empty()) << "a read has either keys or scans";
+    if (ShouldScanTogether(query)) return ScanLocked(std::move(query.scans), LockMode::kShared);
     if (!query.lock || !query.at_once || may_spare(query.scans.front().range.start)) {
       return ScanInTurn(std::move(query));
     }
@@ -72,11 +95,33 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
   if (!query.lock) return GetUnrecorded(std::move(query.keys));
   const LockMode mode = *query.lock;
   if (query.changed_since) return FindChange(std::move(query.keys), mode, *query.changed_since);
-  if (query.at_conflict == AtConflict::kWait && !query.keys.empty()) {
-    if (std::ranges::all_of(query.keys, may_spare)) return GetUnderSafeTime(std::move(query.keys));
-    if (speculation_.reads_ahead) return GetAhead(std::move(query.keys), mode);
+  Lookup lookup{std::move(query.keys), mode, OnConflictFor(query.at_conflict),
+                query.may_lock_later};
+  if (query.at_conflict == AtConflict::kWait && !lookup.keys.empty()) {
+    if (std::ranges::all_of(lookup.keys, may_spare))
+      return GetUnderSafeTime(std::move(lookup.keys));
+    if (speculation_.reads_ahead) return GetAhead(std::move(lookup), std::move(query.earlier));
   }
-  return LookUp({std::move(query.keys), mode, OnConflictFor(query.at_conflict)});
+  return LookUp(std::move(lookup));
+}
+
+bool ReadWrite::HasDistantLeader(GroupId group) const {
+  const std::optional<runtime::NodeId> leader = core_.caller().LeaderOf(group);
+  return leader && core_.replicas().IsDistant(*leader);
+}
+
+bool ReadWrite::ShouldScanTogether(const ReadQuery& query) const {
+  if (query.scans.size() < 2 || query.lock != LockMode::kShared || query.at_once ||
+      query.program != nullptr) {
+    return false;
+  }
+  bool distant = false;
+  for (const ScanQuery& scan : query.scans) {
+    if (query.lock_is_optional && MaySpareLock(scan.range.start)) return false;
+    const std::optional<ShardLocation> shard = core_.map().Find(scan.range.start);
+    distant = distant || (shard && HasDistantLeader(shard->group));
+  }
+  return distant;
 }
 
 Task<absl::StatusOr<ReadResult>> ReadWrite::ScanInTurn(ReadQuery query) {
@@ -91,7 +136,10 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanInTurn(ReadQuery query) {
     } else if (spares) {
       page = co_await ScanUnderSafeTime(std::move(scan));
     } else {
-      page = co_await ScanLocked(std::move(scan), *query.lock);
+      std::vector<ScanQuery> one;
+      one.push_back(std::move(scan));
+      CO_ASSIGN_OR_RETURN(ReadResult locked, co_await ScanLocked(std::move(one), *query.lock));
+      page = std::move(locked.pages.front());
     }
     CO_RETURN_IF_ERROR(page.status());
     if (query.program != nullptr) page->rows = query.program->Run(page->rows);
@@ -147,11 +195,29 @@ absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
   return absl::OkStatus();
 }
 
+// TX-LOCK-LATER: the lock under which a row was read keeps it as it is.
+void ReadWrite::FindDistantRows(Lookup* lookup) {
+  if (lookup->on_conflict != proto::AccessRequest::WOUND || lookup->mode < LockMode::kShared)
+    return;
+  for (size_t i = 0; i < lookup->keys.size(); ++i) {
+    const DistantRows::Row* const row = distant_rows_.Find(lookup->keys[i]);
+    if (row == nullptr || lookup->done[i]) continue;
+    if (row->held < lookup->mode) {
+      if (!lookup->may_lock_later) continue;
+      core_.world().experiments().Probe("txn.lock_postponed");
+      distant_rows_.Postpone(lookup->keys[i], lookup->mode);
+    }
+    if (!lookup->written[i]) lookup->values[i] = row->value;
+    lookup->done[i] = true;
+  }
+}
+
 Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
   MonotonicTime deadline = core_.Deadline();
   absl::Status status = FindWrites(&lookup);
+  FindDistantRows(&lookup);
   while (status.ok()) {
     std::map<GroupId, std::vector<size_t>> positions;
     std::optional<ShardLocation> shard;
@@ -206,11 +272,17 @@ Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positi
     }
   }
   if (read.locks.empty()) co_return absl::OkStatus();
+  // Only a write waits for the locks of earlier writes. A read with NOWAIT must not.
+  if (lookup->may_lock_later)
+    std::ranges::move(distant_rows_.TakePostponed(group), std::back_inserter(read.locks));
   read.existence_gets = lookup->mode == LockMode::kExistence ? get.size() : sought.size();
   CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
   for (size_t i = 0; i < sought.size(); ++i) {
     if (reply.found.cells[own_cells + i]) foreseen_.Found(std::move(sought[i]));
   }
+  // The row of a proposed commit may never be stored.
+  const bool keeps_rows =
+      lookup->mode >= LockMode::kShared && !speculation_.follows_writers && HasDistantLeader(group);
   size_t next = 0;
   for (const size_t i : positions) {
     lookup->done[i] = true;
@@ -220,22 +292,29 @@ Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positi
     } else if (!lookup->written[i]) {
       std::optional<storage::Cell>& cell = reply.found.cells[next++];
       if (cell) lookup->values[i] = std::move(cell->value);
+      if (keeps_rows) distant_rows_.Add(lookup->keys[i], lookup->values[i], group, lookup->mode);
     }
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<ScanPage>> ReadWrite::ScanLocked(ScanQuery query, LockMode mode) {
+Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> queries,
+                                                       LockMode mode) {
+  CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
   MonotonicTime deadline = core_.Deadline();
-  PageMaker page(query, &writes_);
-  while (!page.done()) {
-    absl::StatusOr<std::vector<PageMaker::Stretch>> stretches = page.NextStretches(core_.map());
-    if (!stretches.ok()) co_return Fail(stretches.status());
+  std::vector<PageMaker> pages;
+  pages.reserve(queries.size());
+  for (ScanQuery& query : queries) pages.emplace_back(std::move(query), &writes_);
+  while (!std::ranges::all_of(pages, &PageMaker::done)) {
+    absl::StatusOr<std::vector<Stretches>> round = NextRound(pages, core_.map());
+    if (!round.ok()) co_return Fail(round.status());
     std::vector<Task<absl::Status>> tasks;
-    for (PageMaker::Stretch& stretch : *stretches) {
-      ledger_.At(stretch.group);  // TX-DEADLOCK: each request names the groups of the others.
-      tasks.push_back(ScanIn(&stretch, mode, deadline));
+    for (Stretches& stretches : *round) {
+      for (PageMaker::Stretch& stretch : stretches) {
+        ledger_.At(stretch.group);  // TX-DEADLOCK: each request names the groups of the others.
+        tasks.push_back(ScanIn(&stretch, mode, deadline));
+      }
     }
     const absl::Status read = co_await AllOrFirstError(std::move(tasks));
     SpendOnLocks(TimelineStep::Kind::kRead);
@@ -246,10 +325,15 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::ScanLocked(ScanQuery query, LockMode m
     }
     deadline = core_.Deadline();  // A page may need any number of requests over deleted rows.
     CO_RETURN_IF_ERROR(CheckOpen());
-    page.AddAll(*std::move(stretches));
+    for (size_t i = 0; i < pages.size(); ++i) pages[i].AddAll(std::move((*round)[i]));
   }
-  CO_RETURN_IF_ERROR(co_await FinishRead(page.status()));
-  co_return page.Take();
+  absl::Status status;
+  for (const PageMaker& page : pages) status.Update(page.status());
+  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
+  ReadResult result;
+  result.pages.reserve(pages.size());
+  for (PageMaker& page : pages) result.pages.push_back(page.Take());
+  co_return result;
 }
 
 Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
@@ -372,7 +456,13 @@ void ReadWrite::Speculate(Speculation speculation) {
   if (!core_.world().level().Allows(runtime::feature::kReadAhead)) speculation_.reads_ahead = false;
 }
 
-bool ReadWrite::ShouldReadAhead(const std::vector<Key>& keys) const {
+bool ReadWrite::HasNearReplica(const ShardLocation& shard) const {
+  if (std::ranges::count(shard.nodes, core_.world().node()) > 0) return true;
+  const auto is_distant = [this](runtime::NodeId node) { return core_.replicas().IsDistant(node); };
+  return HasDistantLeader(shard.group) && !std::ranges::all_of(shard.nodes, is_distant);
+}
+
+bool ReadWrite::ShouldReadAhead(const std::vector<Key>& keys, bool fetches) const {
   const size_t earlier = reads_.Count(Ground::kNone);
   if (earlier + keys.size() > kKeysAheadMax) return false;
   const MonotonicTime now = GatewayCore::Now();
@@ -380,22 +470,30 @@ bool ReadWrite::ShouldReadAhead(const std::vector<Key>& keys) const {
   for (const Key& key : keys) {
     const std::optional<ShardLocation> shard = core_.map().Find(key);
     if (!shard || shard->nodes.size() <= 1) return false;
-    const bool is_near = std::ranges::count(shard->nodes, core_.world().node()) > 0;
+    const bool is_near = !fetches || HasNearReplica(*shard);
     if (!is_near || core_.contended_keys().Contains(key, now)) return false;
     saves_a_trip = saves_a_trip || !core_.caller().LeadsHere(shard->group);
   }
   return saves_a_trip;
 }
 
-Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(std::vector<Key> keys, LockMode mode) {
+Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(Lookup lookup,
+                                                     std::optional<EarlierValues> earlier) {
   CO_RETURN_IF_ERROR(CheckOpen());
+  // Older values may be wrong although no newer version is left to show it.
+  const bool at_hand = earlier && writes_.empty() &&
+                       earlier->at + kAheadStalenessMax > core_.NowLatest().value_or(kForGood);
   // After one read with locks, all further ones take them too.
-  speculation_.reads_ahead = speculation_.reads_ahead && ShouldReadAhead(keys);
-  Lookup lookup{std::move(keys), mode, proto::AccessRequest::WOUND};
+  speculation_.reads_ahead = speculation_.reads_ahead && ShouldReadAhead(lookup.keys, !at_hand);
   if (!speculation_.reads_ahead) co_return co_await LookUp(std::move(lookup));
   Spend(TimelineStep::Kind::kSession);
   core_.world().experiments().Probe("txn.read_ahead");
   foreseen_.Set({});  // The commit takes all locks at once.
+  if (at_hand) {
+    for (Key& key : lookup.keys)
+      reads_.AddUnlocked(Ground::kNone, {PointRange(std::move(key)), lookup.mode}, earlier->at);
+    co_return ReadResult{.values = std::move(earlier->values)};
+  }
   lookup.values.resize(lookup.keys.size());
   std::map<GroupId, std::vector<size_t>> positions;
   for (size_t i = 0; i < lookup.keys.size(); ++i) {

@@ -56,6 +56,7 @@ class ReplicaCaller {
   runtime::Task<absl::StatusOr<ReplicaRows>> Ask(runtime::NodeId node, ReplicaRead read,
                                                  runtime::Duration timeout);
   void SetDistant(std::set<runtime::NodeId> nodes) { nearest_.SetDistant(std::move(nodes)); }
+  bool IsDistant(runtime::NodeId node) const { return nearest_.IsDistant(node); }
 
  private:
   using Candidates = std::vector<Nearest::Candidate>;
