@@ -207,7 +207,8 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> ConfirmAllLocks();
   // Returns whether the safe times now leave enough time to commit the plan.
   runtime::Task<absl::StatusOr<bool>> RenewSafeTimeFor(const Plan* plan);
-  runtime::Task<absl::Status> LockInPlaceOfSafeTime(MonotonicTime deadline);
+  runtime::Task<absl::Status> LockInPlaceOfSafeTime(const Plan* plan, MonotonicTime deadline);
+  bool WritesAhead(const Plan& plan) const;
   // Returns a timestamp above every write that came before the locks (TX-LOCKED-SNAPSHOT).
   absl::StatusOr<runtime::Timestamp> TimeUnderLocks() const;
 

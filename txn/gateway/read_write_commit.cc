@@ -180,7 +180,7 @@ Task<absl::Status> ReadWrite::ExtendForCommit(PendingCommit* commit) {
     const absl::StatusOr<bool> renewed = co_await RenewSafeTimeFor(&commit->plan);
     if (!renewed.ok()) co_return Fail(renewed.status());
     if (*renewed) co_return CheckOpen();
-    const absl::Status locked = co_await LockInPlaceOfSafeTime(commit->deadline);
+    const absl::Status locked = co_await LockInPlaceOfSafeTime(&commit->plan, commit->deadline);
     if (!locked.ok()) co_return Fail(locked);
     CO_RETURN_IF_ERROR(CheckOpen());
     // With those locks, the commit may need more groups than one.

@@ -153,12 +153,15 @@ Task<absl::Status> ReadWrite::RenewSafeTime(Duty duty, Timestamp at_least) {
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<bool>> ReadWrite::RenewSafeTimeFor(const Plan* plan) {
-  // A shard whose safe time lies ahead would put the commit above the safe times of the others.
-  const auto is_ahead = [this](const auto& one) {
+// A shard whose safe time lies ahead would put the commit above the safe times of the others.
+bool ReadWrite::WritesAhead(const Plan& plan) const {
+  return std::ranges::any_of(plan, [this](const auto& one) {
     return !one.second.empty() && core_.HasLocalReads(one.second.front().key);
-  };
-  if (!spares_locks_ || !staged_.empty() || std::ranges::any_of(*plan, is_ahead)) co_return false;
+  });
+}
+
+Task<absl::StatusOr<bool>> ReadWrite::RenewSafeTimeFor(const Plan* plan) {
+  if (!spares_locks_ || !staged_.empty() || WritesAhead(*plan)) co_return false;
   CO_ASSIGN_OR_RETURN(Timestamp now, core_.NowLatest());
   const runtime::Duration way = core_.world().network().round_trip() / 2;
   // A replica answers with the safe time that it has, and does not wait for a later one.
@@ -170,11 +173,19 @@ Task<absl::StatusOr<bool>> ReadWrite::RenewSafeTimeFor(const Plan* plan) {
   co_return reads_.HoldsThrough(Ground::kSafeTime) >= now + kSafeTimeLeftMin;
 }
 
-Task<absl::Status> ReadWrite::LockInPlaceOfSafeTime(MonotonicTime deadline) {
+Task<absl::Status> ReadWrite::LockInPlaceOfSafeTime(const Plan* plan, MonotonicTime deadline) {
   core_.world().experiments().Probe("txn.promised_read_locked");
   spares_locks_ = false;
+  const size_t first_step = timeline_ ? timeline_->steps().size() : 0;
   for (Duty& duty : reads_.Duties(Ground::kSafeTime, kForGood)) {
     CO_RETURN_IF_ERROR(co_await LockUnchanged(std::move(duty), {}, deadline));
+  }
+  if (timeline_) {
+    const char* const why = !staged_.empty()     ? "the transaction is large"
+                            : WritesAhead(*plan) ? "the transaction writes such a table"
+                                                 : "the leader's promise ends too soon";
+    timeline_->Explain(first_step, TimelineStep::Kind::kLock,
+                       absl::StrCat("locks the rows of local reads, because ", why));
   }
   co_return absl::OkStatus();
 }

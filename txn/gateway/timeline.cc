@@ -58,6 +58,12 @@ void Timeline::Add(TimelineStep::Kind kind, Duration length, MonotonicTime now,
   end_ = end_ + length;
 }
 
+void Timeline::Explain(size_t first, TimelineStep::Kind kind, const std::string& detail) {
+  for (size_t i = first; i < steps_.size(); ++i) {
+    if (steps_[i].kind == kind) steps_[i].detail = detail;
+  }
+}
+
 void Timeline::AddBeside(TimelineStep::Kind kind, Duration before, Duration length,
                          storage::GroupId group) {
   if (length <= Duration(0)) return;

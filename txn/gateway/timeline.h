@@ -6,6 +6,7 @@
 #ifndef TXN_GATEWAY_TIMELINE_H_
 #define TXN_GATEWAY_TIMELINE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -38,7 +39,7 @@ struct TimelineStep {
   runtime::Duration begin{};  // The offset from the start of the timeline.
   runtime::Duration length{};
   storage::GroupId group = {};   // 0 unless the step concerns exactly one group.
-  std::string detail = {};       // For a lock wait, a description of the blocker.
+  std::string detail = {};       // The blocker of a lock wait, or the reason for a step.
   runtime::NodeId leader = {};   // The node that led `group` at the time.
   runtime::NodeId gateway = {};  // Set if another node took the step, for a forwarded statement.
 
@@ -67,6 +68,9 @@ class Timeline {
                   storage::GroupId group) {
     AddBeside(kind, end_ - from, to - from, group);
   }
+
+  // Gives the steps of this kind from number `first` on a reason.
+  void Explain(size_t first, TimelineStep::Kind kind, const std::string& detail);
 
   const std::vector<TimelineStep>& steps() const { return steps_; }
   runtime::Duration total() const { return end_ - begin_; }
