@@ -8,6 +8,7 @@
 #include "runtime/backoff.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
+#include "runtime/network.h"
 #include "runtime/random.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -34,6 +35,7 @@ struct AdvisoryLocks::Lease {
 
   const uint64_t id;
   size_t tickets = 0;
+  runtime::MonotonicTime wanted_until = runtime::MonotonicTime::Min();  // Even without tickets.
   // Sessions on other loops read `row.until()` and `revoked`.
   NodeLease row;
   std::atomic<bool> revoked = false;
@@ -46,6 +48,10 @@ constexpr Duration kPollMax = std::chrono::milliseconds(100);
 constexpr Duration kDeadlockCheckEvery = std::chrono::seconds(1);
 // Bounds the clean-up that a cancelled statement or a stopping node waits for.
 constexpr Duration kCleanUpMax = std::chrono::seconds(2);
+// From this round trip on, a node saves trips: it guesses queues, and keeps an idle lease.
+constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(10);
+constexpr Duration kIdleLeaseMax = std::chrono::minutes(10);
+constexpr size_t kWrittenQueuesMax = 256;
 
 storage::Key LeaseKey(uint64_t id) { return SystemKey(SystemRows::kAdvisoryLeases, id); }
 
@@ -61,10 +67,37 @@ absl::Status WriteQueue(txn::Transaction* transaction, const AdvisoryKey& key,
   return transaction->Put(EncodeAdvisoryKey(key), EncodeAdvisoryQueue(queue));
 }
 
-Task<absl::StatusOr<AdvisoryQueue>> LockQueue(txn::Transaction* transaction, AdvisoryKey key) {
-  CO_ASSIGN_OR_RETURN(const txn::Values rows, co_await transaction->Get({EncodeAdvisoryKey(key)},
-                                                                        txn::LockMode::kExclusive));
-  co_return QueueOf(rows.front());
+Task<absl::StatusOr<AdvisoryQueue>> LockQueue(txn::Transaction* transaction, AdvisoryKey key,
+                                              std::optional<txn::EarlierValues> earlier = {}) {
+  txn::ReadQuery query{.keys = {EncodeAdvisoryKey(key)},
+                       .lock = txn::LockMode::kExclusive,
+                       .earlier = std::move(earlier)};
+  CO_ASSIGN_OR_RETURN(const txn::ReadResult read, co_await transaction->Read(std::move(query)));
+  co_return QueueOf(read.values.front());
+}
+
+// One attempt of AdvisoryLocks::Change(). `stored` receives the queue if it is written.
+template <typename Edit>
+Task<absl::Status> EditQueue(txn::Transaction* transaction, AdvisoryKey key,
+                             std::optional<txn::EarlierValues> earlier, const Edit* edit,
+                             std::optional<AdvisoryQueue>* stored) {
+  stored->reset();
+  CO_ASSIGN_OR_RETURN(AdvisoryQueue queue,
+                      co_await LockQueue(transaction, key, std::move(earlier)));
+  const absl::StatusOr<bool> changed = co_await (*edit)(transaction, &queue);
+  if (!changed.ok()) {
+    // The error may follow from a wrong guess.
+    if (!transaction->lost()) CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+    co_return changed.status();
+  }
+  if (!*changed) co_return absl::OkStatus();
+  co_return WriteQueue(transaction, key, stored->emplace(std::move(queue)));
+}
+
+Task<absl::StatusOr<bool>> RemoveRequest(AdvisoryRequest request, txn::Transaction* /*transaction*/,
+                                         AdvisoryQueue* queue) {
+  std::erase_if(*queue, std::bind_front(&AdvisoryRequest::Is, request));
+  co_return true;
 }
 
 std::set<uint64_t> LeasesOf(const AdvisoryQueue& queue) {
@@ -163,6 +196,8 @@ Task<absl::Status> Purge(txn::Transaction* transaction, txn::Gateway* gateway,
 // An expired lease can still be written again as long as no other node has revoked it.
 Task<absl::Status> PutLease(AdvisoryLocks::Lease* lease, LeaseMark mark,
                             txn::Transaction* transaction) {
+  // The first write needs the lock too. Otherwise a try with an unknown outcome could commit after
+  // the next, and shorten the lease or bring it back after its revocation.
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
                       co_await transaction->Get({LeaseKey(lease->id)}, txn::LockMode::kExclusive));
   if (lease->row.written().is_set() && !rows.front()) {
@@ -195,6 +230,29 @@ Task<void> AdvisoryLocks::Close() {
       .IgnoreError();
 }
 
+bool AdvisoryLocks::IsFar() const { return world_.network().round_trip() >= kDistantRoundTrip; }
+
+// TX-READ-AHEAD: the commit fails if the queue has changed since the guess.
+Task<absl::Status> AdvisoryLocks::Change(AdvisoryKey key, bool guesses, Edit edit) {
+  guesses = guesses && IsFar();
+  std::optional<AdvisoryQueue> stored;
+  const txn::Gateway::Body attempt = [&](txn::Transaction* transaction) {
+    std::optional<txn::EarlierValues> earlier;
+    if (std::exchange(guesses, false)) {
+      transaction->Speculate({.reads_ahead = true});
+      // A near replica may not have this node's last write yet.
+      const auto own = std::ranges::find(written_, key, &Written::key);
+      if (own != written_.end()) earlier = {{EncodeAdvisoryQueue(own->queue)}, own->at};
+    }
+    return EditQueue(transaction, key, std::move(earlier), &edit, &stored);
+  };
+  CO_ASSIGN_OR_RETURN(const Timestamp at, co_await gateway_.Run(attempt));
+  if (!stored || !IsFar()) co_return absl::OkStatus();
+  written_.push_front({key, *std::move(stored), at});
+  if (written_.size() > kWrittenQueuesMax) written_.pop_back();
+  co_return absl::OkStatus();
+}
+
 // --- Acquiring ---
 
 Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquire(Wanted wanted) {
@@ -203,6 +261,10 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
 
 Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::AcquireAtHome(
     Wanted wanted) {
+  if (lease_ != nullptr && lease_->tickets == 0 && !truetime_.Before(lease_->row.until())) {
+    // An idle lease that has expired is not worth reviving.
+    std::exchange(lease_, nullptr)->wanted_until = runtime::MonotonicTime::Min();
+  }
   if (lease_ == nullptr || lease_->revoked) {
     lease_ = std::make_shared<Lease>(world_.random().Next(), &liveness_, &gateway_);
     scope_.Spawn(KeepLease(lease_));
@@ -217,6 +279,7 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
                                   .node = world_.node().value()},
                       .lease = lease_};
   ++ticket.lease->tickets;
+  if (IsFar()) lease_->wanted_until = home_.Now() + kIdleLeaseMax;
   const absl::StatusOr<bool> granted = co_await Obtain(&ticket, wanted.wait);
   if (granted.ok()) {
     if (*granted) co_return ticket;
@@ -237,20 +300,19 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Obtain(const Ticket* ticket, bool wait
   }
   CO_RETURN_IF_ERROR(leased);
   bool granted = false;
-  const txn::Gateway::Body request = [&](txn::Transaction* transaction) {
-    return Request(transaction, ticket, wait, &granted);
-  };
-  for (;;) {
-    CO_RETURN_IF_ERROR((co_await gateway_.Run(request)).status());
+  const Edit request = std::bind_front(&AdvisoryLocks::Request, this, ticket, wait, &granted);
+  for (bool first = true;; first = false) {
+    CO_RETURN_IF_ERROR(co_await Change(ticket->key, /*guesses=*/first, request));
     if (granted || !wait) co_return granted;
     CO_RETURN_IF_ERROR(co_await WaitForTurn(ticket));
   }
 }
 
-Task<absl::Status> AdvisoryLocks::Request(txn::Transaction* transaction, const Ticket* ticket,
-                                          bool wait, bool* granted) {
+Task<absl::StatusOr<bool>> AdvisoryLocks::Request(const Ticket* ticket, bool wait, bool* granted,
+                                                  txn::Transaction* transaction,
+                                                  AdvisoryQueue* edited) {
   const auto is_own = std::bind_front(&AdvisoryRequest::Is, ticket->request);
-  CO_ASSIGN_OR_RETURN(AdvisoryQueue queue, co_await LockQueue(transaction, ticket->key));
+  AdvisoryQueue& queue = *edited;
   if (std::ranges::none_of(queue, is_own)) queue.push_back(ticket->request);
   // Only the leases in the way matter, and this node's own if it may have expired.
   std::set<uint64_t> doubtful = LeasesOf(BlockersOf(ticket->request, queue));
@@ -262,8 +324,7 @@ Task<absl::Status> AdvisoryLocks::Request(txn::Transaction* transaction, const T
   if (own == queue.end())
     co_return absl::UnavailableError("this node's lease for advisory locks has expired");
   *granted = own->granted = BlockersOf(*own, queue).empty();
-  if (!*granted && !wait) co_return absl::OkStatus();
-  co_return WriteQueue(transaction, ticket->key, queue);
+  co_return *granted || wait;
 }
 
 Task<absl::Status> AdvisoryLocks::WaitForTurn(const Ticket* ticket) {
@@ -308,7 +369,13 @@ Task<absl::Status> AdvisoryLocks::TryRelease(const std::vector<Ticket>* tickets)
   const txn::Gateway::Body withdraw = [tickets](txn::Transaction* transaction) {
     return Withdraw(transaction, tickets);
   };
-  CO_RETURN_IF_ERROR((co_await gateway_.Run(withdraw)).status());
+  if (tickets->size() == 1) {
+    const Ticket& only = tickets->front();
+    CO_RETURN_IF_ERROR(
+        co_await Change(only.key, /*guesses=*/true, std::bind_front(RemoveRequest, only.request)));
+  } else {
+    CO_RETURN_IF_ERROR((co_await gateway_.Run(withdraw)).status());
+  }
   for (const Ticket& ticket : *tickets) --ticket.lease->tickets;
   released_.Set();
   released_.Reset();
@@ -334,7 +401,9 @@ Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::ListAtHome() {
 // --- The lease ---
 
 Task<void> AdvisoryLocks::KeepLease(std::shared_ptr<Lease> lease) {
-  const auto wanted = [&lease] { return lease->tickets > 0 && !lease->revoked; };
+  const auto wanted = [&lease] {
+    return (lease->tickets > 0 || runtime::Now() < lease->wanted_until) && !lease->revoked;
+  };
   // A request may arrive before this task resumes.
   while (wanted()) {
     if (!(co_await lease->row.KeepWhile(wanted, std::bind_front(PutLease, lease.get()))).ok())

@@ -12,6 +12,7 @@
 #define SQL_COORDINATION_ADVISORY_LOCKS_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -76,12 +77,25 @@ class AdvisoryLocks {
   runtime::Task<absl::StatusOr<AdvisoryQueues>> List();
 
  private:
+  // A queue as this node has committed it.
+  struct Written {
+    AdvisoryKey key;
+    AdvisoryQueue queue;
+    runtime::Timestamp at;
+  };
+  using Edit =
+      std::function<runtime::Task<absl::StatusOr<bool>>(txn::Transaction*, AdvisoryQueue*)>;
+
   // These run on `home_`.
+  bool IsFar() const;
+  // Commits an edit of a queue, which returns whether to store it. With `guesses`, the first attempt
+  // far from the leader starts from an earlier state of the queue, and so takes one request.
+  runtime::Task<absl::Status> Change(AdvisoryKey key, bool guesses, Edit edit);
   runtime::Task<absl::StatusOr<std::optional<Ticket>>> AcquireAtHome(Wanted wanted);
   runtime::Task<absl::StatusOr<bool>> Obtain(const Ticket* ticket, bool wait);
   // Grants the request if possible. Otherwise queues it if `wait` is set.
-  runtime::Task<absl::Status> Request(txn::Transaction* transaction, const Ticket* ticket,
-                                      bool wait, bool* granted);
+  runtime::Task<absl::StatusOr<bool>> Request(const Ticket* ticket, bool wait, bool* granted,
+                                              txn::Transaction* transaction, AdvisoryQueue* edited);
   runtime::Task<absl::Status> WaitForTurn(const Ticket* ticket);
   runtime::Task<absl::Status> ReleaseAtHome(std::vector<Ticket> tickets);
   runtime::Task<absl::Status> TryRelease(const std::vector<Ticket>* tickets);
@@ -98,7 +112,8 @@ class AdvisoryLocks {
   txn::Gateway& gateway_;
   NodeLiveness& liveness_;
   runtime::Executor& home_;
-  std::shared_ptr<Lease> lease_;  // Null while the node has no requests.
+  std::shared_ptr<Lease> lease_;  // Null unless the node has requests, or has had some lately.
+  std::deque<Written> written_;   // The last few, the newest first.
   uint64_t requests_made_ = 0;
   runtime::Event released_;
   runtime::TaskScope scope_;
