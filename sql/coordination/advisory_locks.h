@@ -88,8 +88,8 @@ class AdvisoryLocks {
 
   // These run on `home_`.
   bool IsFar() const;
-  // Commits an edit of a queue, which returns whether to store it. With `guesses`, the first attempt
-  // far from the leader starts from an earlier state of the queue, and so takes one request.
+  // Commits an edit of a queue, which returns whether to store it. With `guesses`, a node that is
+  // far from the others first tries an earlier state of the queue, which saves the read.
   runtime::Task<absl::Status> Change(AdvisoryKey key, bool guesses, Edit edit);
   runtime::Task<absl::StatusOr<std::optional<Ticket>>> AcquireAtHome(Wanted wanted);
   runtime::Task<absl::StatusOr<bool>> Obtain(const Ticket* ticket, bool wait);

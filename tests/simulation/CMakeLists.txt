@@ -21,6 +21,7 @@ add_isochron_test(
     steering_test.cc
     true_reads_test.cc
     zoned_cluster.cc
+    far_rows_test.cc
   LINK simulation
   LABELS simulation
   LONG "PX_LEASE$"

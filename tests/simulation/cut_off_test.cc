@@ -23,6 +23,12 @@ class CutOffRegion : public testing::Test {
          "CREATE TABLE users_eu PARTITION OF users FOR VALUES IN ('eu') WITH (zones = 'eu');"
          "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
          "CREATE TABLE news (id int PRIMARY KEY);"
+         "CREATE TABLE likes (id int PRIMARY KEY, news int REFERENCES news, stars int) "
+         "WITH (zones = 'eu');"
+         "CREATE TABLE replies (liked int REFERENCES likes ON DELETE CASCADE);"
+         "CREATE TABLE cards (region text, owner int, FOREIGN KEY (region, owner) REFERENCES users)"
+         "WITH (zones = 'eu');"
+         "INSERT INTO news VALUES (1); INSERT INTO likes VALUES (1, 1, 0);"
          "CREATE VIEW visited AS SELECT count(*) FROM visits;"
          "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
     // A shard whose replica is moving has four voters, and needs both sides for its majority.
@@ -47,6 +53,13 @@ class CutOffRegion : public testing::Test {
     EXPECT_EQ(zones_.TripsOf(answer), 0) << statements.back();
   }
 
+  void ExpectRefusedAtOnce(const std::vector<std::string>& statements) {
+    const ZonedCluster::Answer refused = zones_.Run(4, statements);
+    EXPECT_TRUE(refused.status.message().find("is cut off") != std::string::npos)
+        << statements.back() << ": " << refused.status;
+    EXPECT_EQ(zones_.TripsOf(refused), 0) << statements.back();
+  }
+
   ZonedCluster zones_{200ms, {"us", "asia", "eu", "eu", "eu"}};
 };
 
@@ -66,10 +79,41 @@ TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
 
   for (const char* text : {"SELECT * FROM news", "SELECT * FROM users", "DROP TABLE IF EXISTS t",
                            "INSERT INTO users VALUES ('us', 1)"}) {
-    const ZonedCluster::Answer refused = zones_.Run(4, {text});
-    EXPECT_TRUE(refused.status.message().find("is cut off") != std::string::npos) << refused.status;
-    EXPECT_EQ(zones_.TripsOf(refused), 0) << text;
+    ExpectRefusedAtOnce({text});
   }
+}
+
+// The table likes is in eu. It refers to news, and replies refer to it. Both are outside.
+TEST_F(CutOffRegion, RefusesOnlyWhatReachesOutside) {
+  const std::string add_star = "UPDATE likes SET stars = stars + 1, news = news WHERE id = 1";
+  ExpectNoTrip(3, {add_star});
+  for (const std::string level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    ExpectNoTrip(4, {"SET isochron.isolation_levels = on", "BEGIN ISOLATION LEVEL " + level,
+                     add_star, "COMMIT"});
+  }
+  ExpectNoTrip(5, {"INSERT INTO likes VALUES (2, NULL, 0)", "DELETE FROM likes WHERE id = 3",
+                   "INSERT INTO likes VALUES (1, 7) ON CONFLICT (id) DO UPDATE SET id = 1"});
+  ExpectNoTrip(5, {"INSERT INTO users VALUES ('eu', 9)", "INSERT INTO cards VALUES ('eu', 9)"});
+  EXPECT_EQ(zones_.Ask(4, "INSERT INTO cards VALUES ('eu', 8)"), "23503");
+
+  for (const char* text :
+       {"INSERT INTO likes VALUES (3, 1, 0)", "UPDATE likes SET news = 1 WHERE id = 2",
+        "DELETE FROM likes WHERE id = 2", "UPDATE likes SET id = 3 WHERE id = 2",
+        "INSERT INTO cards VALUES ('us', 1)",
+        // These read no row outside, but rely on a definition that may have changed.
+        "SELECT * FROM users_rest WHERE false",
+        "UPDATE likes SET stars = 0 FROM news WHERE false"}) {
+    ExpectRefusedAtOnce({text});
+    ExpectRefusedAtOnce({"BEGIN", text});
+  }
+
+  // The other side may change those two tables, but not the foreign key of a kept one.
+  Must(1, "ALTER TABLE news ADD title text; ALTER TABLE replies ADD body text");
+  EXPECT_EQ(zones_.Ask(1, "DROP TABLE news CASCADE"), "57P03");
+  ExpectNoTrip(3, {add_star});
+  zones_.universe().Partition({});
+  zones_.universe().RunFor(8s);
+  EXPECT_EQ(zones_.Ask(4, "DELETE FROM likes WHERE id = 1 RETURNING stars"), "5");
 }
 
 // The nodes take their catalog from the region's replica of the first shard, which has no leader.

@@ -66,6 +66,19 @@ TEST_F(LocalReadTrips, ReadsTakeNoTrip) {
   }
 }
 
+TEST_F(LocalReadTrips, TheTimelineSaysWhyACommitLocksItsReads) {
+  const auto reason = [this](const std::string& write) {
+    return zones_
+        .Run(1, {"SET isochron.keep_timeline = on", "BEGIN",
+                 "SELECT price FROM prices WHERE id = 4", write, "COMMIT",
+                 "SELECT max(detail) FROM isochron.timeline WHERE detail LIKE 'locks%'"})
+        .value;
+  };
+  EXPECT_EQ(reason("INSERT INTO orders VALUES (1, 4, 10)"), "NULL");
+  EXPECT_EQ(reason("UPDATE prices SET price = 11 WHERE id = 3"),
+            "locks the rows of local reads, because the transaction writes such a table");
+}
+
 TEST_F(LocalReadTrips, TheParameterCanBeTurnedOff) {
   const std::string options = "SELECT reloptions FROM pg_class WHERE relname = 'prices'";
   EXPECT_EQ(zones_.Ask(1, options), "{local_reads=on}");

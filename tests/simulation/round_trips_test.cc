@@ -169,6 +169,24 @@ TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
   }
 }
 
+// Node 3 leads the first shard. A commit there takes one trip, and one more from another node.
+TEST_F(RoundTrips, AnAdvisoryLockTakesOneCommitAndItsReleaseAnother) {
+  zones_.AwaitLeaders();
+  const std::string lock = "SELECT pg_advisory_xact_lock(1)";
+  for (const auto& [node, commit] : {std::pair(3, 1), std::pair(1, 2), std::pair(2, 2)}) {
+    EXPECT_EQ(zones_.Run(node, {lock}).status, absl::OkStatus());  // The node takes its lease.
+    zones_.universe().RunFor(12s);
+    EXPECT_EQ(zones_.TripsOf(zones_.Run(node, {lock})), 2 * commit) << "at node " << node;
+    EXPECT_EQ(zones_.TripsOf(zones_.Run(node, {"BEGIN", lock})), commit) << "at node " << node;
+    zones_.universe().RunFor(2s);
+  }
+  // Node 1 has just left the queue empty, so its next guess is wrong.
+  Must(lock);
+  zones_.KeepBusy(3, "SELECT pg_advisory_lock(1), pg_sleep(100)");
+  zones_.universe().RunFor(2 * kZoneTrip);
+  EXPECT_EQ(zones_.Ask(1, "SELECT pg_try_advisory_lock(1)"), "f");
+}
+
 // --- Reads for many rows (sql/exec/read_ahead.h) ---
 
 // User i has the posts i, 2000 + i and 4000 + i, and each post has one note with the same id.

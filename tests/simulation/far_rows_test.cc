@@ -1,0 +1,177 @@
+// Counts the round trips of lookups, blocks, serial keys and advisory locks whose rows are in other
+// regions (docs/regions.md). The client is in eu.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/simulation/zoned_cluster.h"
+
+namespace simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The partitions are read in the order asia, eu, us. Person n has the address "n@shop".
+constexpr char kPeopleSchema[] = R"(
+    CREATE TABLE people (region text, id int, email text, cents int DEFAULT 0,
+      PRIMARY KEY (region, id)) PARTITION BY LIST (region);
+    CREATE TABLE people_asia PARTITION OF people FOR VALUES IN ('asia') WITH (placement = 'asia');
+    CREATE TABLE people_eu PARTITION OF people FOR VALUES IN ('eu') WITH (placement = 'eu');
+    CREATE TABLE people_us PARTITION OF people FOR VALUES IN ('us') WITH (placement = 'us');
+    CREATE UNIQUE INDEX ON people (email, region);
+    CREATE TABLE directory (id int PRIMARY KEY, region text)
+      WITH (placement = 'everywhere', local_reads = on);
+    CREATE TABLE tickets (id serial PRIMARY KEY) WITH (placement = 'us');
+    CREATE SEQUENCE calls)";
+
+class FarRows : public testing::Test {
+ protected:
+  static constexpr int kClient = 2;
+
+  FarRows() {
+    Await("SELECT count(region) = 7 FROM isochron.nodes");
+    Must("SELECT isochron.create_placement('us', regions => 'us')");
+    Must("SELECT isochron.create_placement('eu', regions => 'eu')");
+    Must("SELECT isochron.create_placement('asia', 'asia, us, eu', survive => 'region')");
+    Must("SELECT isochron.create_placement('everywhere', regions => 'us, eu, asia')");
+    Must(kPeopleSchema);
+    Must("INSERT INTO directory VALUES (1, 'asia'), (2, 'eu'), (3, 'us'), (4, 'us'), (5, 'us')");
+    Must("INSERT INTO people SELECT region, id, id || '@shop' FROM directory");
+    Await("SELECT bool_and(met) FROM isochron.named_placements");
+    cluster_.universe().RunFor(5s);
+  }
+
+  void Must(const std::string& text) {
+    EXPECT_EQ(cluster_.Run(1, {text}).status, absl::OkStatus()) << text;
+  }
+  void Await(const std::string& text) {
+    for (int tries = 0; tries < 60 && cluster_.Ask(1, text) != "t"; ++tries)
+      cluster_.universe().RunFor(2s);
+    EXPECT_EQ(cluster_.Ask(1, text), "t") << text;
+  }
+  // Returns the last value and the trips, such as "3 in 1". The first runs find the leaders.
+  std::string Measure(const std::vector<std::string>& statements, int runs = 3) {
+    ZonedCluster::Answer answer;
+    for (int run = 0; run < runs; ++run) {
+      cluster_.universe().RunFor(300ms);
+      answer = cluster_.Run(kClient, statements);
+      EXPECT_EQ(answer.status, absl::OkStatus()) << statements.back();
+    }
+    return absl::StrCat(answer.value, " in ", cluster_.TripsOf(answer));
+  }
+
+  void ExpectPartitionsAskedAtOnce();
+  void ExpectOnlyNeededPartitionsAsked();
+  void ExpectShortBlocks();
+  void ExpectNoLostUpdate();
+
+  ZonedCluster cluster_{80ms, {"us", "eu", "asia", "us", "eu", "us", "eu"}};
+};
+
+void FarRows::ExpectPartitionsAskedAtOnce() {
+  const std::pair<const char*, const char*> lookups[] = {
+      {"SELECT email FROM people WHERE id = 2", "2@shop in 1"},
+      {"SELECT email FROM people WHERE id = 3", "3@shop in 1"},
+      {"SELECT email FROM people WHERE id = 3 AND region IN ('asia', 'us')", "3@shop in 1"},
+      {"SELECT id FROM people WHERE email = '3@shop'", "3 in 1"},
+      // The index lacks this column, so the row is a second read.
+      {"SELECT cents FROM people WHERE email = '3@shop'", "0 in 2"},
+      {"SELECT string_agg(id::text, '') FROM people", "12345 in 1"},
+      {"SELECT id FROM people ORDER BY email DESC LIMIT 2", "4 in 1"},
+      {"SELECT sum(p.id) FROM (VALUES ('asia', 1), ('us', 4)) v (region, id) "
+       "JOIN people p USING (region, id)",
+       "5 in 1"},
+  };
+  for (const auto& [text, expected] : lookups) {
+    EXPECT_EQ(Measure({text}), expected) << text;
+    for (const char* level : {"SERIALIZABLE", "READ COMMITTED"}) {
+      EXPECT_EQ(Measure({"SET isochron.isolation_levels = on",
+                         absl::StrCat("BEGIN ISOLATION LEVEL ", level), text, "COMMIT"},
+                        1),
+                expected)
+          << level << ": " << text;
+    }
+  }
+  const std::string by_directory = "SELECT email FROM directory JOIN people USING (region, id) ";
+  EXPECT_EQ(Measure({by_directory + "WHERE id = 2"}), "2@shop in 0");
+  EXPECT_EQ(Measure({by_directory + "WHERE id = 3"}), "3@shop in 1");
+
+  // Own writes are seen, and each volatile call is made once.
+  EXPECT_EQ(
+      cluster_
+          .Run(kClient,
+               {"BEGIN", "DELETE FROM people WHERE id = 4", "INSERT INTO people VALUES ('us', 6)",
+                "SELECT string_agg(id || ':' || nextval('calls'), ' ') FROM people", "ROLLBACK"})
+          .value,
+      "1:1 2:2 3:3 5:4 6:5");
+}
+
+// A block has locked a row of the last partition, and never ends.
+void FarRows::ExpectOnlyNeededPartitionsAsked() {
+  cluster_.KeepBusy(1,
+                    "BEGIN; UPDATE people SET cents = 1 WHERE region = 'us' AND id = 5; "
+                    "SELECT pg_sleep(100)");
+  cluster_.universe().RunFor(1s);
+  const auto run = [this](const char* text) {
+    return cluster_.Run(kClient, {"SET lock_timeout = '1s'", "BEGIN", text, "ROLLBACK"});
+  };
+  EXPECT_FALSE(run("SELECT cents FROM people").status.ok());
+  EXPECT_EQ(run("SELECT id + cents FROM people LIMIT 2").value, "2");
+  EXPECT_EQ(run("SELECT EXISTS (SELECT FROM people WHERE id + cents = 2)").value, "t");
+}
+
+std::string RowInAmerica(int id) { return absl::StrCat(" WHERE region = 'us' AND id = ", id); }
+std::string AddCent(int id) { return "UPDATE people SET cents = cents + 1" + RowInAmerica(id); }
+
+void FarRows::ExpectShortBlocks() {
+  const auto block = [this](const std::string& read) {
+    return Measure({"BEGIN", read, AddCent(3), AddCent(4), "COMMIT"}, 1);
+  };
+  EXPECT_EQ(block("SELECT cents FROM people" + RowInAmerica(3)), "0 in 3");
+  EXPECT_EQ(block("SELECT cents FROM people" + RowInAmerica(3) + " FOR UPDATE"), "1 in 3");
+  EXPECT_EQ(block("SELECT sum(cents) FROM people WHERE region = 'us' AND id IN (3, 4)"), "4 in 2");
+  EXPECT_EQ(block("SELECT cents FROM people" + RowInAmerica(5)), "0 in 4");
+  // A locking clause takes its lock at once.
+  const std::string read = "SELECT cents FROM people" + RowInAmerica(3);
+  EXPECT_EQ(Measure({"BEGIN", read, read + " FOR NO KEY UPDATE", "COMMIT"}, 1), "4 in 2");
+  EXPECT_EQ(Measure({"BEGIN", read, "SAVEPOINT s", AddCent(3), AddCent(3), "ROLLBACK TO s",
+                     AddCent(3), read, "COMMIT"},
+                    1),
+            "5 in 2");
+}
+
+// Blocks in two regions read a row and then change it. Each commit also adds a ticket.
+void FarRows::ExpectNoLostUpdate() {
+  const std::string surplus =
+      absl::StrCat("SELECT cents - (SELECT count(*) FROM tickets) FROM people", RowInAmerica(3));
+  const std::string before = cluster_.Ask(1, surplus);
+  const int tickets = std::stoi(cluster_.Ask(1, "SELECT count(*) FROM tickets"));
+  for (const int node : {2, 3, 5}) {
+    cluster_.KeepBusy(node, absl::StrCat("BEGIN; SELECT 1 FROM people", RowInAmerica(3), ";",
+                                         AddCent(3), "; INSERT INTO tickets DEFAULT VALUES; END"));
+  }
+  cluster_.universe().RunFor(5s);
+  EXPECT_EQ(cluster_.Ask(1, surplus), before);
+  EXPECT_GT(std::stoi(cluster_.Ask(1, "SELECT count(*) FROM tickets")), tickets + 3);
+}
+
+TEST_F(FarRows, PartitionsAreAskedAtOnce) {
+  ExpectPartitionsAskedAtOnce();
+  ExpectOnlyNeededPartitionsAsked();
+}
+
+TEST_F(FarRows, WritesTakeTheRoundTripsOfTheManual) {
+  // The client's node has never used this table, and a node in us holds a block of its keys.
+  Must("INSERT INTO tickets DEFAULT VALUES");
+  EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES RETURNING id"}, 1), "2 in 1");
+  EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES", "SELECT lastval()"}, 1), "3 in 1");
+  ExpectShortBlocks();
+  ExpectNoLostUpdate();
+}
+
+}  // namespace
+}  // namespace simulation
