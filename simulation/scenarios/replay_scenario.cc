@@ -6,7 +6,8 @@
 // told. Each change of a balance also adds an entry, whose id and time the client does not see. In
 // the order of either, an account's entries must add up to the balances that they note.
 // An increment loads a counter and saves the next number. It may fail, but only because the value
-// that it saw has changed. In the end each counter equals its committed increments.
+// that it saw has changed, or it has lost the lock of FOR UPDATE. In the end each counter equals its
+// committed increments.
 // One more client gives up its lock waits within a savepoint (TX-WITHDRAW), and commits nothing.
 #include <algorithm>
 #include <array>
@@ -179,7 +180,8 @@ class ClientsWithoutRetries {
   runtime::Task<absl::Status> Increment(workload::SqlConnection* connection) {
     const int64_t id = kRows + random_.Uniform(0, 1);
     const std::string where = absl::StrCat(" WHERE id = ", id);
-    const char* const lock = random_.Chance(0.3) ? " FOR UPDATE" : "";
+    const bool locks = random_.Chance(0.3);
+    const char* const lock = locks ? " FOR UPDATE" : "";
     auto results = co_await connection->Run("BEGIN; SELECT counter FROM accounts" + where + lock);
     if (!results.ok()) co_return Lost(results.status());
     const std::string seen = results->back().rows.at(0).at(0).value_or("");
@@ -190,7 +192,8 @@ class ClientsWithoutRetries {
       ++expected_.at(static_cast<size_t>(id)).second;
       co_return absl::OkStatus();
     }
-    if (!absl::StrContains(sql::ReportOf(results.status()).detail, "result of \"SELECT counter")) {
+    const char* const excuse = locks ? "lost an explicit lock" : "result of \"SELECT counter";
+    if (!absl::StrContains(sql::ReportOf(results.status()).detail, excuse)) {
       co_return Lost(results.status());
     }
     co_return (co_await connection->Run("ROLLBACK")).status();

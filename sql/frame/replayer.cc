@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -195,12 +196,15 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
   if (!step->inputs.has_values())
     step->drawn_after = state.database.catalogs().truetime().Now().earliest;
   state.replayer.running_ = step;
+  const uint64_t old_locks = transaction().lock_marks().notes();
   Frame frame(finished ? &caller().base() : &caller(), step->step.statement, &transaction());
   absl::Status status =
       co_await (may_learn ? block_.learner().Run(step, &frame, &transaction(), sink, results)
                           : step->step.work(&frame, sink));
   state.replayer.running_ = nullptr;
   if (status.ok()) status = state.inputs.CheckLastingCalls();
+  if (status.ok() && !finished && transaction().lock_marks().notes() != old_locks)
+    block_.NoteExplicitLock();
   *summary = state.inputs.End();
   for (size_t i = old_notices; i < state.notices.size(); ++i)
     summary->effects.Add(state.notices[i]);
@@ -221,6 +225,9 @@ void Replayer::StepOfBlock::Undo(const absl::Status& cause) {
 }
 
 Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
+  if (block_.has_broken_promise())
+    co_return GiveUp(cause(),
+                     "it has lost an explicit lock, which another may have held meanwhile");
   const absl::Status replayed = co_await RepeatSteps();
   Restore(step_);
   if (!replayed.ok()) {

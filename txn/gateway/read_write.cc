@@ -165,6 +165,19 @@ absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value) {
   return spilled;
 }
 
+bool ReadWrite::StartOver() {
+  if (state_ != State::kOpen || reads_.IsSpeculative() || sender_ != nullptr || !staged_.empty() ||
+      spiller_.outgrown()) {
+    return false;
+  }
+  writes_.Clear();
+  commit_by_ = runtime::Timestamp::Max();
+  lock_wait_max_ = runtime::Duration::max();
+  waited_past_deadline_ = false;
+  started_over_ = true;
+  return true;
+}
+
 void ReadWrite::RollBackTo(Savepoint savepoint) {
   if (staged_.empty()) return writes_.RollBackTo(savepoint);
   Fail(absl::FailedPreconditionError("the transaction has already sent its writes")).IgnoreError();

@@ -70,6 +70,9 @@ class ReadWrite final : public Transaction {
   ReadPoint TakeReadPoint() override { return writes_.TakeReadPoint(); }
   void ReadAt(const ReadPoint& point) override { writes_.ReadAt(point); }
 
+  void PromiseLocks() override { locks_promised_ = true; }
+  bool StartOver() override;
+
   runtime::Task<absl::Status> Flush() override;
   runtime::Task<absl::Status> LockWrites() override;
   void CommitBy(runtime::Timestamp latest) override { commit_by_ = latest; }
@@ -330,6 +333,8 @@ class ReadWrite final : public Transaction {
   bool waited_past_deadline_ = false;               // See LockForCommit().
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
   bool commit_failed_ = false;  // A commit request has certainly not committed.
+  bool locks_promised_ = false;
+  bool started_over_ = false;
   int reopenings_ = 0;
   uint64_t withdrawals_ = 0;
   std::optional<storage::GroupId> coordinator_;

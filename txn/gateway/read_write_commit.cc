@@ -249,7 +249,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   // Reads under a safe time stay true at their own time, even if their rows have changed since.
   const Timestamp passed = reads_.Count(Ground::kSafeTime) == 0 ? core_.Passed() : Timestamp::Min();
   const Timestamp floor = std::min(std::max(passed, reads_.LockedAt()), now);
-  const Timestamp commits_at = std::max({id_.begun, reads_.newest(), floor});
+  // A new attempt may have used definitions that are newer than the id.
+  const Timestamp commits_at = std::max({started_over_ ? now : id_.begun, reads_.newest(), floor});
   const Timestamp held_through = std::max(now, commits_at);
   if (held_through > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
@@ -263,7 +264,7 @@ Task<bool> ReadWrite::Reopen() {
     co_return true;
   }
   // TX-FORWARD: the gateway that has chosen the id would not know a new one.
-  if (fixed_coordinator_) co_return false;
+  if (fixed_coordinator_ || locks_promised_) co_return false;
   const absl::Status aborted = end_;
   // The rows that it has read may have changed, or may never have existed.
   if (reads_.IsSpeculative()) co_return false;
@@ -328,7 +329,7 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   wire::Sign(AttemptIn(at), &request);
   if (from != at) request.clear_ballot();
   request.set_held_at(reads_.locked().at(from).at.nanoseconds());
-  request.set_acquire(true);
+  request.set_acquire(!locks_promised_);
   wire::Encode(locks, request.mutable_locks());
   const auto send = [this, at, &request](bool first_try, MonotonicTime end) {
     wire::Encode(TermsFor(at, first_try), request.mutable_terms());
@@ -337,6 +338,11 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   while (!request.locks().empty()) {
     absl::StatusOr<proto::ReclaimReply> reply =
         co_await AskForLocks<proto::ReclaimReply>(at, send, core_.Deadline());
+    if (const auto refusal = RefusalOf(reply.status());
+        locks_promised_ && refusal && refusal->locks_lost) {
+      core_.world().experiments().Probe("txn.promised_lock_lost");
+      co_return Refuse(Refusal::Kind::kAborted, "a promised lock is not taken again");
+    }
     CO_RETURN_IF_ERROR(reply.status());
     LockLedger::Group& known = reclaimed->ledger.At(at);
     const paxos::Ballot ballot = wire::Decode(reply->ballot());

@@ -175,6 +175,14 @@ class Transaction {
   virtual void ReadAt(const ReadPoint& point) = 0;
   virtual const WriteBuffer& writes() const = 0;
 
+  // --- Locks on which a client relies ---
+
+  // From now on, the loss of a lock aborts the transaction. It takes none again (TX-RECLAIM).
+  virtual void PromiseLocks() = 0;
+  // Drops all writes, savepoints and limits, and keeps the locks for a new attempt of the caller.
+  // Returns false, and does nothing, if the transaction has ended or its writes are large.
+  virtual bool StartOver() = 0;
+
   // --- The end ---
 
   // Does the part of a commit that can take long, so call it before CommitBy(). It sends a large

@@ -89,6 +89,16 @@ ReadPoint WriteBuffer::TakeReadPoint() {
   return point;
 }
 
+void WriteBuffer::Clear() {
+  CHECK(runs_.empty());
+  writes_.clear();
+  undo_.clear();
+  boundaries_.clear();
+  visible_layer_ = SIZE_MAX;
+  bytes_ = 0;
+  saved_ = false;
+}
+
 void WriteBuffer::RollBackTo(Savepoint savepoint) {
   CHECK(savepoint < boundaries_.size()) << "there is no savepoint " << savepoint;
   while (undo_.size() > boundaries_[savepoint].undo_size) {

@@ -58,6 +58,8 @@ class WriteBuffer {
   Savepoint Save();
   // Undoes the writes since `savepoint` and discards later savepoints. CHECKs that it exists.
   void RollBackTo(Savepoint savepoint);
+  // Drops all writes and savepoints. Nothing may have been spilled.
+  void Clear();
 
   // A rollback to an earlier savepoint moves the point back to that.
   ReadPoint TakeReadPoint();

@@ -95,7 +95,8 @@ absl::StatusOr<Timestamp> Participant::BeginPrepare(const GroupPtr& group,
   }
   // TX-FORWARD: the sender of a statement may have named a coordinator in which its guest could
   // lock nothing, such as a shard that a merge has emptied.
-  if (writes.empty() && !prepare.participants.empty() && locks_.table().HeldBy(id).empty()) {
+  if (writes.empty() && !prepare.participants.empty() && locks_.table().HeldBy(id).empty() &&
+      !context_.world.experiments().Without("TX-FORWARD/merges")) {
     RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     return Refuse(Refusal::Kind::kAborted,
                   absl::StrCat("transaction ", ToText(id), " holds no lock in group ",

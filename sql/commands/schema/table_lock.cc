@@ -220,6 +220,9 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
                          absl::StrCat("could not obtain lock on relation \"", table->name, "\""));
     }
     CO_RETURN_IF_ERROR(taken);
+    transaction->lock_marks().NoteTableMode();
+    // The locks of a snapshot are in a transaction that runs no steps.
+    if (transaction != frame->transaction()) transaction->underlying().PromiseLocks();
   }
   if (!needs_locks) co_return co_await transaction->reader().FixSnapshot();
   // The previous holder may have changed a table. This statement can still be retried for that.

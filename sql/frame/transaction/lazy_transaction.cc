@@ -37,11 +37,13 @@ txn::Transaction& LazyTransaction::Begin() {
   };
   const bool is_sampled = options_.tally != nullptr && options_.tally->wants_timeline;
   transaction_ =
-      schema_.gateway().Begin({.age = age_,
-                               .delegation = options_.delegation,
-                               .patient_owner = describe,
-                               .spares_locks = options_.level() == Isolation::kSerializable,
-                               .keeps_timeline = options_.timeline != nullptr || is_sampled});
+      inherited_ != nullptr
+          ? std::move(inherited_)
+          : schema_.gateway().Begin({.age = age_,
+                                     .delegation = options_.delegation,
+                                     .patient_owner = describe,
+                                     .spares_locks = options_.level() == Isolation::kSerializable,
+                                     .keeps_timeline = options_.timeline != nullptr || is_sampled});
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
   if (speculates_) Speculate();
@@ -52,6 +54,11 @@ txn::Transaction& LazyTransaction::Begin() {
 txn::Age LazyTransaction::FixAge() {
   if (!age_.has_value()) age_ = schema_.gateway().Begin()->age();
   return *age_;
+}
+
+std::unique_ptr<txn::Transaction> LazyTransaction::LeaveLocks() {
+  if (transaction_ == nullptr) return std::move(inherited_);
+  return transaction_->StartOver() ? std::move(transaction_) : nullptr;
 }
 
 absl::Status LazyTransaction::NoteLoss(absl::Status status) {

@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
@@ -35,6 +36,11 @@ class LazyTransaction : public TransactionPart {
   // Returns `status`. If it is ABORTED, the next attempt inherits this one's age.
   absl::Status NoteLoss(absl::Status status);
 
+  // Returns the transaction with its locks and without its writes, or null if it cannot go on.
+  std::unique_ptr<txn::Transaction> LeaveLocks();
+  // Makes Begin() go on with what LeaveLocks() of the previous attempt has returned.
+  void InheritLocks(std::unique_ptr<txn::Transaction> holder) { inherited_ = std::move(holder); }
+
   // These are like the methods of txn::Transaction, but do not begin it.
   void Speculate();
   bool speculates() const { return speculates_; }
@@ -59,6 +65,7 @@ class LazyTransaction : public TransactionPart {
   // records, and a load can send them early (TX-STAGE-AHEAD).
   bool saves_beginning_ = false;
   std::unique_ptr<txn::Transaction> transaction_;
+  std::unique_ptr<txn::Transaction> inherited_;  // Null after Begin().
 };
 
 }  // namespace sql

@@ -37,11 +37,13 @@ txn::Key LockMarksAt(TableId table, Timestamp time) {
 void LockMarks::NoteRow(const txn::Key& key, txn::LockMode mode, uint64_t draws) {
   if (rows_.size() == kLockedRowsMax) return NoteTable(TableOfKey(key), draws);
   draws_before_ = draws_before_.value_or(draws);
+  ++notes_;
   rows_[key] |= mode >= txn::LockMode::kExclusive;
 }
 
 void LockMarks::NoteTable(TableId table, uint64_t draws) {
   draws_before_ = draws_before_.value_or(draws);
+  ++notes_;
   tables_.insert(table);
 }
 

@@ -41,6 +41,10 @@ class LockMarks : public TransactionPart {
   // In both calls, `draws` is StepInputs::draws().
   void NoteRow(const txn::Key& key, txn::LockMode mode, uint64_t draws);
   void NoteTable(TableId table, uint64_t draws);
+  // Notes a lock of LOCK TABLE in any mode. The weak modes need no mark.
+  void NoteTableMode() { ++notes_; }
+  // Grows whenever the transaction asks for an explicit lock.
+  uint64_t notes() const { return notes_; }
 
   bool HasCommitWork(CommitStage stage) const override;
   runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
@@ -51,6 +55,7 @@ class LockMarks : public TransactionPart {
   // Whether each row is locked exclusively. It needs no mark if it gets written.
   std::map<txn::Key, bool> rows_;
   std::set<TableId> tables_;
+  uint64_t notes_ = 0;
 };
 
 // Whether one of the rows, or its table, has a mark of a commit after `since`.

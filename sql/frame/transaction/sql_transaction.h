@@ -74,6 +74,15 @@ class SqlTransaction final : public RowAccess {
   int64_t number() const { return number_; }
   void set_number(int64_t number) { number_ = number; }
 
+  // These pass the locks from one attempt to the next, as in LazyTransaction. A schema change
+  // belongs to the id of its transaction, so an attempt that has made one leaves no locks.
+  std::unique_ptr<txn::Transaction> LeaveLocks() {
+    return core_.migration == nullptr ? core_.transaction.LeaveLocks() : nullptr;
+  }
+  void InheritLocks(std::unique_ptr<txn::Transaction> holder) {
+    core_.transaction.InheritLocks(std::move(holder));
+  }
+
   // --- Statements ---
 
   CatalogTask Catalog() { return reader_->NextCatalog(); }

@@ -1,8 +1,10 @@
 #include "sql/frame/transaction/transaction_block.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -23,7 +25,26 @@ void TransactionBlock::Restart(absl::Status cause) {
   loss_ = std::move(cause);
   log_.Rewind();
   if (!snapshot_locks_) record_.table_locks.clear();
+  std::unique_ptr<txn::Transaction> holder;
+  if (explicit_ && locked_after_.has_value() && !promise_broken_) {
+    holder = transaction_->LeaveLocks();
+    promise_broken_ = holder == nullptr;
+    database_.world().experiments().Probe(promise_broken_ ? "sql.replay.explicit_lock_lost"
+                                                          : "sql.replay.explicit_lock_kept");
+  }
   MakeTransaction();
+  transaction_->InheritLocks(std::move(holder));
+}
+
+void TransactionBlock::NoteExplicitLock() {
+  if (!transaction_->id() || database_.world().experiments().Without("TX-REPLAY/locks")) return;
+  locked_after_ = locked_after_.value_or(last_savepoint_);
+  if (explicit_) transaction_->underlying().PromiseLocks();
+}
+
+void TransactionBlock::MakeExplicit() {
+  explicit_ = true;
+  if (locked_after_.has_value() && transaction_) NoteExplicitLock();
 }
 
 void TransactionBlock::Apply(BlockAction action) {
@@ -107,6 +128,8 @@ void TransactionBlock::End() {
   learner_.EndBlock(&log_);
   log_ = {};
   loss_ = absl::OkStatus();
+  locked_after_.reset();
+  promise_broken_ = false;
   transaction_.reset();
   savepoints_.clear();
   settings_before_.reset();
@@ -185,6 +208,10 @@ absl::StatusOr<uint64_t> TransactionBlock::RollBackTo(absl::string_view name) {
     using Fate = LoggedStep::Fate;
     log_.NoteRollBack(std::exchange(savepoints_.back().logged, log_.steps().size()),
                       failed_ && !loss_.ok() ? Fate::kLost : Fate::kRolledBack);
+  }
+  if (locked_after_ >= savepoints_.back().number) {
+    locked_after_.reset();
+    promise_broken_ = false;
   }
   const std::shared_ptr<SqlTransaction::Savepoint> writes = savepoints_.back().writes;
   Apply({.apply = [writes](SqlTransaction* attempt) { attempt->RollBackTo(*writes); }});

@@ -45,7 +45,7 @@ class TransactionBlock {
   // Does nothing in an open block. SetMode() can change `options` until the transaction begins.
   void Open(bool is_explicit, SqlTransactionOptions options);
   // Handles BEGIN inside an implicit block.
-  void MakeExplicit() { explicit_ = true; }
+  void MakeExplicit();
   // Implements SET TRANSACTION. `options` are those of a new transaction in the wanted mode. Fails
   // with 25001 if it is too late for READ WRITE or for another read timestamp.
   absl::Status SetMode(SqlTransactionOptions options);
@@ -64,12 +64,18 @@ class TransactionBlock {
   void Fail();
 
   // Starts a new, empty attempt after the ABORTED `cause`, which loss() returns until Recovered()
-  // declares that the log has been replayed.
+  // declares that the log has been replayed. It inherits promised locks that are still held.
   void Restart(absl::Status cause);
   const absl::Status& loss() const { return loss_; }
   void Recovered() { loss_ = absl::OkStatus(); }
   BlockLog& log() { return log_; }
   LockLearner& learner() { return learner_; }
+
+  // Notes that a statement has taken an explicit lock. Between its requests, the client of an
+  // explicit block may rely on that, until it rolls the statement back (TX-REPLAY).
+  void NoteExplicitLock();
+  // Whether such a lock may have been free since. The block must not be replayed then.
+  bool has_broken_promise() const { return promise_broken_; }
 
   void Save(std::string name);
   // Fails with 3B001 if there is no such savepoint.
@@ -114,6 +120,9 @@ class TransactionBlock {
   std::optional<Settings::Mark> settings_before_;
   std::vector<Savepoint> savepoints_;  // Oldest first.
   absl::Status loss_;
+  // The number of the last savepoint before the first explicit lock that was not rolled back.
+  std::optional<uint64_t> locked_after_;
+  bool promise_broken_ = false;
   BlockLog log_;
   LockLearner learner_{&database_.shared(), &settings_, &record_};
 };

@@ -46,6 +46,7 @@ add_isochron_test(
     audit_trail_test.cc
     liveness_test.cc
     replay_recovery_test.cc
+    replay_locks_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test
