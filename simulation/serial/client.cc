@@ -24,6 +24,7 @@ using runtime::Task;
 namespace {
 
 constexpr int kNestingMax = 2;
+constexpr runtime::Duration kPause = std::chrono::milliseconds(100);
 
 // Appends a request to the transaction, and fills in its site.
 Request& AddRequest(Transaction* transaction, const std::string& text) {
@@ -43,34 +44,51 @@ bool LeavesOutcomeOpen(const absl::Status& error) {
 
 }  // namespace
 
-Client::Client(simulated::Universe* universe, Author* author, History* history, bool stays_home)
+Client::Client(simulated::Universe* universe, Author* author, History* history, Seat seat)
     : universe_(*universe),
       author_(*author),
       history_(*history),
-      stays_home_(stays_home),
+      seat_(seat),
       random_(universe->random().Fork()) {}
 
 Task<absl::Status> Client::Work() {
   while (true) {
     while (connection_ == nullptr) {
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(100)));
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
       co_await Connect();
     }
     if (!author_.BeginTransaction()) break;
     transaction_ = &history_.Add();
-    co_await (author_.DrawsLonePiece() ? RunLonePiece() : RunBlock());
+    co_await (author_.DrawsLonePiece() ? RunLonePiece(&author_.Draw(Author::Context::kAlone))
+                                       : RunBlock());
+  }
+  connection_.reset();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Client::UpdateWhile(const bool* wanted) {
+  while (author_.progress() < 1) {
+    if (connection_ != nullptr && *wanted) {
+      transaction_ = &history_.Add();
+      co_await RunLonePiece(&Repertoire().front());
+      continue;
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPause));
+    if (connection_ == nullptr) co_await Connect();
   }
   connection_.reset();
   co_return absl::OkStatus();
 }
 
 Task<void> Client::Connect() {
-  SessionConnector connector(&universe_, stays_home_ ? 0 : random_.Next());
+  size_t node = seat_ == Seat::kHome ? 0 : universe_.nodes().size() - 1;
+  if (seat_ == Seat::kAnywhere) node = random_.Next();
+  SessionConnector connector(&universe_, node);
   connection_ = (co_await connector.Connect()).value_or(nullptr);
   if (connection_ == nullptr) co_return;
   last_commit_.clear();
   std::string settings = PrepareSession();
-  if (stays_home_) settings += "; SET isochron.forward = off";
+  if (seat_ == Seat::kHome) settings += "; SET isochron.forward = off";
   if (random_.Chance(0.15)) settings += "; SET lock_timeout = 100";
   // Learned locks prevent many of the deadlocks that cause replays.
   if (random_.Chance(0.7)) settings += "; SET isochron.learn_locks = off";
@@ -89,21 +107,20 @@ Client::Choices Client::Choose() {
           {"{name}", absl::StrCat("piece_", ++names_)}};
 }
 
-Task<void> Client::RunLonePiece() {
-  const Piece& piece = author_.Draw(Author::Context::kAlone);
+Task<void> Client::RunLonePiece(const Piece* piece) {
   Choices choices = Choose();
   Transaction* lasting = nullptr;
-  if (*piece.lasting != '\0') {
+  if (*piece->lasting != '\0') {
     lasting = &history_.Add();
     lasting->lasting = true;
-    Request& request = AddRequest(lasting, absl::StrReplaceAll(piece.lasting, choices));
+    Request& request = AddRequest(lasting, absl::StrReplaceAll(piece->lasting, choices));
     request.sent = universe_.true_time();
     choices["{lasting}"] = request.text;
   }
   const std::string text =
-      absl::StrCat(piece.text, *piece.closing == '\0' ? "" : "; ", piece.closing);
-  const bool succeeded = co_await Send(absl::StrReplaceAll(text, choices), piece.errors);
-  if (succeeded) universe_.experiments().Probe(absl::StrCat("serial.piece.", piece.name));
+      absl::StrCat(piece->text, *piece->closing == '\0' ? "" : "; ", piece->closing);
+  const bool succeeded = co_await Send(absl::StrReplaceAll(text, choices), piece->errors);
+  if (succeeded) universe_.experiments().Probe(absl::StrCat("serial.piece.", piece->name));
   if (succeeded && lasting != nullptr) {
     lasting->outcome = Transaction::Outcome::kCommitted;
     lasting->requests.back().ended = universe_.true_time();

@@ -10,6 +10,7 @@
 #define SIMULATION_SERIAL_CLIENT_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -28,18 +29,25 @@ namespace simulation::serial {
 
 class Client {
  public:
-  // If `stays_home`, all its statements run on the first node.
-  Client(simulated::Universe* universe, Author* author, History* history, bool stays_home);
+  enum class Seat : uint8_t {
+    kHome,  // The first node runs all its statements.
+    kAnywhere,
+    kFar,  // It uses the last node, which is outside the region of the accounts.
+  };
+
+  Client(simulated::Universe* universe, Author* author, History* history, Seat seat);
 
   // Runs until the author has no more transactions.
   runtime::Task<absl::Status> Work();
+  // Runs equally long, but sends only plain updates, and only while `*wanted` is true.
+  runtime::Task<absl::Status> UpdateWhile(const bool* wanted);
 
  private:
   // The replacements for the placeholders of one piece.
   using Choices = std::map<std::string, std::string>;
 
   runtime::Task<void> Connect();
-  runtime::Task<void> RunLonePiece();
+  runtime::Task<void> RunLonePiece(const Piece* piece);
   runtime::Task<void> RunBlock();
   // Records what the last request says about the commit, and asks for its timestamp.
   runtime::Task<void> NoteCommit();
@@ -56,7 +64,7 @@ class Client {
   simulated::Universe& universe_;
   Author& author_;
   History& history_;
-  const bool stays_home_;
+  const Seat seat_;
   runtime::Random random_;
   std::unique_ptr<workload::SqlConnection> connection_;  // Null if it is broken.
   std::string last_commit_;                              // The session's, as SHOW gives it.

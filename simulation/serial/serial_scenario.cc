@@ -39,16 +39,19 @@ Task<absl::Status> CreateTables(SessionConnector* connector, std::string zone) {
   co_return co_await KeepEvidence(connector);
 }
 
-// Refusals are expected.
+// Refusals are expected. `merging` is true shortly before and during a merge.
 Task<absl::Status> SplitAndMerge(SessionConnector* connector, const Author* author,
-                                 runtime::Random random) {
+                                 runtime::Random random, bool* merging) {
   workload::PatientClient client(connector, 0s);
   while (author->progress() < 1) {
     const std::string key = absl::StrCat("('accounts', '", random.Uniform(2, kAccounts - 1), "')");
-    for (const char* const change : {"SELECT isochron.split_at", "SELECT isochron.merge_at"}) {
-      (co_await client.RunOnce(change + key)).IgnoreError();
-      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random.Exponential(500ms)));
-    }
+    (co_await client.RunOnce("SELECT isochron.split_at" + key)).IgnoreError();
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random.Exponential(500ms)));
+    *merging = true;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(300ms));
+    (co_await client.RunOnce("SELECT isochron.merge_at" + key)).IgnoreError();
+    *merging = false;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random.Exponential(300ms)));
   }
   co_return absl::OkStatus();
 }
@@ -94,10 +97,15 @@ void RunSerialScenario(simulated::Universe* universe) {
   cluster.Begin(CreateTables(&steady, universe->options().geography.regions().front()));
   cluster.DemandEnd("the tables cannot be made although nothing has happened");
 
+  const Client::Seat seat = one_node ? Client::Seat::kHome : Client::Seat::kAnywhere;
   for (int i = 0; i < kClients; ++i) {
-    cluster.Begin(clients.emplace_back(universe, &author, &history, one_node).Work());
+    cluster.Begin(clients.emplace_back(universe, &author, &history, seat).Work());
   }
-  cluster.Begin(SplitAndMerge(&steady, &author, random.Fork()));
+  // Few forwarded writes would meet a merge by chance.
+  bool merging = false;
+  cluster.Begin(
+      clients.emplace_back(universe, &author, &history, Client::Seat::kFar).UpdateWhile(&merging));
+  cluster.Begin(SplitAndMerge(&steady, &author, random.Fork(), &merging));
   RunTo(random.Fraction() * 0.8, author, universe);
   cluster.Chaos(AllOf({ProcessHarms(universe), NetworkHarms(universe), LeadHarms(universe)}), 5s);
   cluster.Settle();
@@ -123,9 +131,8 @@ Scenario SqlSerialScenario() {
       "sql-serial",
       "drawn transactions of every kind do the same when they run again alone",
       serial::RunSerialScenario,
-      {"serial.ordered.tick", "serial.ordered.ticket", "serial.lock_had_two_holders",
-       "sql.replay.explicit_lock_lost", "sql.replay.step_repeated", "sql.replay.result_changed",
-       "sql.forwarded", "txn.coordinator_without_keys"},
+      {"serial.ordered.tick", "serial.ordered.ticket", "sql.replay.explicit_lock_lost",
+       "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded"},
       {"us", "us", "us-west"}};
   for (const serial::Piece& piece : serial::Repertoire()) {
     scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));

@@ -88,7 +88,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
-  elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights|serial)$")
+  elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
     set(first 1-5 1-1)
     set(more 6-40 2-5)
   elseif(scenario MATCHES "^sql-(local-reads|cut-off)$")
@@ -100,6 +100,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
     set(first 1-2 1-1)
     set(more 3-20 2-3)
+  elseif(scenario STREQUAL "sql-serial")  # serial_test.cc runs the first six.
+    set(first 7-7 1-1)
+    set(more 8-80 2-5)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
     set(first 1-12 1-1)
     set(more 13-60 2-5)

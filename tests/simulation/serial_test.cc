@@ -1,5 +1,4 @@
-// Tests that sql-serial finds the fault of each clause that is switched off. The same seeds pass
-// with all clauses in simulation.seeds.sql-serial and its long variant.
+// Tests that sql-serial passes with all rules, and finds the fault of each clause that is off.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,6 +14,19 @@
 
 namespace simulation {
 namespace {
+
+// A campaign demands the probes only of more seeds than the default run has time for.
+TEST(SerialTest, TheFirstSeedsPassAndReachTheRequiredProbes) {
+  const Scenario& scenario = *FindScenario("sql-serial");
+  CampaignOptions options;
+  options.last_seed = 6;
+  const CampaignResult result = RunCampaign(scenario, options);
+  ASSERT_FALSE(result.failure.has_value())
+      << "seed " << result.failure->seed << ": " << result.failure->violation;
+  for (const std::string& probe : scenario.required_probes) {
+    EXPECT_TRUE(result.probes.contains(probe)) << probe;
+  }
+}
 
 class ClauseSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};
 
