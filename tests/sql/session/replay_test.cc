@@ -327,6 +327,7 @@ TEST_F(ReplayTest, RowsThatWereSentAreCheckedAndNotSentAgain) {
       "WHEN i = 3000 THEN 2 END FOR UPDATE) FROM generate_series(1, 3000) i";
   for (const std::string begin : {"", "BEGIN; DELETE FROM fuse"}) {
     for (const bool changes : {false, true}) {
+      Ada("DELETE FROM fuse");  // Ada drops the age of a failed statement, so she is the victim.
       Bob("BEGIN; UPDATE t SET n = 21 WHERE id = 2");
       Ada(begin);
       EXPECT_TRUE(Waits("ada", query));
