@@ -122,7 +122,7 @@ runtime::Task<void> MembershipOperator::LookAfter(storage::GroupId group) {
 
 void MembershipOperator::Fence(storage::Slot listed, RegisterRequest* request) {
   if (world_.random().Chance(0.2)) return;
-  request->since = world_.random().Chance(0.1) ? seen_[request->group].earlier : listed;
+  request->since = world_.random().Chance(0.2) ? seen_[request->group].earlier : listed;
 }
 
 uint32_t MembershipOperator::SomeMember(std::vector<Member> members, bool Member::* fits) {

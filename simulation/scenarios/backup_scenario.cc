@@ -352,7 +352,7 @@ void RunSqlBackup(simulated::Universe* universe) {
         Only({"crash", "deaf", "mute"}, faults),
         /*every=*/8s}});
   cluster.Begin(clients.Repeat(&BackupClients::Change, 300ms));
-  for (int i = 0; i < 2; ++i) cluster.Begin(clients.Repeat(&BackupClients::InsertPair, 300ms));
+  for (int i = 0; i < 2; ++i) cluster.Begin(clients.Repeat(&BackupClients::InsertPair, 500ms));
   cluster.Begin(clients.Repeat(&BackupClients::BackUp, 1s));
   cluster.Begin(clients.Repeat(&BackupClients::RestoreSome, 2s));
   cluster.Begin(clients.Repeat(&BackupClients::Check, 4s));

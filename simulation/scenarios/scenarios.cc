@@ -1,4 +1,6 @@
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "runtime/simulated/universe.h"
 #include "simulation/scenario.h"
@@ -6,6 +8,12 @@
 
 namespace simulation {
 namespace {
+
+std::vector<std::string> ProbesOfMemberChanges() {
+  return {"simulation.members_changed",   "simulation.read_as_of",
+          "simulation.outdated_order",    "simulation.chosen_with_pair",
+          "steered.simulation.wait.pair", "steered.simulation.wait.member_change"};
+}
 
 std::vector<Scenario> LowerScenarios() {
   return {
@@ -37,12 +45,10 @@ std::vector<Scenario> LowerScenarios() {
        RunPaxosScenario},
       {"paxos-reconfig",
        "linearizable registers while members change and disks are lost or damaged",
-       RunPaxosReconfigScenario,
-       {"simulation.members_changed", "simulation.read_as_of"}},
+       RunPaxosReconfigScenario, ProbesOfMemberChanges()},
       {"paxos-witness",
        "the same with witnesses, which store no rows, and a read-only replica, which has no vote",
-       RunPaxosWitnessScenario,
-       {"simulation.members_changed", "simulation.read_as_of"}},
+       RunPaxosWitnessScenario, ProbesOfMemberChanges()},
       {"paxos-liar", "clocks exceed their error bounds: reads may be stale, but replicas agree",
        RunPaxosLiarScenario},
       {"paxos-slow",
@@ -54,42 +60,54 @@ std::vector<Scenario> LowerScenarios() {
 
 std::vector<Scenario> TransactionScenarios() {
   return {
-      {"bank", "transfers between shards: the total is the same in every snapshot",
-       RunBankScenario},
+      {"bank",
+       "transfers between shards: the total is the same in every snapshot",
+       RunBankScenario,
+       {"txn.read_confirmed_locks", "txn.reclaim_searched"}},
       {"append",
        "lists appended to and read in transactions: strictly serializable",
        RunAppendScenario,
        {"txn.commit_under_promises", "txn.read_passed_open_slots"}},
       {"register", "registers read and written in transactions: strictly serializable",
        RunRegisterScenario},
-      {"write-skew", "transactions keep a constraint over two rows: no write skew",
-       RunWriteSkewScenario},
+      {"write-skew",
+       "transactions keep a constraint over two rows: no write skew",
+       RunWriteSkewScenario,
+       {"txn.wait.guards"}},
       {"long-fork", "blind writes in different shards: no two snapshots disagree on their order",
        RunLongForkScenario},
-      {"phantom", "inserts and deletes that depend on a range scan: no phantoms",
-       RunPhantomScenario},
+      {"phantom",
+       "inserts and deletes that depend on a range scan: no phantoms",
+       RunPhantomScenario,
+       {"txn.wait.guards"}},
       {"external", "a transaction that starts after another has committed is ordered after it",
        RunExternalScenario},
       {"rebalance",
        "transactions while shards split, merge and move: each key has one shard",
        RunRebalanceScenario,
-       {"simulation.shard_split", "simulation.shards_merged"}},
+       {"simulation.shard_split", "simulation.shards_merged", "txn.reclaim_searched"}},
       {"witnesses",
        "the same with witnesses and read-only replicas: either data centre may be lost",
        RunWitnessesScenario,
        {"simulation.shard_split", "simulation.shards_merged", "simulation.caught_up_from_witness"}},
-      {"reference", "a foreign key under existence locks: no child lacks its parent",
-       RunReferenceScenario},
-      {"large", "transactions beyond their buffers, while shards change: all rows or none",
-       RunLargeScenario},
+      {"reference",
+       "a foreign key under existence locks: no child lacks its parent",
+       RunReferenceScenario,
+       {"txn.wait.guards"}},
+      {"large",
+       "transactions beyond their buffers, while shards change: all rows or none",
+       RunLargeScenario,
+       {"txn.staged_ahead"}},
       {"huge", "transactions of 100,000 rows, with the default buffers: all rows or none",
        RunHugeScenario},
       {"hot-row",
        "writers of one list follow each other along the log: strictly serializable",
        RunHotRowScenario,
        {"txn.read_proposed_commit", "txn.outcome_told_early"}},
-      {"hand-over", "hand-overs, splits and moves without faults: open transactions keep locks",
-       RunHandOverScenario},
+      {"hand-over",
+       "hand-overs, splits and moves without faults: open transactions keep locks",
+       RunHandOverScenario,
+       {"txn.locks_inherited", "simulation.lock_went_to_child", "txn.reclaim_searched"}},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
        RunTransactionLiarScenario},
       CyclesScenario(),

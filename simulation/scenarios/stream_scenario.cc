@@ -103,7 +103,7 @@ class StreamWorkload {
     while (!stopped_) {
       // All writers rest at the same times, so that their commits overlap in between.
       const runtime::Duration phase = (universe_.now() - runtime::MonotonicTime()) % kBurstEvery;
-      const runtime::Duration rest = phase < kBurstEvery / 3 ? 0ms : kBurstEvery - phase;
+      const runtime::Duration rest = phase < kBurstEvery / 6 ? 0ms : kBurstEvery - phase;
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(rest + random_.Exponential(20ms)));
       const int64_t token = ++tokens_;
       const auto done = co_await client.RunOnce(DrawChange(token));

@@ -196,7 +196,10 @@ Scenario ReadsScenario() {
   return {"reads",
           "reads of every kind while locks are lost: each answer fits the true versions",
           RunReads,
-          {"workload.changed_since_snapshot"}};
+          {"txn.read_confirmed_locks", "txn.commit_under_promises", "txn.read_ahead",
+           "txn.read_proposed_commit", "txn.promised_read_changed", "txn.promised_read_locked",
+           "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn",
+           "workload.reopened", "workload.changed_since_snapshot"}};
 }
 
 Scenario ReshapeScenario() {
@@ -204,7 +207,8 @@ Scenario ReshapeScenario() {
           RunReshape,
           AndEveryWait({"txn.split_while_prepared", "txn.snapshot_meets_merge_offer",
                         "txn.keys_moved_during_lock_wait", "workload.split_between_reads",
-                        "simulation.shards_merged"})};
+                        "simulation.shards_merged", "simulation.lock_went_to_child",
+                        "txn.reclaim_searched", "workload.reopened"})};
 }
 
 Scenario ReshapeFaultsScenario() {
