@@ -160,6 +160,11 @@ std::vector<Scenario> SqlScenarios() {
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,
        {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
+  };
+}
+
+std::vector<Scenario> SqlServiceScenarios() {
+  return {
       {"sql-audit", "audit triggers record each committed change once, and nothing else",
        RunSqlAuditScenario},
       {"sql-stream", "a subscriber gets every transaction whole and in order, from any node",
@@ -201,7 +206,8 @@ std::vector<Scenario> SqlScenarios() {
 const std::vector<Scenario>& Scenarios() {
   static const auto* const scenarios = [] {
     auto* const all = new std::vector<Scenario>;
-    for (const auto& some : {LowerScenarios(), TransactionScenarios(), SqlScenarios()}) {
+    for (const auto& some :
+         {LowerScenarios(), TransactionScenarios(), SqlScenarios(), SqlServiceScenarios()}) {
       all->insert(all->end(), some.begin(), some.end());
     }
     return all;
