@@ -89,10 +89,11 @@ Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64
     if (alive) continue;
     expired.insert(claim);
     if (!suspects.contains(claim)) continue;
+    // The claim is left to DeleteExpiredClaims(). Its node may come back meanwhile and write it
+    // again, and would not notice if that row were deleted.
     for (const Object* schema : entry.second) {
       CO_RETURN_IF_ERROR(co_await drop_(schema->database, schema->name));
     }
-    CO_RETURN_IF_ERROR(co_await GiveUpClaim(&database_.gateway(), claim));
   }
   co_return expired;
 }

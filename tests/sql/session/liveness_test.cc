@@ -17,6 +17,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/temporary_schemas.h"
 #include "sql/history/history_keeper.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/migration/claims.h"
@@ -37,6 +38,9 @@ class LivenessTest : public testing::Test {
     sql_.cluster().universe().Heal();
     if (keeper_) {
       EXPECT_TRUE(sql_.cluster().Await(kWorker, CloseKeeper()));
+    }
+    if (sweeper_) {
+      EXPECT_TRUE(sql_.cluster().Await(1, CloseSweeper()));
     }
   }
 
@@ -125,7 +129,16 @@ class LivenessTest : public testing::Test {
     return Must(1, IsClaimed(&node.gateway(), &node.catalogs().truetime(), claim));
   }
 
+  // Gives node 1 one more sweeper of temporary schemas. Its drops take 15 s, and drop nothing.
+  runtime::Task<absl::StatusOr<bool>> StartSlowSweeper() {
+    sweeper_ = std::make_unique<TemporarySchemas>(
+        &sql_.database(1)->core(), [this](TableId, const std::string&) { return DropSlowly(); });
+    sweeper_->StartSweeping();
+    co_return true;
+  }
+
   SqlCluster sql_;
+  bool dropping_ = false;
 
  private:
   static runtime::Task<absl::StatusOr<std::string>> Idle(JobRun* /*run*/) {
@@ -155,7 +168,18 @@ class LivenessTest : public testing::Test {
     co_return true;
   }
 
+  runtime::Task<absl::Status> DropSlowly() {
+    dropping_ = true;
+    co_return co_await runtime::SleepFor(std::chrono::seconds(15));
+  }
+  runtime::Task<bool> CloseSweeper() {
+    co_await sweeper_->Close();
+    sweeper_.reset();
+    co_return true;
+  }
+
   std::optional<HistoryKeeper> keeper_;
+  std::unique_ptr<TemporarySchemas> sweeper_;
 };
 
 TEST_F(LivenessTest, AllWorkSurvivesTheChangeOfLevelAndThenSharesOneRecord) {
@@ -224,6 +248,21 @@ TEST_F(LivenessTest, ANodeThatComesBackKeepsWhatNobodyHasTaken) {
   EXPECT_EQ(Ask("locker", "SELECT pg_advisory_unlock(1)"), "t");
   EXPECT_EQ(Ask("scratcher", "TABLE scratch"), "7");
   EXPECT_EQ(Holds(), "1");
+}
+
+TEST_F(LivenessTest, ASweepSparesTheClaimOfANodeThatComesBackMeanwhile) {
+  ASSERT_EQ(Ask("scratcher", "CREATE TEMPORARY TABLE scratch AS SELECT 7"), "");
+  // The slow sweeper must be the first to find the claim expired.
+  Pass(10);
+  Must(1, StartSlowSweeper());
+  Pass(10);
+  CutOffWorker();
+  Pass(51);
+  ASSERT_TRUE(dropping_);
+  sql_.cluster().universe().Heal();
+  Pass(90);
+  EXPECT_EQ(Read(SystemRows::kClaims).size(), 1u);
+  EXPECT_EQ(Ask("scratcher", "TABLE scratch"), "7");
 }
 
 TEST_F(LivenessTest, AnAbandonedLeaseEndsAlthoughItsNodeLives) {
