@@ -10,6 +10,7 @@
 #include "sql/frame/transaction/readers/altered_tables.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "sql/frame/transaction/readers/reader.h"
+#include "sql/rows/row_codec.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -36,6 +37,28 @@ txn::RangeSet OneRangePerTable(const txn::RangeSet& ranges) {
     joined.Add({first, end});
   }
   return joined;
+}
+
+// Returns the ranges in which a version shows that `read` is not as it was in the snapshot. An
+// online build commits its entries and its working rows, so their versions show nothing. An index
+// that the snapshot lacks is unchanged if the rows of its table are.
+std::vector<txn::KeyRange> RangesToCompare(const txn::RangeSet& read, const Catalog& snapshot) {
+  txn::RangeSet compared;
+  for (const auto& [start, end] : read.ends()) {
+    const Table* const table = snapshot.FindTable(TableOfKey(start));
+    const auto is_in = [table, &key = start](const Index& index) {
+      return key.starts_with(IndexPrefix(table->id, index.id));
+    };
+    if (table == nullptr || table->indexes.empty() || std::ranges::any_of(table->indexes, is_in)) {
+      compared.Add({start, end});
+    } else if (!start.starts_with(IndexPrefix(table->id, IndexId(0)))) {
+      compared.Add(IndexCodec(snapshot, *table, table->primary()).All());
+    }
+  }
+  std::vector<txn::KeyRange> ranges;
+  ranges.reserve(compared.size());
+  for (const auto& [start, end] : compared.ends()) ranges.push_back({start, end});
+  return ranges;
 }
 
 }  // namespace
@@ -72,9 +95,7 @@ void ExportedSnapshot::NoteUnlocked(const txn::RangeSet& read) {
 
 Task<absl::Status> ExportedSnapshot::CheckUnchanged(txn::RangeSet read, RowLock lock) {
   if (lock == RowLock::kNone) co_return absl::OkStatus();  // Such a read only chooses keys to lock.
-  std::vector<txn::KeyRange> ranges;
-  ranges.reserve(read.size());
-  for (const auto& [start, end] : read.ends()) ranges.push_back({start, end});
+  std::vector<txn::KeyRange> ranges = RangesToCompare(read, *catalog_);
   CO_ASSIGN_OR_RETURN(const bool changed,
                       co_await HaveRowsChanged(&core_.schema, std::move(ranges), timestamp_));
   if (!changed) co_return absl::OkStatus();
