@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "txn/kernel/lock.h"
+#include "txn/kernel/lock_conflict.h"
 
 namespace workload {
 
@@ -206,11 +207,10 @@ absl::Status AnswerLog::JudgeLoneAnswers(const TrueVersions& truth) const {
   }
   for (const Window& window : windows_) {
     if (window.versions == truth.Between(window.range, window.after, window.through)) continue;
-    return Contradiction(
-        "TX-CHANGES",
-        absl::StrCat("a read lists ", window.versions.size(), " versions from ", window.range.start,
-                     " on as all between ", window.after.nanoseconds(), " and ",
-                     window.through.nanoseconds()));
+    return Contradiction("TX-CHANGES", absl::StrCat("a read lists ", window.versions.size(),
+                                                    " versions of ", txn::PrintKeys(window.range),
+                                                    " as all between ", window.after.nanoseconds(),
+                                                    " and ", window.through.nanoseconds()));
   }
   for (const Change& change : changes_) {
     const auto counts = [&change](const auto& one) { return !change.deletion || !one.value; };
