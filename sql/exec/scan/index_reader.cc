@@ -34,6 +34,15 @@ bool CanFilterEntries(const ScanPlan& plan, const IndexCodec& codec) {
   return codec.Covers(slots);
 }
 
+// Whether the scan must lock each row, even if its index entry has all the columns. Otherwise
+// FOR UPDATE would not exclude a transaction that finds the row through another index.
+bool LocksBeyondEntries(const ScanPlan& plan, const ExecutionContext& context) {
+  if (plan.lock == RowLock::kPlain || plan.lock == RowLock::kNone) return false;
+  // The entries are enough for a foreign key. Its search for children has no access for writes.
+  if (context.is_referential_action || context.writes == nullptr) return false;
+  return plan.index != &plan.table->primary();
+}
+
 }  // namespace
 
 IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
@@ -41,7 +50,7 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
       context_(*context),
       codec_(*context->catalog, *plan->table, *plan->index),
       spans_(plan, &codec_),
-      covers_(codec_.Covers(plan->columns)),
+      covers_(codec_.Covers(plan->columns) && !LocksBeyondEntries(*plan, *context)),
       entry_fetch_(*plan->table, *plan->index),
       row_fetch_(*plan->table, plan->table->primary()) {
   if (plan_.partitions != nullptr) BrokenInvariant("a partitioned table is read as if it had rows");

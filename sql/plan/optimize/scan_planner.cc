@@ -139,7 +139,10 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
   });
   ScanPlan plan = MakeScan(scan, path, layout, {});
   plan.keys = std::move(keys);
-  const bool is_long = path.covering && !path.unique && path.entries >= kManyEntries &&
+  // A scan that locks its rows follows the entries of a secondary index, even if that is covering.
+  const bool follows = scan.lock != RowLock::kPlain && scan.lock != RowLock::kNone &&
+                       path.index != &table.table->primary();
+  const bool is_long = path.covering && !follows && !path.unique && path.entries >= kManyEntries &&
                        Allows(PlanRewrite::kAtShards);
   plan.filter_at_shards =
       is_long && plan.filter != nullptr && IsShared(scan.lock) && 2 * path.rows <= path.entries;
