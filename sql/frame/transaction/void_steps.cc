@@ -1,13 +1,22 @@
 #include "sql/frame/transaction/void_steps.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
 using runtime::Task;
+
+namespace {
+
+// A block that has written more keys before a step does not check them, and repeats the step.
+constexpr size_t kCheckedWritesMax = 10'000;
+
+}  // namespace
 
 VoidSteps::VoidSteps(BlockLog* log, KeptValues* values, SqlTransaction* attempt)
     : values_(*values),
@@ -23,6 +32,11 @@ Task<absl::StatusOr<bool>> VoidSteps::MayLeaveOut(const LoggedStep* step) {
   }
   if (!attempt_.id().has_value()) co_return true;
   if (step->fate != LoggedStep::Fate::kLost || !checks_locks_) co_return false;
+  if (locked_rows_.empty()) co_return true;
+  // A new key is locked too. Another holder may have inserted it, and have deleted it again.
+  const txn::WriteBuffer& writes = *attempt_.writes();
+  if (writes.writes().size() > kCheckedWritesMax) co_return false;
+  for (const auto& [key, written] : writes.writes()) locked_rows_.push_back(key);
   CO_ASSIGN_OR_RETURN(
       const bool held,
       co_await values_.WereRowsHeld(std::exchange(locked_rows_, {}), step->ran_after, &attempt_));
@@ -34,6 +48,11 @@ void VoidSteps::NoteRepeated(const LoggedStep& step, const StepInputs::Summary& 
   if (step.inputs.reads.untraced) checks_locks_ = false;
   if (!checks_locks_) return;
   locked_rows_.insert(locked_rows_.end(), summary.locked_rows.begin(), summary.locked_rows.end());
+  const txn::WriteBuffer* const writes = attempt_.writes();
+  if (writes == nullptr || writes->empty()) return;
+  checks_locks_ = writes->runs().empty();
+  // This key stands for all written ones, which MayLeaveOut() lists only when it needs them.
+  if (checks_locks_) locked_rows_.push_back(writes->writes().begin()->first);
 }
 
 }  // namespace sql

@@ -118,6 +118,19 @@ TEST_F(RecoveryTest, RollbackToDoesNotHideThatAnEarlierLockWasLost) {
   }
 }
 
+TEST_F(RecoveryTest, RollbackToDoesNotHideAHolderThatHasLeftNoRow) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"UPDATE t SET n = n WHERE id = 3", "SELECT FROM t WHERE id = 3 FOR UPDATE"},
+      {"INSERT INTO t VALUES (9, 0)", "INSERT INTO t VALUES (9, 0); DELETE FROM t WHERE id = 9"}};
+  for (const auto& [first, second] : cases) {
+    SCOPED_TRACE(second);
+    BeginBoth("READ COMMITTED");
+    Ada(first + "; SAVEPOINT s; SELECT n FROM t WHERE id = 2");
+    EXPECT_THAT(Deadlock(second + "; UPDATE t SET n = n + 100 WHERE id = 2"), StartsWith("40P01"));
+    EXPECT_THAT(Ada("ROLLBACK TO s; COMMIT"), StartsWith("40P01"));
+  }
+}
+
 TEST_F(RecoveryTest, ASerializableBlockReliesOnWhatItHasRolledBack) {
   BeginBoth("SERIALIZABLE");
   Ada("SAVEPOINT s; UPDATE t SET n = n + 1 WHERE id = 2 RETURNING n");
