@@ -71,7 +71,7 @@ Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> 
     for (const storage::KeyVersion& version : page.versions) {
       if (version.value.has_value()) continue;
       const txn::Key& key = *std::prev(keys.upper_bound(version.key));
-      if (version.key == LockMarkOfRow(key)) continue;
+      if (version.key.starts_with(LockMarkOfRow(key))) continue;
       CO_RETURN_IF_ERROR(AddDeparture(key, version, &(*known)[key]));
       ++found;
     }

@@ -64,6 +64,7 @@ add_floor(
     transaction/lock_marks.cc
     running_step.cc
     transaction/remedies.cc
+    transaction/explicit_locks.cc
     transaction/void_steps.cc
     shared/learned_locks_keeper.cc
   PROTOS forward.proto

@@ -51,6 +51,32 @@ bool IsReachedByActions(const Frame& frame, TableId id, std::set<TableId>* visit
   });
 }
 
+// Returns the keys that a scan has passed for this page.
+txn::KeyRange RangeOfPage(const txn::ScanQuery& query, const txn::ScanPage& page) {
+  txn::KeyRange read = query.range;
+  if (page.rest && query.backward) read.start = page.rest->end;
+  if (page.rest && !query.backward) read.end = page.rest->start;
+  return read;
+}
+
+template <typename T>
+Task<T> NoteWhenGranted(Task<T> read, std::vector<std::optional<txn::ScanQuery>> asked,
+                        txn::LockMode mode, uint64_t draws, LockMarks* marks) {
+  T result = co_await std::move(read);
+  for (size_t i = 0; result.ok() && i < asked.size(); ++i) {
+    const std::optional<txn::ScanQuery>& part = asked[i];
+    if (!part.has_value()) continue;
+    txn::KeyRange locked = part->range;
+    if constexpr (std::is_same_v<T, absl::StatusOr<txn::ScanPage>>) {
+      locked = RangeOfPage(*part, *result);
+    } else if constexpr (std::is_same_v<T, absl::StatusOr<std::vector<txn::ScanPage>>>) {
+      locked = RangeOfPage(*part, (*result)[i]);
+    }
+    if (!locked.empty()) marks->Note({std::move(locked), mode}, draws);
+  }
+  co_return result;
+}
+
 }  // namespace
 
 LoopRows::Hold LoopRows::HoldOf(const txn::Key& key, RowLock lock) const {
@@ -83,18 +109,32 @@ bool LoopRows::IsExplicitLock(const txn::Key& key, RowLock lock) const {
          key.starts_with(IndexPrefix(table->id, table->primary().id));
 }
 
-void LoopRows::NoteLocks(absl::Span<const txn::Key> keys, RowLock lock) const {
-  for (const txn::Key& key : keys) {
-    if (IsExplicitLock(key, lock))
-      rows_->lock_marks().NoteRow(key, ModeOf(lock), frame_.session().inputs.draws());
+LoopRows::Asked LoopRows::ExplicitParts(absl::Span<const txn::Key> keys, RowLock lock) const {
+  Asked asked;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!IsExplicitLock(keys[i], lock)) continue;
+    asked.resize(keys.size());
+    asked[i] = txn::ScanQuery{.range = txn::PointRange(keys[i])};
   }
+  return asked;
 }
 
-void LoopRows::NoteLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const {
-  for (const txn::ScanQuery& query : queries) {
-    if (!IsExplicitLock(query.range.start, lock)) continue;
-    rows_->lock_marks().NoteTable(TableOfKey(query.range.start), frame_.session().inputs.draws());
+LoopRows::Asked LoopRows::ExplicitParts(absl::Span<const txn::ScanQuery> queries,
+                                        RowLock lock) const {
+  Asked asked;
+  for (size_t i = 0; i < queries.size(); ++i) {
+    if (!IsExplicitLock(queries[i].range.start, lock)) continue;
+    asked.resize(queries.size());
+    asked[i] = queries[i];
   }
+  return asked;
+}
+
+template <typename T>
+Task<T> LoopRows::Noting(Task<T> read, Asked asked, RowLock lock) const {
+  if (asked.empty()) return read;
+  return NoteWhenGranted(std::move(read), std::move(asked), ModeOf(lock),
+                         frame_.session().inputs.draws(), &rows_->lock_marks());
 }
 
 absl::Status LoopRows::CheckRoute(absl::Span<const txn::Key> keys, bool writes) const {
@@ -145,9 +185,7 @@ void LoopRows::CountKeys(const std::vector<txn::Key>& keys) const {
 
 void LoopRows::CountPage(const txn::ScanQuery& query, const txn::ScanPage& page) const {
   if (measured_->running == nullptr) return;
-  txn::KeyRange read = query.range;
-  if (page.rest && query.backward) read.start = page.rest->end;
-  if (page.rest && !query.backward) read.end = page.rest->start;
+  txn::KeyRange read = RangeOfPage(query, page);
   while (const std::optional<txn::ShardLocation> shard = map_->Find(read.start)) {
     measured_->running->shards.insert(shard->group.value());
     read.start = shard->range.end;
@@ -155,9 +193,11 @@ void LoopRows::CountPage(const txn::ScanQuery& query, const txn::ScanPage& page)
   }
 }
 
-Task<absl::StatusOr<txn::ScanPage>> LoopRows::MeasuredScan(txn::ScanQuery query, RowLock lock) {
+Task<absl::StatusOr<txn::ScanPage>> LoopRows::MeasuredScan(txn::ScanQuery query, RowLock lock,
+                                                           Asked asked) {
   runtime::ReturnToLoop();
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Read(rows_->Scan(query, lock)));
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page,
+                      co_await Read(Noting(rows_->Scan(query, lock), std::move(asked), lock)));
   const runtime::OnLoop on_loop;
   CountFigure(*measured_, &StepFigures::round_trips);
   CountPage(query, page);
@@ -165,10 +205,11 @@ Task<absl::StatusOr<txn::ScanPage>> LoopRows::MeasuredScan(txn::ScanQuery query,
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::MeasuredScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program, Asked asked) {
   runtime::ReturnToLoop();
   CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                      co_await Read(rows_->ScanEach(queries, lock, std::move(program))));
+                      co_await Read(Noting(rows_->ScanEach(queries, lock, std::move(program)),
+                                           std::move(asked), lock)));
   const runtime::OnLoop on_loop;
   CountFigure(*measured_, &StepFigures::round_trips);
   for (size_t i = 0; i < pages.size(); ++i) CountPage(queries[i], pages[i]);
@@ -190,7 +231,7 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
-  NoteLocks(keys, lock);
+  Asked asked = ExplicitParts(keys, lock);
   const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);
   std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? keys : std::vector<txn::Key>();
   // An explicit lock is held when its statement returns, and so is any lock at the weaker levels.
@@ -198,17 +239,18 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
       isolation() == Isolation::kSerializable) {
     lock = RowLock::kForWrite;
   }
-  return Read(rows_->Get(std::move(keys), lock), hold, std::move(listed));
+  return Read(Noting(rows_->Get(std::move(keys), lock), std::move(asked), lock), hold,
+              std::move(listed));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(absl::MakeConstSpan(&query, 1)); !routed.ok())
     return RefusedRead{std::move(routed)};
-  NoteLocks(absl::MakeConstSpan(&query, 1), lock);
+  Asked asked = ExplicitParts(absl::MakeConstSpan(&query, 1), lock);
   const Hold hold = HoldOf(query.range.start, lock);
-  if (measured_ != nullptr) return MeasuredScan(std::move(query), lock);
-  return Read(rows_->Scan(std::move(query), lock), hold);
+  if (measured_ != nullptr) return MeasuredScan(std::move(query), lock, std::move(asked));
+  return Read(Noting(rows_->Scan(std::move(query), lock), std::move(asked), lock), hold);
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
@@ -217,12 +259,15 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
   if (absl::Status routed = CheckRoute(queries); !routed.ok())
     return RefusedRead{std::move(routed)};
   if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
-  NoteLocks(queries, lock);
+  Asked asked = ExplicitParts(queries, lock);
   Hold hold = queries.empty() ? Hold::kNothing : HoldOf(queries.front().range.start, lock);
   // The output of a program does not name the rows.
   if (program != nullptr && hold == Hold::kTheirKeys) hold = Hold::kUntracedLock;
-  if (measured_ != nullptr) return MeasuredScanEach(std::move(queries), lock, std::move(program));
-  return Read(rows_->ScanEach(std::move(queries), lock, std::move(program)), hold);
+  if (measured_ != nullptr)
+    return MeasuredScanEach(std::move(queries), lock, std::move(program), std::move(asked));
+  return Read(
+      Noting(rows_->ScanEach(std::move(queries), lock, std::move(program)), std::move(asked), lock),
+      hold);
 }
 
 std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> ranges) const {
@@ -249,8 +294,8 @@ Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock l
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
-  NoteLocks(keys, lock);
-  return Read(rows_->LockUnchanged(std::move(keys), lock));
+  Asked asked = ExplicitParts(keys, lock);
+  return Read(Noting(rows_->LockUnchanged(std::move(keys), lock), std::move(asked), lock));
 }
 
 Task<absl::StatusOr<storage::VersionPage>> LoopRows::ScanVersions(storage::VersionQuery query) {

@@ -6,6 +6,7 @@
 #define SQL_FRAME_LOOP_ACCESS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,9 +79,14 @@ class LoopRows final : public RowAccess {
   // `key` is the first one of the read.
   Hold HoldOf(const txn::Key& key, RowLock lock) const;
   void NoteFound(absl::string_view key, absl::string_view value, Hold hold) const;
-  // These tell the transaction's LockMarks what a locking clause locks.
-  void NoteLocks(absl::Span<const txn::Key> keys, RowLock lock) const;
-  void NoteLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const;
+  // The parts of a read, in order, with nullopt where no locking clause asks for the lock. It is
+  // empty if none does.
+  using Asked = std::vector<std::optional<txn::ScanQuery>>;
+  Asked ExplicitParts(absl::Span<const txn::Key> keys, RowLock lock) const;
+  Asked ExplicitParts(absl::Span<const txn::ScanQuery> queries, RowLock lock) const;
+  // Makes `read` tell the transaction's LockMarks what it has locked of these parts.
+  template <typename T>
+  runtime::Task<T> Noting(runtime::Task<T> read, Asked asked, RowLock lock) const;
   bool IsExplicitLock(const txn::Key& key, RowLock lock) const;
   // A read of single keys with kTheirKeys needs them in `keys`.
   template <typename T>
@@ -93,9 +99,10 @@ class LoopRows final : public RowAccess {
 
   void CountKeys(const std::vector<txn::Key>& keys) const;
   void CountPage(const txn::ScanQuery& query, const txn::ScanPage& page) const;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> MeasuredScan(txn::ScanQuery query, RowLock lock);
+  runtime::Task<absl::StatusOr<txn::ScanPage>> MeasuredScan(txn::ScanQuery query, RowLock lock,
+                                                            Asked asked);
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> MeasuredScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program);
+      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program, Asked asked);
 
   const ExecutionContext* measured_ = nullptr;
   const txn::ShardMap* map_ = nullptr;

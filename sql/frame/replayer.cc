@@ -196,15 +196,14 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
   if (!step->inputs.has_values())
     step->drawn_after = state.database.catalogs().truetime().Now().earliest;
   state.replayer.running_ = step;
-  const uint64_t old_locks = transaction().lock_marks().notes();
   Frame frame(finished ? &caller().base() : &caller(), step->step.statement, &transaction());
   absl::Status status =
       co_await (may_learn ? block_.learner().Run(step, &frame, &transaction(), sink, results)
                           : step->step.work(&frame, sink));
   state.replayer.running_ = nullptr;
   if (status.ok()) status = state.inputs.CheckLastingCalls();
-  if (status.ok() && !finished && transaction().lock_marks().notes() != old_locks)
-    block_.NoteExplicitLock();
+  const NotedLocks locks = transaction().lock_marks().TakeRecent();
+  if (status.ok() && !finished) block_.NoteExplicitLocks(locks);
   *summary = state.inputs.End();
   for (size_t i = old_notices; i < state.notices.size(); ++i)
     summary->effects.Add(state.notices[i]);
@@ -225,9 +224,6 @@ void Replayer::StepOfBlock::Undo(const absl::Status& cause) {
 }
 
 Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
-  if (block_.has_broken_promise())
-    co_return GiveUp(cause(),
-                     "it has lost an explicit lock, which another may have held meanwhile");
   const absl::Status replayed = co_await RepeatSteps();
   Restore(step_);
   if (!replayed.ok()) {
@@ -257,7 +253,12 @@ Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {
     CO_RETURN_IF_ERROR(co_await (is_void ? LeaveOut(&step) : Repeat(&step, &values, &void_steps)));
   }
   values.BeginStep();
-  co_return absl::OkStatus();
+  using Verdict = ExplicitLocks::Verdict;
+  CO_ASSIGN_OR_RETURN(const Verdict verdict, co_await block_.RegainExplicitLocks());
+  if (verdict == Verdict::kHeld) co_return absl::OkStatus();
+  co_return GiveUp(
+      cause(), absl::StrCat("it has lost an explicit lock, which another ",
+                            verdict == Verdict::kTaken ? "has" : "may have", " held meanwhile"));
 }
 
 Task<absl::Status> Replayer::StepOfBlock::Repeat(LoggedStep* step, KeptValues* values,

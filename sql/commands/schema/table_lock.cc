@@ -40,6 +40,14 @@ Task<absl::Status> LockRange(SqlTransaction* transaction, txn::KeyRange range, R
   co_return absl::OkStatus();
 }
 
+// Like LockRange(), for a lock on which the client may rely. `draws` is for LockMarks.
+Task<absl::Status> LockExplicitly(SqlTransaction* transaction, txn::KeyRange range, RowLock lock,
+                                  uint64_t draws) {
+  CO_RETURN_IF_ERROR(co_await LockRange(transaction, range, lock));
+  transaction->lock_marks().Note({std::move(range), ModeOf(lock)}, draws);
+  co_return absl::OkStatus();
+}
+
 using TableLockMode = syntax::LockTable::Mode;
 
 // Shards do not report that a request waits for a lock, so NOWAIT gives up after this time.
@@ -112,7 +120,7 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
     return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
   };
   const auto mark = [&](const std::string& name, RowLock how) {
-    return LockRange(transaction, MarkerRange(lock.table, name), how);
+    return LockExplicitly(transaction, MarkerRange(lock.table, name), how, draws);
   };
   const Table& table = *catalog->FindTable(lock.table);
   CO_ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(*catalog, table));
@@ -136,11 +144,13 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
     CO_RETURN_IF_ERROR(co_await mark("d", RowLock::kShared));
   }
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
-  if (!table.indexes.empty()) transaction->lock_marks().NoteTable(table.id, draws);
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
-    CO_RETURN_IF_ERROR(co_await LockRange(transaction, std::move(entries),
-                                          exclusive_from(TableLockMode::kExclusive)));
+    const RowLock how = exclusive_from(TableLockMode::kExclusive);
+    Task<absl::Status> locking = &index == &table.primary()
+                                     ? LockExplicitly(transaction, std::move(entries), how, draws)
+                                     : LockRange(transaction, std::move(entries), how);
+    CO_RETURN_IF_ERROR(co_await std::move(locking));
     // Locking the primary index stops all writers. Only readers can bypass it through other
     // indexes.
     if (lock.mode < TableLockMode::kExclusive) break;
@@ -220,7 +230,6 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
                          absl::StrCat("could not obtain lock on relation \"", table->name, "\""));
     }
     CO_RETURN_IF_ERROR(taken);
-    transaction->lock_marks().NoteTableMode();
     // The locks of a snapshot are in a transaction that runs no steps.
     if (transaction != frame->transaction()) transaction->underlying().PromiseLocks();
   }

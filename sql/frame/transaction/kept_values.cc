@@ -90,8 +90,9 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
     for (txn::Key& key : summary.locked_rows) locked_rows_.push_back(std::move(key));
     bool changed = step.inputs.reads != old_reads_;
     if (had_values_ && !changed) {
-      CO_ASSIGN_OR_RETURN(changed, co_await WereRowsHeld(std::exchange(locked_rows_, {}),
-                                                         step.drawn_after, transaction));
+      CO_ASSIGN_OR_RETURN(changed,
+                          co_await WereRowsHeld(std::exchange(locked_rows_, {}), step.drawn_after,
+                                                transaction, Holders::kDrawing));
     }
     if (had_values_ && changed) {
       ForgetFrom(index);
@@ -112,7 +113,7 @@ Task<absl::StatusOr<KeptValues::Verdict>> KeptValues::EndStep(absl::Status stopp
 // Equal rows are not enough here: others may have changed a row, and have changed it back.
 Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(std::vector<txn::Key> keys,
                                                     runtime::Timestamp since,
-                                                    SqlTransaction* transaction) {
+                                                    SqlTransaction* transaction, Holders holders) {
   if (keys.empty()) co_return false;
   if (!database_.world().level().Allows(runtime::feature::kIsolationLevels)) co_return true;
   std::ranges::sort(keys);
@@ -127,7 +128,7 @@ Task<absl::StatusOr<bool>> KeptValues::WereRowsHeld(std::vector<txn::Key> keys,
     // Such a table gets no marks, so another transaction may have locked any of its rows.
     if (HasLocalReads(transaction->committed_catalog(), TableOfKey(key))) co_return true;
   }
-  absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(keys), since);
+  absl::StatusOr<bool> marked = co_await HasLockMarks(&database_, std::move(keys), since, holders);
   if (absl::IsOutOfRange(marked.status())) co_return true;
   co_return marked;
 }

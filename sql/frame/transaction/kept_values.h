@@ -6,7 +6,7 @@
 //   - before a step that takes an explicit lock, which another block may have held meanwhile;
 //   - before a step that finds other rows than it did;
 //   - before a step whose values are older than a write to a row that the block has locked by then,
-//     or than a mark of an explicit lock on that row or its table (lock_marks.h).
+//     or than the mark of another that has locked that row and then drawn a value (lock_marks.h).
 //
 // Owner:       one replay, on the session's loop. The steps must stay in place.
 #ifndef SQL_FRAME_TRANSACTION_KEPT_VALUES_H_
@@ -24,6 +24,7 @@
 #include "runtime/time.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/block_log.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "sql/frame/transaction/sql_transaction.h"
 #include "sql/frame/transaction/step_inputs.h"
 #include "txn/kernel/rows.h"
@@ -50,7 +51,8 @@ class KeptValues {
   // Whether another transaction may have held one of these locked rows after `since`.
   runtime::Task<absl::StatusOr<bool>> WereRowsHeld(std::vector<txn::Key> keys,
                                                    runtime::Timestamp since,
-                                                   SqlTransaction* transaction);
+                                                   SqlTransaction* transaction,
+                                                   Holders holders = Holders::kMarking);
 
  private:
   void ForgetFrom(size_t first);

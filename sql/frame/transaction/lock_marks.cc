@@ -1,12 +1,16 @@
 #include "sql/frame/transaction/lock_marks.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/strings/string_view.h"
 #include "runtime/cluster_level.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
 #include "sql/exec/moved_rows.h"
@@ -18,12 +22,33 @@
 
 namespace sql {
 
+using runtime::Task;
 using runtime::Timestamp;
 
 namespace {
 
-// With more locked rows, a table gets its mark even if all of them are written.
-constexpr size_t kLockedRowsMax = 1000;
+// With more locks that need a mark, or with longer keys, one mark stands for the whole table.
+constexpr size_t kMarksOfTableMax = 1000;
+constexpr size_t kMarkedRangeBytesMax = 4 << 10;
+
+txn::KeyRange WholeTableOf(const txn::Key& key) {
+  constexpr size_t kTableIdBytes = 4;
+  return storage::PrefixRange(key.substr(0, kTableIdBytes));
+}
+
+// --- Marks behind a row ---
+
+txn::Key RowMark(const txn::Key& row, bool drew) {
+  return drew ? LockMarkOfRow(row) : storage::KeyAfter(LockMarkOfRow(row));
+}
+
+// Both marks of a row are its key and some zeros, so a range can end between the row and them.
+txn::KeyRange WithRowMarks(txn::KeyRange range) {
+  if (range.end.ends_with('\0')) range.end = RowMark(range.end, /*drew=*/false);
+  return range;
+}
+
+// --- Marks at a table's start ---
 
 txn::Key LockMarksOf(TableId table) { return IndexPrefix(table, IndexId(0)) + "l"; }
 
@@ -32,73 +57,166 @@ txn::Key LockMarksAt(TableId table, Timestamp time) {
   return storage::KeyBuilder(LockMarksOf(table)).AppendInt64(time.nanoseconds(), {}).Take();
 }
 
-}  // namespace
-
-void LockMarks::NoteRow(const txn::Key& key, txn::LockMode mode, uint64_t draws) {
-  if (rows_.size() == kLockedRowsMax) return NoteTable(TableOfKey(key), draws);
-  draws_before_ = draws_before_.value_or(draws);
-  ++notes_;
-  rows_[key] |= mode >= txn::LockMode::kExclusive;
+txn::Key TableMark(const txn::Lock& lock, bool drew, Timestamp time, const txn::TransactionId& id) {
+  txn::Key mark = storage::KeyBuilder(LockMarksAt(TableOfKey(lock.range.start), time))
+                      .AppendBool(drew, {})
+                      .AppendInt64(static_cast<int64_t>(lock.mode), {})
+                      .AppendText(lock.range.start, {})
+                      .AppendText(lock.range.end, {})
+                      .Take();
+  txn::AppendTransactionId(id, &mark);
+  return mark;
 }
 
-void LockMarks::NoteTable(TableId table, uint64_t draws) {
+// Whether a version that a search has found stems from one of the wanted holders.
+absl::StatusOr<bool> ShowsHolder(const txn::Key& key, const std::vector<txn::Lock>& locks,
+                                 Holders holders) {
+  const txn::Key prefix = LockMarksOf(TableOfKey(key));
+  if (!key.starts_with(prefix)) return true;
+  storage::KeyReader mark(absl::ClippedSubstr(key, prefix.size()));
+  RETURN_IF_ERROR(mark.ReadInt64({}).status());
+  ASSIGN_OR_RETURN(const std::optional<bool> drew, mark.ReadBool({}));
+  ASSIGN_OR_RETURN(const std::optional<int64_t> mode, mark.ReadInt64({}));
+  ASSIGN_OR_RETURN(const std::optional<std::string> start, mark.ReadText({}));
+  ASSIGN_OR_RETURN(const std::optional<std::string> end, mark.ReadText({}));
+  if (!drew || !mode || !start || !end) return absl::DataLossError("a lock's mark is incomplete");
+  if (holders == Holders::kDrawing && !*drew) return false;
+  const txn::Lock held{{*start, *end}, static_cast<txn::LockMode>(*mode)};
+  return std::ranges::any_of(locks, [&held](const txn::Lock& lock) {
+    return txn::Conflicts(lock.mode, held.mode) && txn::Overlap(lock.range, held.range);
+  });
+}
+
+// `locks` are those of one table.
+absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
+                        txn::Transaction* transaction) {
+  const bool too_long = std::ranges::any_of(locks, [](const txn::Lock& lock) {
+    return txn::LockBytes(lock.range) > kMarkedRangeBytesMax;
+  });
+  if (too_long || locks.size() > kMarksOfTableMax) {
+    const txn::Lock strongest = std::ranges::max(locks, {}, &txn::Lock::mode);
+    locks = {txn::Lock{WholeTableOf(strongest.range.start), strongest.mode}};
+  }
+  for (const txn::Lock& lock : locks) {
+    const bool has_row = txn::IsPoint(lock.range) && lock.mode >= txn::LockMode::kExclusive;
+    RETURN_IF_ERROR(transaction->Delete(has_row ? RowMark(lock.range.start, drew)
+                                                : TableMark(lock, drew, time, transaction->id())));
+  }
+  return absl::OkStatus();
+}
+
+// ACCESS SHARE allows no more than a plain read, which leaves no trace either.
+bool IsAccessShare(const txn::Lock& lock) {
+  return lock.mode == txn::LockMode::kShared &&
+         lock.range.start == IndexPrefix(TableOfKey(lock.range.start), IndexId(0)) + "a";
+}
+
+}  // namespace
+
+void NotedLocks::Add(txn::Lock lock) {
+  if (modes.size() >= kMax && !modes.contains({lock.range.start, lock.range.end})) {
+    lock.range = WholeTableOf(lock.range.start);
+    widened = true;
+  }
+  txn::LockMode& mode =
+      modes.try_emplace({std::move(lock.range.start), std::move(lock.range.end)}, lock.mode)
+          .first->second;
+  mode = std::max(mode, lock.mode);
+}
+
+bool NotedLocks::Has(const txn::Lock& lock) const {
+  const auto found = modes.find({lock.range.start, lock.range.end});
+  return found != modes.end() && found->second >= lock.mode;
+}
+
+std::vector<txn::Lock> NotedLocks::List() const {
+  std::vector<txn::Lock> locks;
+  locks.reserve(modes.size());
+  for (const auto& [range, mode] : modes) locks.push_back({{range.first, range.second}, mode});
+  return locks;
+}
+
+void LockMarks::Note(const txn::Lock& lock, uint64_t draws) {
   draws_before_ = draws_before_.value_or(draws);
-  ++notes_;
-  tables_.insert(table);
+  all_.Add(lock);
+  recent_.Add(lock);
+}
+
+bool LockMarks::HasDrawn() const {
+  const StepInputs* const inputs = core_.options.inputs;
+  return inputs != nullptr && draws_before_.has_value() && *draws_before_ != inputs->draws();
 }
 
 bool LockMarks::HasCommitWork(CommitStage stage) const {
-  const StepInputs* const inputs = core_.options.inputs;
-  return stage == CommitStage::kRows && inputs != nullptr && draws_before_.has_value() &&
-         *draws_before_ != inputs->draws() && !core_.transaction.get()->writes().empty() &&
+  if (stage != CommitStage::kRows || all_.modes.empty()) return false;
+  const bool writes = !core_.transaction.get()->writes().empty();
+  return (required_ || (writes && (HasDrawn() || core_.several_statements))) &&
          core_.schema.catalogs().world().level().Allows(runtime::feature::kRowMarks);
 }
 
-runtime::Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
+Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
   txn::Transaction& transaction = *commit->transaction;
-  // A write there would wait for the promise to pass (TX-LOCAL-READS). A replay assumes a mark.
-  const auto gets_marks = [this](TableId table) {
-    return !HasLocalReads(*core_.catalog.committed(), table);
-  };
-  for (const auto& [key, exclusive] : std::exchange(rows_, {})) {
-    CO_ASSIGN_OR_RETURN(const auto written, txn::FindWrite(transaction.writes(), key));
-    const TableId table = TableOfKey(key);
-    if (written.has_value() || tables_.contains(table) || !gets_marks(table)) continue;
-    if (exclusive) {
-      CO_RETURN_IF_ERROR(transaction.Delete(LockMarkOfRow(key)));
-    } else {
-      tables_.insert(table);
+  const Catalog& committed = *core_.catalog.committed();
+  std::map<TableId, std::vector<txn::Lock>> unwritten;
+  for (txn::Lock& lock : all_.List()) {
+    const TableId table = TableOfKey(lock.range.start);
+    // Nobody else knows a new table. With local reads, a write would wait for their promise to pass
+    // (TX-LOCAL-READS), so a replay assumes a mark there.
+    if (committed.FindTable(table) == nullptr || HasLocalReads(committed, table)) continue;
+    if (IsAccessShare(lock)) continue;
+    if (txn::IsPoint(lock.range)) {
+      CO_ASSIGN_OR_RETURN(const auto written,
+                          txn::FindWrite(transaction.writes(), lock.range.start));
+      if (written.has_value()) continue;
     }
+    unwritten[table].push_back(std::move(lock));
   }
   const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
-  for (const TableId table : std::exchange(tables_, {})) {
-    if (!gets_marks(table)) continue;
-    txn::Key mark = LockMarksAt(table, now);
-    txn::AppendTransactionId(transaction.id(), &mark);
-    CO_RETURN_IF_ERROR(transaction.Delete(std::move(mark)));
-  }
+  for (auto& [table, locks] : unwritten)
+    CO_RETURN_IF_ERROR(WriteMarks(std::move(locks), HasDrawn(), now, &transaction));
   co_return absl::OkStatus();
 }
 
-runtime::Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,
-                                                 Timestamp since) {
-  txn::RangeSet marks;
-  for (const txn::Key& row : rows) {
-    const TableId table = TableOfKey(row);
-    marks.Add({LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
-    marks.Add(txn::PointRange(LockMarkOfRow(row)));
+Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn::Lock> locks,
+                                          Timestamp since, Holders holders) {
+  txn::RangeSet traces;
+  for (const txn::Lock& lock : locks) {
+    const txn::Key& start = lock.range.start;
+    const TableId table = TableOfKey(start);
+    traces.Add({LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
+    if (holders == Holders::kAll) {
+      traces.Add(WithRowMarks(lock.range));
+    } else {
+      traces.Add(txn::PointRange(RowMark(start, /*drew=*/true)));
+      traces.Add(txn::PointRange(RowMark(start, /*drew=*/holders == Holders::kDrawing)));
+    }
   }
+  if (traces.empty()) co_return false;
+  constexpr size_t kVersionsOfPage = 100;
   std::optional<storage::VersionQuery> rest =
-      storage::VersionQuery{.ranges = {}, .after = since, .rows_max = 1};
-  for (const auto& [start, end] : marks.ends()) rest->ranges.push_back({start, end});
+      storage::VersionQuery{.ranges = {}, .after = since, .rows_max = kVersionsOfPage};
+  for (const auto& [start, end] : traces.ends()) rest->ranges.push_back({start, end});
   const std::unique_ptr<txn::ReadOnly> newest = database->gateway().BeginReadOnly(
       txn::ReadBound::At(database->catalogs().truetime().Now().latest));
   while (rest.has_value()) {
     CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await newest->ScanVersions(*rest));
-    if (!page.versions.empty()) co_return true;
+    for (const storage::KeyVersion& version : page.versions) {
+      CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version.key, locks, holders));
+      if (shows) co_return true;
+    }
     rest = std::move(page.rest);
   }
   co_return false;
+}
+
+Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,
+                                        Timestamp since, Holders holders) {
+  std::vector<txn::Lock> locks;
+  locks.reserve(rows.size());
+  // The write may be a deletion, which conflicts with every mode.
+  for (txn::Key& row : rows)
+    locks.push_back({txn::PointRange(std::move(row)), txn::LockMode::kDelete});
+  return HasOtherHolder(database, std::move(locks), since, holders);
 }
 
 }  // namespace sql

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -26,25 +27,34 @@ void TransactionBlock::Restart(absl::Status cause) {
   log_.Rewind();
   if (!snapshot_locks_) record_.table_locks.clear();
   std::unique_ptr<txn::Transaction> holder;
-  if (explicit_ && locked_after_.has_value() && !promise_broken_) {
+  if (explicit_ && !explicit_locks_.empty() && !explicit_locks_.lost()) {
     holder = transaction_->LeaveLocks();
-    promise_broken_ = holder == nullptr;
-    database_.world().experiments().Probe(promise_broken_ ? "sql.replay.explicit_lock_lost"
-                                                          : "sql.replay.explicit_lock_kept");
+    database_.world().experiments().Probe(holder == nullptr ? "sql.replay.explicit_lock_lost"
+                                                            : "sql.replay.explicit_lock_kept");
   }
+  if (holder == nullptr) explicit_locks_.NoteLoss();
   MakeTransaction();
   transaction_->InheritLocks(std::move(holder));
 }
 
-void TransactionBlock::NoteExplicitLock() {
-  if (!transaction_->id() || database_.world().experiments().Without("TX-REPLAY/locks")) return;
-  locked_after_ = locked_after_.value_or(last_savepoint_);
+void TransactionBlock::NoteExplicitLocks(const NotedLocks& locks) {
+  if (locks.modes.empty() || database_.world().experiments().Without("TX-REPLAY/locks")) return;
+  explicit_locks_.Add(locks, transaction_->lock_marks().catalog(), last_savepoint_);
   if (explicit_) transaction_->underlying().PromiseLocks();
+}
+
+Task<absl::StatusOr<ExplicitLocks::Verdict>> TransactionBlock::RegainExplicitLocks() {
+  if (explicit_) co_return co_await explicit_locks_.Regain(transaction());
+  // The client has not relied on the old locks, but after a BEGIN it may rely on the new ones.
+  explicit_locks_.RollBackTo(0);
+  NoteExplicitLocks(transaction_->lock_marks().all());
+  co_return ExplicitLocks::Verdict::kHeld;
 }
 
 void TransactionBlock::MakeExplicit() {
   explicit_ = true;
-  if (locked_after_.has_value() && transaction_) NoteExplicitLock();
+  if (!explicit_locks_.empty() && transaction_ && transaction_->id())
+    transaction_->underlying().PromiseLocks();
 }
 
 void TransactionBlock::Apply(BlockAction action) {
@@ -128,8 +138,7 @@ void TransactionBlock::End() {
   learner_.EndBlock(&log_);
   log_ = {};
   loss_ = absl::OkStatus();
-  locked_after_.reset();
-  promise_broken_ = false;
+  explicit_locks_.RollBackTo(0);
   transaction_.reset();
   savepoints_.clear();
   settings_before_.reset();
@@ -141,9 +150,11 @@ void TransactionBlock::End() {
 Task<absl::StatusOr<std::optional<Timestamp>>> TransactionBlock::Commit(
     const FormatOptions* format) {
   if (!open_ || failed_) co_return InternalError("there is no transaction to commit");
+  SqlTransaction& holder = snapshot_locks_ ? *snapshot_locks_ : *transaction_;
+  const bool writes = holder.writes() != nullptr && !holder.writes()->empty();
+  if (explicit_ || writes) holder.lock_marks().Require();
   // For a snapshot, this confirms that its table locks were held to the end.
-  absl::StatusOr<std::optional<Timestamp>> committed =
-      co_await (snapshot_locks_ ? snapshot_locks_ : transaction_)->Commit(format);
+  absl::StatusOr<std::optional<Timestamp>> committed = co_await holder.Commit(format);
   if (committed.ok() && snapshot_locks_ && !transaction_->channel_commands().empty()) {
     committed = co_await transaction_->Commit(format);
   }
@@ -209,10 +220,7 @@ absl::StatusOr<uint64_t> TransactionBlock::RollBackTo(absl::string_view name) {
     log_.NoteRollBack(std::exchange(savepoints_.back().logged, log_.steps().size()),
                       failed_ && !loss_.ok() ? Fate::kLost : Fate::kRolledBack);
   }
-  if (locked_after_ >= savepoints_.back().number) {
-    locked_after_.reset();
-    promise_broken_ = false;
-  }
+  explicit_locks_.RollBackTo(savepoints_.back().number);
   const std::shared_ptr<SqlTransaction::Savepoint> writes = savepoints_.back().writes;
   Apply({.apply = [writes](SqlTransaction* attempt) { attempt->RollBackTo(*writes); }});
   settings_.RollBackTo(savepoints_.back().settings);

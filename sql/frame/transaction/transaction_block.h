@@ -20,6 +20,7 @@
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/block_log.h"
+#include "sql/frame/transaction/explicit_locks.h"
 #include "sql/frame/transaction/lock_learner.h"
 #include "sql/frame/transaction/sql_transaction.h"
 
@@ -64,18 +65,18 @@ class TransactionBlock {
   void Fail();
 
   // Starts a new, empty attempt after the ABORTED `cause`, which loss() returns until Recovered()
-  // declares that the log has been replayed. It inherits promised locks that are still held.
+  // declares that the log has been replayed. It inherits explicit locks that are still held.
   void Restart(absl::Status cause);
   const absl::Status& loss() const { return loss_; }
   void Recovered() { loss_ = absl::OkStatus(); }
   BlockLog& log() { return log_; }
   LockLearner& learner() { return learner_; }
 
-  // Notes that a statement has taken an explicit lock. Between its requests, the client of an
-  // explicit block may rely on that, until it rolls the statement back (TX-REPLAY).
-  void NoteExplicitLock();
-  // Whether such a lock may have been free since. The block must not be replayed then.
-  bool has_broken_promise() const { return promise_broken_; }
+  // Notes the explicit locks of a step that has succeeded. Between its requests, the client of an
+  // explicit block may rely on them, until it rolls the step back (TX-REPLAY).
+  void NoteExplicitLocks(const NotedLocks& locks);
+  // Call this at the end of a replay. The block may go on only with kHeld.
+  runtime::Task<absl::StatusOr<ExplicitLocks::Verdict>> RegainExplicitLocks();
 
   void Save(std::string name);
   // Fails with 3B001 if there is no such savepoint.
@@ -120,9 +121,7 @@ class TransactionBlock {
   std::optional<Settings::Mark> settings_before_;
   std::vector<Savepoint> savepoints_;  // Oldest first.
   absl::Status loss_;
-  // The number of the last savepoint before the first explicit lock that was not rolled back.
-  std::optional<uint64_t> locked_after_;
-  bool promise_broken_ = false;
+  ExplicitLocks explicit_locks_{&database_};
   BlockLog log_;
   LockLearner learner_{&database_.shared(), &settings_, &record_};
 };
