@@ -95,7 +95,9 @@ void LoopRows::NoteFound(absl::string_view key, absl::string_view value, Hold ho
   constexpr size_t kTableIdBytes = 4;
   inputs.NoteRow(absl::ClippedSubstr(key, kTableIdBytes), value);
   if (hold == Hold::kTheirKeys) inputs.NoteLockedRow(txn::Key(key));
-  if (hold == Hold::kUntracedLock) inputs.NoteUntracedLock();
+  if (hold != Hold::kUntracedLock) return;
+  if (read_point_ != nullptr && frame_.has_locking_clause()) return inputs.NoteExplicitLock();
+  inputs.NoteUntracedLock();
 }
 
 // Only the checks of constraints read without a read point, and they promise no order.

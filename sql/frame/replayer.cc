@@ -151,7 +151,7 @@ class Replayer::StepOfBlock final : public RunningStep {
 };
 
 void Replayer::NotePlan(const PlannedStatement& plan) {
-  if (plan.writes && !plan.changes_rows) session_.inputs.NoteUntracedLock();
+  if (plan.writes && !plan.changes_rows) session_.inputs.NoteExplicitLock();
   if (running_ != nullptr) LockLearner::NoteTables(plan, running_);
 }
 
@@ -239,7 +239,7 @@ Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
 }
 
 Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {
-  KeptValues values(&session().database, &block_.log(), &step_);
+  KeptValues values(&session().database, &block_.log(), &step_, block_.is_explicit());
   VoidSteps void_steps(&block_.log(), &values, &transaction());
   // Nothing is logged during a replay, so the steps stay in place.
   for (LoggedStep& step : block_.log().steps()) {

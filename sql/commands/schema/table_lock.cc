@@ -222,7 +222,7 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
     std::set<TableId> checked;
     CO_RETURN_IF_ERROR(CheckRightsBelow(frame->catalog(), *table, lock.mode, &checked));
     if (!needs_locks) continue;
-    frame->session().inputs.NoteUntracedLock();
+    frame->session().inputs.NoteExplicitLock();
     const TableLock wanted{.table = table->id, .mode = lock.mode};
     const absl::Status taken = co_await TakeShownLock(wanted, frame, transaction);
     if (lock.nowait && HasState(taken, sqlstate::kLockNotAvailable)) {

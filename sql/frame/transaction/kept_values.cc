@@ -19,7 +19,7 @@ namespace sql {
 
 using runtime::Task;
 
-KeptValues::KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running)
+KeptValues::KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running, bool guards_locks)
     : database_(*database) {
   for (LoggedStep& step : log->steps()) {
     if (!step.action.apply) steps_.push_back(&step);
@@ -33,7 +33,10 @@ KeptValues::KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running)
   for (size_t i = 0; i < steps_.size(); ++i) {
     const StepInputs::Record& inputs = steps_[i]->inputs;
     if (!inputs.reads.empty()) first_read = std::min(first_read, i);
-    if (inputs.reads.untraced) first_lock = std::min(first_lock, i);
+    // A lock is guarded only from the end of its step.
+    const bool guarded =
+        guards_locks && !inputs.reads.unlisted && !inputs.has_values() && steps_[i] != running;
+    if (inputs.reads.untraced && !guarded) first_lock = std::min(first_lock, i);
     if (steps_[i]->shows_values) shown = i + 1;
     for (const StepInputs::Call& call : inputs.calls) last_calls_[call.counter] = i;
   }

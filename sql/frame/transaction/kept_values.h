@@ -3,7 +3,8 @@
 // A replay keeps the values of the block's first steps, and draws all later ones anew. If the
 // client has seen one of those, an outcome differs and the block fails. The kept steps end
 //   - after the last step that has shown anything, unless no row has been read by then;
-//   - before a step that takes an explicit lock, which another block may have held meanwhile;
+//   - before a step that takes an explicit lock, which another block may have held meanwhile. If
+//     ExplicitLocks rules that out, this applies only to a step that draws a value itself;
 //   - before a step that finds other rows than it did;
 //   - before a step whose values are older than a write to a row that the block has locked by then,
 //     or than the mark of another that has locked that row and then drawn a value (lock_marks.h).
@@ -39,8 +40,9 @@ class KeptValues {
     kTooNew,  // It has drawn from a sequence that a later call of the block has already used.
   };
 
-  // `running` is the unfinished step that follows those of `log`.
-  KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running);
+  // `running` is the unfinished step that follows those of `log`. `guards_locks` says that the replay
+  // fails if another has held one of the block's ExplicitLocks.
+  KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running, bool guards_locks);
 
   // Call this before each step runs, in order, and lastly for `running`. Actions are no steps.
   void BeginStep();

@@ -191,6 +191,11 @@ void StepInputs::NoteLockedRow(txn::Key key) {
 }
 
 void StepInputs::NoteUntracedLock() {
+  NoteExplicitLock();
+  run_.reads.unlisted = true;
+}
+
+void StepInputs::NoteExplicitLock() {
   run_.reads.untraced = true;
   has_read_ = true;
 }

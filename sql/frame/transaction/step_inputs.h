@@ -65,7 +65,8 @@ class StepInputs {
   struct Reads {
     uint64_t rows = 0;
     uint64_t hash = 0;
-    bool untraced = false;  // It holds a lock whose other holders would leave no trace.
+    bool untraced = false;  // It holds a lock whose other holders would leave no version.
+    bool unlisted = false;  // One such lock is not among the block's ExplicitLocks.
 
     bool empty() const { return rows == 0 && !untraced; }
     friend bool operator==(const Reads&, const Reads&) = default;
@@ -147,7 +148,9 @@ class StepInputs {
   void NoteRow(absl::string_view key, absl::string_view value);
   // Announces that a repetition has found this row with an exclusive lock.
   void NoteLockedRow(txn::Key key);
-  // Announces a lock whose other holders need not write, such as that of FOR UPDATE or LOCK TABLE.
+  // These announce a lock whose other holders need not write. The first is for a locking clause and
+  // for LOCK TABLE, and the second for any other, such as that of a large object.
+  void NoteExplicitLock();
   void NoteUntracedLock();
 
   // --- Calls ---
