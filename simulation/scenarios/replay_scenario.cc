@@ -6,11 +6,12 @@
 // told. Each change of a balance also adds an entry, whose id and time the client does not see. In
 // the order of either, an account's entries must add up to the balances that they note.
 // An increment loads a counter and saves the next number. It may fail, but only because the value
-// that it saw has changed, or it has lost the lock of FOR UPDATE. In the end each counter equals its
-// committed increments.
+// that it saw has changed, or because it has lost the lock of FOR UPDATE, and another has held its
+// row or its table. In the end each counter equals its committed increments.
 // One more client gives up its lock waits within a savepoint (TX-WITHDRAW), and commits nothing.
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +33,18 @@
 namespace simulation {
 
 namespace {
+
+// The requests that may commit while they hold one lock.
+struct Holders {
+  bool WereActiveSince(runtime::MonotonicTime time) const {
+    // A holder counts even if it came just before, within the uncertainty of the clocks.
+    constexpr auto kUncertainty = std::chrono::milliseconds(50);
+    return running > 0 || (last_commit.has_value() && *last_commit + kUncertainty >= time);
+  }
+
+  int running = 0;
+  std::optional<runtime::MonotonicTime> last_commit;
+};
 
 class ClientsWithoutRetries {
  public:
@@ -92,7 +105,12 @@ class ClientsWithoutRetries {
                                                  "ALTER TABLE accounts DROP spare",
                                                  "CREATE INDEX by_amount ON history (amount)",
                                                  "DROP INDEX by_amount"};
-      (co_await connection->Run(orders.at(random_.Next() % orders.size()))).IgnoreError();
+      const std::string& order = orders.at(random_.Next() % orders.size());
+      const int alters = order.starts_with("ALTER") ? 1 : 0;
+      table_holders_.running += alters;
+      const auto done = co_await connection->Run(order);
+      table_holders_.running -= alters;
+      if (alters > 0 && done.ok()) table_holders_.last_commit = universe_.now();
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(500)));
     }
     co_return absl::OkStatus();
@@ -182,18 +200,26 @@ class ClientsWithoutRetries {
     const std::string where = absl::StrCat(" WHERE id = ", id);
     const bool locks = random_.Chance(0.3);
     const char* const lock = locks ? " FOR UPDATE" : "";
+    const runtime::MonotonicTime began = universe_.now();
     auto results = co_await connection->Run("BEGIN; SELECT counter FROM accounts" + where + lock);
     if (!results.ok()) co_return Lost(results.status());
     const std::string seen = results->back().rows.at(0).at(0).value_or("");
     CO_RETURN_IF_ERROR(co_await Think());
+    Holders& holders = row_holders_.at(static_cast<size_t>(id - kRows));
+    ++holders.running;
     results = co_await connection->Run(
         absl::StrCat("UPDATE accounts SET counter = ", seen, " + 1", where, "; COMMIT"));
+    --holders.running;
     if (results.ok()) {
+      holders.last_commit = universe_.now();
       ++expected_.at(static_cast<size_t>(id)).second;
       co_return absl::OkStatus();
     }
-    const char* const excuse = locks ? "lost an explicit lock" : "result of \"SELECT counter";
-    if (!absl::StrContains(sql::ReportOf(results.status()).detail, excuse)) {
+    const bool was_held =
+        locks && (holders.WereActiveSince(began) || table_holders_.WereActiveSince(began));
+    const std::string detail = sql::ReportOf(results.status()).detail;
+    if (!absl::StrContains(detail, "result of \"SELECT counter") &&
+        !(was_held && absl::StrContains(detail, "which another has held"))) {
       co_return Lost(results.status());
     }
     co_return (co_await connection->Run("ROLLBACK")).status();
@@ -202,6 +228,8 @@ class ClientsWithoutRetries {
   simulated::Universe& universe_;
   runtime::Random random_;
   bool stopped_ = false;
+  Holders table_holders_;
+  std::array<Holders, 2> row_holders_;
   std::vector<TextRow> told_;
   std::array<std::pair<int64_t, int64_t>, 2 * kRows> expected_ = {};  // Balances and counters.
 };

@@ -137,7 +137,9 @@ void FarRows::ExpectShortBlocks() {
   EXPECT_EQ(block("SELECT cents FROM people" + RowInAmerica(5)), "0 in 4");
   // A locking clause takes its lock at once.
   const std::string read = "SELECT cents FROM people" + RowInAmerica(3);
-  EXPECT_EQ(Measure({"BEGIN", read, read + " FOR NO KEY UPDATE", "COMMIT"}, 1), "4 in 2");
+  EXPECT_EQ(Measure({"BEGIN", read, read + " FOR NO KEY UPDATE", "ROLLBACK"}, 1), "4 in 2");
+  // The row is not written, so a commit leaves the mark of its lock.
+  EXPECT_EQ(Measure({"BEGIN", read, read + " FOR NO KEY UPDATE", "COMMIT"}, 1), "4 in 3");
   EXPECT_EQ(Measure({"BEGIN", read, "SAVEPOINT s", AddCent(3), AddCent(3), "ROLLBACK TO s",
                      AddCent(3), read, "COMMIT"},
                     1),

@@ -31,11 +31,6 @@ namespace {
 constexpr size_t kMarksOfTableMax = 1000;
 constexpr size_t kMarkedRangeBytesMax = 4 << 10;
 
-txn::KeyRange WholeTableOf(const txn::Key& key) {
-  constexpr size_t kTableIdBytes = 4;
-  return storage::PrefixRange(key.substr(0, kTableIdBytes));
-}
-
 // --- Marks behind a row ---
 
 txn::Key RowMark(const txn::Key& row, bool drew) {
@@ -95,7 +90,7 @@ absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
   });
   if (too_long || locks.size() > kMarksOfTableMax) {
     const txn::Lock strongest = std::ranges::max(locks, {}, &txn::Lock::mode);
-    locks = {txn::Lock{WholeTableOf(strongest.range.start), strongest.mode}};
+    locks = {txn::Lock{TableRange(TableOfKey(strongest.range.start)), strongest.mode}};
   }
   for (const txn::Lock& lock : locks) {
     const bool has_row = txn::IsPoint(lock.range) && lock.mode >= txn::LockMode::kExclusive;
@@ -115,7 +110,7 @@ bool IsAccessShare(const txn::Lock& lock) {
 
 void NotedLocks::Add(txn::Lock lock) {
   if (modes.size() >= kMax && !modes.contains({lock.range.start, lock.range.end})) {
-    lock.range = WholeTableOf(lock.range.start);
+    lock.range = TableRange(TableOfKey(lock.range.start));
     widened = true;
   }
   txn::LockMode& mode =

@@ -62,6 +62,8 @@ class ReplayTest : public testing::Test {
   void Begin(const std::string& begin = "BEGIN") {
     EXPECT_EQ(Ada(begin + "; DELETE FROM fuse"), "DELETE 0");
   }
+  // Makes the block's next replay release even its explicit locks.
+  void ChangeSchema() { Ada("CREATE TEMP TABLE own (id int) ON COMMIT DROP"); }
   // Aborts the block at its next step, by a schema change.
   void Blow() {
     EXPECT_EQ(Run("eve", absl::StrCat("ALTER TABLE fuse ADD c", ++fuses_, " int")), "ALTER TABLE");

@@ -93,11 +93,14 @@ TEST_F(ReplayInputsTest, ASeenValueEndsTheBlockIfItFollowsALockThatAnotherHasHel
         "LOCK TABLE t",
         "WITH g AS (SELECT id FROM t WHERE id = 1 FOR UPDATE) DELETE FROM entry USING g "
         "WHERE entry.id = -g.id"}) {
+    SCOPED_TRACE(lock);
     Begin();
+    ChangeSchema();
     Ada(lock);
     Ada("INSERT INTO entry DEFAULT VALUES RETURNING id");
     BlowFor(lock + "; INSERT INTO entry DEFAULT VALUES");
-    ExpectFailure("the result of \"INSERT INTO entry");
+    ExpectFailure(lock.starts_with("UPDATE") ? "the result of \"INSERT INTO entry"
+                                             : "it has lost an explicit lock, which another has");
   }
 }
 

@@ -1,9 +1,11 @@
-// A block keeps its explicit locks through a replay, or fails (TX-REPLAY).
+// A block keeps its explicit locks through a replay, or takes them again if no other holder has
+// committed meanwhile (TX-REPLAY).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/strong_id.h"
@@ -29,6 +31,33 @@ class ReplayLocksTest : public ReplayTest {
     EXPECT_TRUE(Waits("ada", "UPDATE t SET n = n + 1 WHERE id = 2"));
     EXPECT_EQ(Bob(absl::StrCat(kLockRow, "; COMMIT")), "COMMIT");
     return Await("ada");
+  }
+  // Cuts Ada's node off until her locks have expired. Meanwhile `other` runs on another node.
+  void ExpireLocks(const std::string& other) {
+    using runtime::NodeId;
+    cluster_.client("cy", 1);
+    cluster_.cluster().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(kNode)}});
+    EXPECT_THAT(Run("cy", other), testing::AnyOf("COMMIT", "ROLLBACK"));
+    cluster_.cluster().universe().Partition({});
+    cluster_.cluster().RunFor(std::chrono::seconds(3));
+  }
+  // Ada takes a lock, and is the victim of a deadlock over another table. Bob, who has won it, then
+  // runs `other` and ends with `end`. Returns the outcome of Ada's COMMIT.
+  std::string LoseTo(const std::string& lock, const std::string& other,
+                     const std::string& end = "COMMIT") {
+    Ada("UPDATE pair SET n = 0");  // This uses up the age of a block that she has lost.
+    const std::string replays = Replays();
+    Bob("BEGIN; UPDATE pair SET n = 1 WHERE id = 1");
+    Ada(absl::StrCat("BEGIN; UPDATE pair SET n = 2 WHERE id = 2; ", lock));
+    EXPECT_TRUE(Waits("ada", "UPDATE pair SET n = 2 WHERE id = 1; COMMIT"));
+    EXPECT_EQ(Bob(absl::StrCat("UPDATE pair SET n = 1 WHERE id = 2; ", other, "; ", end)), end);
+    std::string outcome = Await("ada");
+    Ada("ROLLBACK");
+    EXPECT_EQ(Replays() != replays, outcome == "COMMIT");
+    return outcome;
+  }
+  void CreatePair() {
+    Bob("CREATE TABLE pair (id int PRIMARY KEY, n int); INSERT INTO pair VALUES (1), (2)");
   }
 };
 
@@ -72,24 +101,124 @@ TEST_F(ReplayLocksTest, TheVictimOfADeadlockFailsAlthoughItsResultsAreTheSame) {
   EXPECT_THAT(Ada("ROLLBACK TO s; COMMIT"), StartsWith("40001"));
 }
 
-TEST_F(ReplayLocksTest, RollingTheLockBackEndsThePromise) {
+TEST_F(ReplayLocksTest, ALockThatWasRolledBackDoesNotCount) {
   Bob("BEGIN; UPDATE t SET n = 0 WHERE id = 2");
   Ada(absl::StrCat("BEGIN; SAVEPOINT s; ", kLockRow, "; ROLLBACK TO s"));
   EXPECT_EQ(DeadlockOverRows(), "UPDATE 1");
   EXPECT_EQ(Ada("COMMIT"), "COMMIT");
 }
 
-TEST_F(ReplayLocksTest, ALockThatHasExpiredIsNotTakenAgain) {
-  using runtime::NodeId;
-  cluster_.client("cy", 1);
-  for (const std::string lock : {"BEGIN; SELECT id FROM t WHERE id = 1 FOR UPDATE",
-                                 "BEGIN READ ONLY; LOCK TABLE t IN SHARE MODE"}) {
+TEST_F(ReplayLocksTest, ALostLockIsRegainedUnlessAConflictingHolderHasCommitted) {
+  struct Case {
+    std::string own;
+    std::string other;
+    bool conflicts;
+  };
+  const std::string share = "SELECT id FROM t WHERE id = 1 FOR SHARE";
+  const std::string range = "SELECT id FROM t WHERE id <= 2 FOR UPDATE";
+  const std::string write = "UPDATE t SET n = n + 1 WHERE id = 1";
+  const std::vector<Case> cases = {
+      {kLockRow, "SELECT n FROM t WHERE id = 1", false},
+      {kLockRow, "SELECT FROM t WHERE id = 2 FOR UPDATE", false},
+      {kLockRow, "SELECT FROM t WHERE id > 1 FOR SHARE", false},
+      {kLockRow, "LOCK t IN ROW EXCLUSIVE MODE", false},
+      {kLockRow, kLockRow, true},
+      {kLockRow, absl::StrCat(kLockRow, " SKIP LOCKED"), true},
+      {kLockRow, absl::StrCat(kLockRow, "; ", write), true},
+      {kLockRow, write, true},
+      {kLockRow, share, true},
+      {kLockRow, range, true},
+      {kLockRow, "LOCK t IN SHARE MODE", true},
+      {share, share, false},
+      {share, "LOCK t IN SHARE MODE", false},
+      {share, kLockRow, true},
+      {range, "UPDATE t SET n = 0 WHERE id = 3", false},
+      {range, "SELECT FROM t WHERE id = 2 FOR UPDATE", true},
+      {"SELECT FROM t WHERE id = 9 FOR UPDATE", "SELECT FROM t WHERE id = 9 FOR UPDATE", true},
+      {"LOCK t", "SELECT 1", false},
+      {"LOCK t", "LOCK t IN ROW SHARE MODE", true},
+      {"LOCK t IN SHARE MODE", "LOCK t IN SHARE MODE", false},
+      {"LOCK t IN SHARE MODE", "LOCK t IN ROW EXCLUSIVE MODE", true},
+      {"LOCK t IN SHARE MODE", write, true},
+      {"LOCK t IN ROW EXCLUSIVE MODE", "LOCK t IN ROW EXCLUSIVE MODE", false},
+      {"LOCK t IN ROW EXCLUSIVE MODE", "LOCK t IN SHARE MODE", true},
+      {"LOCK t IN SHARE UPDATE EXCLUSIVE MODE", "LOCK t IN SHARE UPDATE EXCLUSIVE MODE", true},
+      {"LOCK t IN ACCESS SHARE MODE", "LOCK t", true},
+      {"LOCK t", "TRUNCATE t", true}};
+  CreatePair();
+  for (const Case& each : cases) {
+    SCOPED_TRACE(absl::StrCat(each.own, " / ", each.other));
+    // A holder within the clock's uncertainty before Ada's lock would count too.
+    cluster_.cluster().RunFor(std::chrono::milliseconds(50));
+    const std::string outcome = LoseTo(each.own, each.other);
+    if (each.conflicts) {
+      EXPECT_THAT(outcome, AllOf(StartsWith("40001"), HasSubstr("which another has held")));
+    } else {
+      EXPECT_EQ(outcome, "COMMIT");
+    }
+  }
+}
+
+TEST_F(ReplayLocksTest, AHolderThatRollsBackDoesNotCount) {
+  CreatePair();
+  EXPECT_EQ(LoseTo(kLockRow, kLockRow, "ROLLBACK"), "COMMIT");
+}
+
+TEST_F(ReplayLocksTest, ManyLocksLeaveOneMark) {
+  CreatePair();
+  EXPECT_THAT(LoseTo(kLockRow,
+                     "SELECT FROM t WHERE id = ANY (ARRAY(SELECT generate_series(1, 1100))) "
+                     "FOR UPDATE"),
+              HasSubstr("which another has held"));
+}
+
+TEST_F(ReplayLocksTest, ATableWithLocalReadsShowsNoHolders) {
+  CreatePair();
+  ASSERT_EQ(Bob("ALTER TABLE t SET (local_reads = on)"), "ALTER TABLE");
+  EXPECT_THAT(LoseTo(kLockRow, "SELECT 1"), HasSubstr("which another may have held"));
+}
+
+TEST_F(ReplayLocksTest, AnIdThatWasDrawnUnderThemIsKept) {
+  Bob("CREATE TABLE entry (id serial PRIMARY KEY)");
+  for (const bool releases : {false, true}) {
+    Begin();
+    if (releases) ChangeSchema();
+    Ada(kLockRow);
+    const std::string seen = Ada("INSERT INTO entry DEFAULT VALUES RETURNING id");
+    CommitAfterReplay();
+    EXPECT_EQ(Bob("SELECT max(id) FROM entry"), seen);
+  }
+}
+
+TEST_F(ReplayLocksTest, AReadOnlyHolderLeavesAMarkToo) {
+  Begin();
+  ChangeSchema();
+  Ada(kLockRow);
+  BlowFor("BEGIN READ ONLY; LOCK TABLE t IN SHARE MODE; COMMIT");
+  ExpectFailure("it has lost an explicit lock, which another has held");
+}
+
+// Ada's replay passes over row 1, which Bob has, and gets the same result from row 2.
+TEST_F(ReplayLocksTest, TheLockIsThatOfTheFirstAttempt) {
+  Begin();
+  ChangeSchema();
+  Ada("SELECT FROM t ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED");
+  BlowFor(absl::StrCat("BEGIN; ", kLockRow));
+  cluster_.Begin("ada", "COMMIT");
+  EXPECT_EQ(Await("bob"), "1");
+  const std::string both = Bob("COMMIT");
+  EXPECT_NE(both == "COMMIT", Await("ada") == "COMMIT");
+}
+
+TEST_F(ReplayLocksTest, ALockThatHasExpiredIsRegainedOnlyIfNoOtherHolderHasCommitted) {
+  const std::string begin = absl::StrCat("BEGIN; ", kLockRow);
+  Ada(begin);
+  ExpireLocks(begin + "; ROLLBACK");
+  EXPECT_EQ(Ada("UPDATE t SET n = 0 WHERE id = 1; COMMIT"), "COMMIT");
+  for (const std::string& lock : {begin, std::string("BEGIN READ ONLY; LOCK t IN SHARE MODE")}) {
     SCOPED_TRACE(lock);
     Ada(lock);
-    cluster_.cluster().universe().Partition({{NodeId(1), NodeId(2), NodeId(3)}, {NodeId(kNode)}});
-    EXPECT_EQ(Run("cy", absl::StrCat("BEGIN; ", kLockRow, "; COMMIT")), "COMMIT");
-    cluster_.cluster().universe().Partition({});
-    cluster_.cluster().RunFor(std::chrono::seconds(3));
+    ExpireLocks(begin + "; COMMIT");
     EXPECT_THAT(Ada("COMMIT"), StartsWith("40001"));
   }
 }

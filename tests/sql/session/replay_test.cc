@@ -35,10 +35,12 @@ TEST_F(ReplayTest, RepeatsInnerStatementsOnceAsPartOfTheirCaller) {
 
 TEST_F(ReplayTest, AChangedRowOrCountEndsTheBlock) {
   for (const std::string statement :
-       {"SELECT n FROM t WHERE id = 1", "UPDATE t SET n = n WHERE id = 1 RETURNING n",
-        "DELETE FROM t WHERE id = 1 AND n = 10", "COPY t TO STDOUT"}) {
+       {"SELECT n FROM t WHERE id = 1", "SELECT n FROM t WHERE id = 1 FOR UPDATE",
+        "UPDATE t SET n = n WHERE id = 1 RETURNING n", "DELETE FROM t WHERE id = 1 AND n = 10",
+        "COPY t TO STDOUT"}) {
     Bob("UPDATE t SET n = 10 WHERE id = 1");
     Begin();
+    if (statement.ends_with("FOR UPDATE")) ChangeSchema();
     Ada(statement);
     BlowFor("UPDATE t SET n = 11 WHERE id = 1");
     ExpectFailure("the result of \"" + statement + "\" has changed.");
@@ -390,8 +392,9 @@ TEST_F(ReplayTest, AtTheWeakerLevelsAReadBeforeAllLocksKeepsItsSnapshot) {
 // Row 1 serves as the lock of row 2.
 TEST_F(ReplayTest, AtReadCommittedAReadUnderALockIsCheckedAgain) {
   Ada("SET isochron.isolation_levels = on");
-  Ada("BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET n = n WHERE id = 1;"
+  Ada("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT id FROM t WHERE id = 1 FOR UPDATE;"
       "SELECT n FROM t WHERE id = 2; INSERT INTO fuse VALUES (20)");
+  ChangeSchema();
   BlowFor("SELECT id FROM t WHERE id = 1 FOR UPDATE; UPDATE t SET n = 21 WHERE id = 2");
   ExpectFailure("the result of \"SELECT n FROM t WHERE id = 2\"");
 }
