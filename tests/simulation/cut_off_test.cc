@@ -2,14 +2,38 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "runtime/run_on.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/session/session.h"
+#include "sql/types/error.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {
 namespace {
 
 using namespace std::chrono_literals;
+
+// Runs all statements in one session, and returns the SQLSTATEs of those that fail.
+runtime::Task<std::string> ErrorsOf(sql::Database* database, std::vector<std::string> statements) {
+  sql::Session session(database, {.user = "ada"});
+  sql::FirstValue sink;
+  std::string errors;
+  for (const std::string& text : statements) {
+    const absl::Status status = co_await session.Run(text, &sink);
+    if (!status.ok()) absl::StrAppend(&errors, sql::ReportOf(status).sqlstate, ";");
+  }
+  co_return errors;
+}
+
+runtime::Task<void> StoreErrors(sql::Database* database, std::vector<std::string> statements,
+                                std::string* errors) {
+  runtime::Task<std::string> work = ErrorsOf(database, std::move(statements));
+  *errors = co_await runtime::RunOn(database->loop(), std::move(work));
+}
 
 // Nodes 3 to 5 are in eu. The first shard has a replica in each region.
 class CutOffRegion : public testing::Test {
@@ -114,6 +138,20 @@ TEST_F(CutOffRegion, RefusesOnlyWhatReachesOutside) {
   zones_.universe().Partition({});
   zones_.universe().RunFor(8s);
   EXPECT_EQ(zones_.Ask(4, "DELETE FROM likes WHERE id = 1 RETURNING stars"), "5");
+}
+
+TEST_F(CutOffRegion, CommitsAfterRollingBackARefusedStatement) {
+  ServerNode* const node = FindServerNode(zones_.world(4));
+  std::string errors;
+  node->SpawnWhileOpen(
+      StoreErrors(node->node()->front().session_databases().front(),
+                  {"BEGIN", "UPDATE likes SET stars = 7", "SAVEPOINT s", "SELECT * FROM users",
+                   "ROLLBACK TO s", "INSERT INTO users VALUES ('us', 1)", "ROLLBACK TO s",
+                   "INSERT INTO likes VALUES (2, 1)", "ROLLBACK TO s", "COMMIT"},
+                  &errors));
+  ASSERT_TRUE(zones_.universe().RunUntil([&errors] { return !errors.empty(); }, 10s));
+  EXPECT_EQ(errors, "57P03;57P03;57P03;");
+  EXPECT_EQ(zones_.Ask(4, "SELECT stars FROM likes"), "7");
 }
 
 // The nodes take their catalog from the region's replica of the first shard, which has no leader.

@@ -82,6 +82,8 @@ Task<absl::Status> LockingReader::Admit(const PlannedStatement* plan) {
 // --- Reads ---
 
 absl::Status LockingReader::NoteReads(absl::Span<const txn::Key> keys) {
+  // A refused read is no use of its table, or the commit after a ROLLBACK TO would be refused too.
+  RETURN_IF_ERROR(CheckReach(keys));
   Migration* const migration = core_.migration.get();
   for (const txn::Key& key : keys) {
     const TableId table = TableOfKey(key);
@@ -91,7 +93,7 @@ absl::Status LockingReader::NoteReads(absl::Span<const txn::Key> keys) {
       reads_unfinished_build_ = true;
     }
   }
-  return CheckReach(keys);
+  return absl::OkStatus();
 }
 
 Task<absl::Status> LockingReader::FinishBuilds() {
