@@ -31,10 +31,12 @@ class LastValue final : public sql::ResultSink {
   LastValue(const sql::Session* session, std::string* value) : session_(*session), value_(*value) {}
 
   Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
-    type_ = columns.front().type;
+    if (!columns.empty()) type_ = columns.front().type;
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
+    value_.clear();
+    if (rows.back().empty()) co_return absl::OkStatus();
     const sql::Datum& last = rows.back().front();
     value_ = last.is_null() ? "NULL" : ToText(type_, last, session_.format());
     co_return absl::OkStatus();
