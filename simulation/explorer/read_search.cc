@@ -1,5 +1,5 @@
-// The search over the states of a read set. Leaders, replicas and other writers are modelled by what
-// they guarantee. The read set is the real one, and is judged by the versions alone (TX-READ-SET).
+// The search over the states of a read set. Leaders, replicas and other writers are modelled by
+// what they guarantee. The read set is the real one, and only the versions judge it (TX-READ-SET).
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -32,7 +32,7 @@ constexpr char kReadModel[] =
 // A row in a group of its own. Its first version has the timestamp 0.
 struct ModelRow {
   int64_t written = 0;    // The timestamp of a second version, or 0.
-  bool proposed = false;  // That version may yet be withdrawn.
+  bool proposed = false;  // Whether the second version may yet be withdrawn.
   int64_t safe_time = 0;  // Writes go above this and the guard.
   int64_t guard = 0;
   bool locked = false;               // The leader has the transaction's lock.

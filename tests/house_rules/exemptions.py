@@ -58,8 +58,8 @@ EXEMPTIONS: List[Exemption] = [
     ),
     Exemption(
         "cli/demo/node_processes.cc",
-        {"file", "thread"},
-        "starts nodes as processes, each of which has a World",
+        {"file", "sleep", "thread"},
+        "starts nodes as processes, each of which has a World, and waits until they run",
     ),
     Exemption(
         "cli/commands/check_command.cc",

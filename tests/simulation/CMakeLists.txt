@@ -84,7 +84,8 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
-  elseif(scenario MATCHES "^(sql-(backup|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
+  elseif(scenario MATCHES
+         "^(sql-(backup|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)

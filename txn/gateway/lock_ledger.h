@@ -1,5 +1,5 @@
-// LockLedger: the groups that a transaction has asked for locks, and the ballot under which each has
-// granted them (TX-EPOCH). The locks themselves are in the read set.
+// LockLedger: the groups that a transaction has asked for locks, and the ballot under which each
+// has granted them (TX-EPOCH). The locks themselves are in the read set.
 //
 // Place:       one per read-write transaction. It only records replies.
 // Concurrency: one loop.
@@ -28,7 +28,7 @@ class LockLedger {
   struct Group {
     // The ballot of the locks. Absent before the first reply, when locks may or may not be held.
     std::optional<paxos::Ballot> ballot = {};
-    uint64_t generation = 0;  // That of the shard at the first reply (TX-RECLAIM).
+    uint64_t generation = 0;  // The shard's generation at the first reply (TX-RECLAIM).
     bool escalated = false;
     // The transaction is open here without locks. It needs keep-alives, since it may come back.
     bool visited = false;

@@ -122,7 +122,7 @@ class ReadWrite final : public Transaction {
     LockLedger ledger;
     ReadSet reads;
   };
-  // Extending a read to this timestamp makes it hold for as long as the transaction keeps its locks.
+  // Extending a read to this timestamp makes it hold while the transaction keeps its locks.
   static constexpr runtime::Timestamp kForGood = runtime::Timestamp::Max();
 
   // The lock wait reported in the most recent reply.
@@ -311,7 +311,7 @@ class ReadWrite final : public Transaction {
   GatewayCore& core_;
   TransactionId id_;
   const Age age_;
-  std::optional<storage::GroupId> fixed_coordinator_;  // That of a Delegation.
+  std::optional<storage::GroupId> fixed_coordinator_;  // A Delegation sets it.
   State state_ = State::kOpen;
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;

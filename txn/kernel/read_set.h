@@ -89,7 +89,7 @@ class ReadSet {
 
   // --- Looking ---
 
-  // An upper bound on the versions that were read. A read without a ground counts once it is settled.
+  // An upper bound on the versions that were read. A read without a ground counts once settled.
   runtime::Timestamp newest() const { return newest_; }
   // The timestamp through which all reads on `ground` hold. Max() if there are none.
   runtime::Timestamp HoldsThrough(Ground ground) const;

@@ -40,8 +40,8 @@ class KeptValues {
     kTooNew,  // It has drawn from a sequence that a later call of the block has already used.
   };
 
-  // `running` is the unfinished step that follows those of `log`. `guards_locks` says that the replay
-  // fails if another has held one of the block's ExplicitLocks.
+  // `running` is the unfinished step that follows those of `log`. `guards_locks` says that the
+  // replay fails if another has held one of the block's ExplicitLocks.
   KeptValues(LoopShared* database, BlockLog* log, LoggedStep* running, bool guards_locks);
 
   // Call this before each step runs, in order, and lastly for `running`. Actions are no steps.

@@ -1,9 +1,9 @@
-// LockMarks: the explicit locks of one attempt, and the trace that its commit leaves of them for the
-// replays of other blocks (TX-REPLAY).
+// LockMarks: the explicit locks of one attempt, and the trace that its commit leaves of them for
+// the replays of other blocks (TX-REPLAY).
 //
 // A replay must know who has held a lock while its block did not. A writer of a row leaves a
-// version. A transaction that has only locked commits a mark instead, which is the deletion of a key
-// that holds no row. Format: docs/formats.md, "Rows".
+// version. A transaction that has only locked commits a mark instead, which is the deletion of a
+// key that holds no row. Format: docs/formats.md, "Rows".
 //
 // Place:       right behind a row that was locked exclusively, so that the commit needs no other
 //              shard. For other locks it is at the table's start: among the rows, it would have to
