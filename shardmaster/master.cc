@@ -232,6 +232,7 @@ Task<void> ShardMaster::CarryOut(Order order, NodeId leader) {
   // Log a repeated refusal only once.
   if (one.operation.state() == done.message()) co_return;
   one.operation.set_state(std::string(done.message()));
+  if (at_once && order.kind == Order::Kind::kRemove) news_.Set();
   world_.log().Write(runtime::Severity::kInfo, "server.order_refused",
                      {{"order", one.operation.order()},
                       {"reason", one.operation.reason()},

@@ -469,7 +469,8 @@ TEST(ShardMasterTest, AReplicaMovesToTheRequestedNode) {
   const auto has = [&](storage::GroupId shard, NodeId node) {
     return shards().at(shard).configuration.FindNode(node) != nullptr;
   };
-  storage::GroupId moved(1);
+  // Moving the first shard's leader would move the master too, whose successor looks later.
+  storage::GroupId moved(2);
   while (!has(moved, from)) moved = storage::GroupId(moved.value() + 1);
   EXPECT_THAT(
       AskNode(&universe, NodeId(2), &ShardFunctions::MoveReplica,
