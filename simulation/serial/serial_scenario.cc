@@ -77,7 +77,7 @@ absl::Status JudgeHistory(const History& history, bool one_node, simulated::Univ
   CountOutcomes(history, experiments);
   RETURN_IF_ERROR(CheckExplicitLocks(history, experiments));
   RETURN_IF_ERROR(CheckDrawnValues(history, one_node, experiments));
-  const absl::Status rerun = Rerun(history, universe->seed());
+  absl::Status rerun = Rerun(history, universe->seed());
   if (rerun.ok()) return rerun;
   return absl::DataLossError(absl::StrCat("SERIAL: ", absl::StripPrefix(rerun.message(), "SQL: ")));
 }
