@@ -43,7 +43,7 @@ class Client {
   runtime::Task<absl::Status> UpdateWhile(const bool* wanted);
 
  private:
-  // The replacements for the placeholders of one piece.
+  // Maps each placeholder in a piece of SQL to the text that was drawn for it.
   using Choices = std::map<std::string, std::string>;
 
   runtime::Task<void> Connect();

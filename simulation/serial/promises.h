@@ -13,9 +13,9 @@ namespace simulation::serial {
 // clients have held conflicting locks at the same time, at most one of them may commit.
 absl::Status CheckExplicitLocks(const History& history, runtime::Experiments* experiments);
 
-// A value must not be lower than one of a transaction whose row was read before it was drawn, or
-// whose explicit lock was taken over. That order is transitive. It holds for clock readings, and
-// for sequence values if `one_node` has drawn them all.
+// Suppose that B reads a row of A, or takes an explicit lock after A, and then draws a value. That
+// value must not be lower than A's. This order is transitive. It holds for clock readings, and for
+// sequence values if `one_node` has drawn them all.
 absl::Status CheckDrawnValues(const History& history, bool one_node,
                               runtime::Experiments* experiments);
 

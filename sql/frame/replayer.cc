@@ -171,7 +171,7 @@ Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink
                     .statement_start = session_.request.statement_start,
                     .read_only = attempt->read_only()};
   StepOfBlock current(caller, &logged, sink, traces ? block.log().result_bytes_left() : 0);
-  // An attempt that was lost before this step counts as its first.
+  // If the transaction was aborted before this step, skip the first try and replay at once.
   absl::Status status = block.loss();
   if (status.ok()) status = co_await current.Try();
   if (absl::IsAborted(status)) status = co_await current.RepeatAfter(std::move(status));

@@ -36,8 +36,8 @@ class NodeLease {
   // Calls Write() now and at each renewal time, unless the lease is kept(). Returns OK once
   // `wanted` returns false, or the reason of a cancellation.
   runtime::Task<absl::Status> KeepWhile(std::function<bool()> wanted, Store store);
-  // Stops the renewals. `row_is_clear` says that the row certainly holds the lease no longer.
-  // Otherwise the incarnation ends, because its record would keep that row alive.
+  // Stops the renewals. Pass `row_is_clear` if the lease has certainly been removed from its row.
+  // Otherwise the node's incarnation ends, because its liveness record would keep the lease alive.
   void End(bool row_is_clear);
 
   // Whether the node's record extends the lease, so that the row needs no write.

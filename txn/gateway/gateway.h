@@ -90,7 +90,7 @@ struct Delegation {
   storage::GroupId coordinator;
 };
 
-// What is fixed when an attempt begins.
+// The options of Gateway::Begin(). They do not change during the attempt.
 struct TransactionOptions {
   // To retry an aborted transaction, pass its age.
   std::optional<Age> age = {};
