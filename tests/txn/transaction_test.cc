@@ -8,6 +8,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
+#include "txn/gateway/session_errors.h"
 #include "txn/gateway/timeline.h"
 
 namespace txn {
