@@ -72,6 +72,11 @@ inline constexpr Feature kDatabaseConnectionLimits{Level::k3, "the connection li
 inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
 inline constexpr Feature kNodeLiveness{Level::k3, "the liveness record of a node"};
 inline constexpr Feature kSharedLearnedLocks{Level::k3, "a stored list of learned locks"};
+inline constexpr Feature kSubscriptions{Level::k3, "a subscription"};
+inline constexpr Feature kStandby{Level::k3, "a standby cluster"};
+inline constexpr Feature kStreamEvents{Level::k3, "a message or a passing row in the stream"};
+inline constexpr Feature kBackupScopes{Level::k3, "a backup's scope by identity"};
+inline constexpr Feature kChangeScans{Level::k3, "a scan of the changes in several shards"};
 
 }  // namespace feature
 }  // namespace runtime
