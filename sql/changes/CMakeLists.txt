@@ -1,6 +1,6 @@
 add_floor(
   sql/changes
-  SOURCES change_reader.cc change_sorter.cc change_stream.cc command_words.cc json_output.cc lsn.cc
+  SOURCES change_reader.cc change_sorter.cc change_stream.cc command_words.cc json_output.cc
           output_plugin.cc pgoutput.cc published_tables.cc replication_commands.cc
           rewrite_changes.cc sender.cc slot_keeper.cc slot_rows.cc slots.cc stream_messages.cc
           test_decoding.cc

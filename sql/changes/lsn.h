@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/status/statusor.h"
 #include "runtime/time.h"
+#include "sql/types/unsigned_value.h"
 
 namespace sql::changes {
 
@@ -25,10 +25,11 @@ inline runtime::Timestamp TimestampAt(Lsn lsn) {
 // The position that BEGIN and COMMIT name. A client that resumes there gets the transaction again.
 inline Lsn LsnOfCommit(runtime::Timestamp committed) { return LsnAfter(committed) - 2; }
 
-// The text form is like 16/B374D848.
-std::string LsnText(Lsn lsn);
+using sql::LsnText;
+using sql::ParseLsn;
 inline std::string LsnText(runtime::Timestamp timestamp) { return LsnText(LsnAfter(timestamp)); }
-absl::StatusOr<Lsn> ParseLsn(const std::string& text);
+// Returns the position behind the timestamp as a pg_lsn.
+inline Datum LsnDatum(runtime::Timestamp timestamp) { return UnsignedDatum(LsnAfter(timestamp)); }
 
 // A transaction's number in the stream. Like PostgreSQL's, it has 32 bits and is at least 3.
 inline uint32_t XidOf(runtime::Timestamp committed) {

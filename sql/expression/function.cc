@@ -34,7 +34,8 @@ constexpr TypeId kElementTypes[] = {
     TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange,      TypeId::kDateRange,
     TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,       TypeId::kTsvector,
     TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary, TypeId::kCitext,
-    TypeId::kHstore,       TypeId::kRefcursor,    TypeId::kRegoperator,
+    TypeId::kHstore,       TypeId::kRefcursor,    TypeId::kRegoperator,   TypeId::kPgLsn,
+    TypeId::kXid8,
 };
 
 // Parses a type in a signature, substituting `element` for T, V and R.

@@ -51,6 +51,8 @@ TypeCategory CategoryOf(const Type& type) {
     case TypeId::kTsvector:
     case TypeId::kTsquery:
     case TypeId::kHstore:
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
       return TypeCategory::kUserDefined;
     case TypeId::kChar:
       return TypeCategory::kInternal;

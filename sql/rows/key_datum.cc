@@ -68,6 +68,8 @@ KeyForm FormOf(const Type& type) {
     case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
       return KeyForm::kInteger;
     case TypeId::kReal:
     case TypeId::kDouble:

@@ -10,6 +10,7 @@ add_floor(
           json/json_text.cc array_shape.cc range.cc tuple_text.cc network.cc interval_style.cc
           json/jsonpath.cc search/tsquery.cc search/tsvector.cc
           zone_list.cc altered_types.cc citext.cc collation.cc hstore.cc partition_hash.cc
+          unsigned_value.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span

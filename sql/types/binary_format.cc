@@ -22,6 +22,7 @@
 #include "sql/types/search/tsvector.h"
 #include "sql/types/tuple_text.h"
 #include "sql/types/type_definition.h"
+#include "sql/types/unsigned_value.h"
 #include "sql/types/utf8.h"
 #include "sql/types/value_limit.h"
 #include "sql/types/zoned_time.h"
@@ -398,6 +399,11 @@ absl::StatusOr<Datum> ReadInteger(BinaryReader* in) {
   return Datum(int64_t{value});
 }
 
+absl::StatusOr<Datum> ReadUnsigned(BinaryReader* in) {
+  ASSIGN_OR_RETURN(const uint64_t value, in->Read<uint64_t>());
+  return UnsignedDatum(value);
+}
+
 template <typename Float, typename Bits>
 absl::StatusOr<Datum> ReadReal(BinaryReader* in) {
   ASSIGN_OR_RETURN(const Bits bits, in->Read<Bits>());
@@ -429,6 +435,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
     return Datum(std::move(array));
   }
   if (IsRange(type.id)) return ReadRange(type.id, in);
+  if (IsRegistered(type.id)) return ReadInteger<uint32_t>(in);
   switch (type.id) {
     case TypeId::kBoolean: {
       ASSIGN_OR_RETURN(const uint8_t value, in->Read<uint8_t>());
@@ -440,17 +447,6 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
       return ReadInteger<int32_t>(in);
     case TypeId::kBigint:
       return ReadInteger<int64_t>(in);
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-    case TypeId::kRegrole:
-    case TypeId::kRegoperator:
-    case TypeId::kRegconfig:
-    case TypeId::kRegdictionary:
-      return ReadInteger<uint32_t>(in);
     case TypeId::kReal:
       return ReadReal<float, uint32_t>(in);
     case TypeId::kDouble:
@@ -474,6 +470,9 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
       std::copy(bytes.begin(), bytes.end(), uuid.begin());
       return Datum(uuid);
     }
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
+      return ReadUnsigned(in);
     case TypeId::kTimetz:
       return ReadZonedTime(in);
     case TypeId::kInet:
@@ -498,6 +497,7 @@ absl::StatusOr<Datum> Read(const Type& type, BinaryReader* in) {
 void AppendBinary(const Type& type, const Datum& value, std::string* out) {
   if (type.array) return AppendArray(type, value.array(), out);
   if (IsRange(type.id)) return AppendRange(type.id, value, out);
+  if (IsRegistered(type.id)) return Append(static_cast<uint32_t>(value.integer()), out);
   switch (type.id) {
     case TypeId::kBoolean:
       return out->push_back(value.boolean() ? 1 : 0);
@@ -505,22 +505,14 @@ void AppendBinary(const Type& type, const Datum& value, std::string* out) {
       return Append(static_cast<int16_t>(value.integer()), out);
     case TypeId::kInteger:
       return Append(static_cast<int32_t>(value.integer()), out);
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-    case TypeId::kRegrole:
-    case TypeId::kRegoperator:
-    case TypeId::kRegconfig:
-    case TypeId::kRegdictionary:
-      return Append(static_cast<uint32_t>(value.integer()), out);
     case TypeId::kBigint:
     case TypeId::kTime:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
       return Append(value.integer(), out);
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
+      return Append(UnsignedOf(value), out);
     case TypeId::kDate:
       return Append(NarrowDate(value.integer()), out);
     case TypeId::kReal:

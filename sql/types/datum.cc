@@ -176,6 +176,8 @@ Datum::Kind HeldKindOf(TypeId id) {
     case TypeId::kRegoperator:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
       return Datum::Kind::kInteger;
   }
   return Datum::Kind::kNull;

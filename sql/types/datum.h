@@ -14,6 +14,7 @@
 //   tsvector, tsquery                       std::string (search/tsvector.h, search/tsquery.h)
 //   citext, hstore                          std::string (as written; hstore.h)
 //   timetz                                  int64_t (zoned_time.h)
+//   pg_lsn, xid8                            int64_t (unsigned_value.h)
 //   records, composite types                Record
 //   ranges                                  Array (range.h)
 //   uuid                                    Uuid

@@ -26,6 +26,7 @@
 #include "sql/types/search/tsvector.h"
 #include "sql/types/time_zone.h"
 #include "sql/types/tuple_text.h"
+#include "sql/types/unsigned_value.h"
 #include "sql/types/utf8.h"
 #include "sql/types/zoned_time.h"
 
@@ -114,6 +115,12 @@ absl::StatusOr<Interval> IntervalFromText(const Type& type, absl::string_view te
   return ParseInterval(type, text);
 }
 
+absl::StatusOr<Datum> UnsignedFromText(TypeId type, absl::string_view text) {
+  ASSIGN_OR_RETURN(const uint64_t number,
+                   type == TypeId::kPgLsn ? ParseLsn(text) : ParseXid8(text));
+  return UnsignedDatum(number);
+}
+
 void AppendZonedTime(ZonedTime zoned, std::string* out) {
   AppendTime(zoned.time, out);
   out->append(OffsetText(zoned.offset));
@@ -167,6 +174,10 @@ void AppendText(const Type& type, const Datum& value, const FormatOptions& optio
       return absl::StrAppend(out, InetText(type.id, Inet::Of(value)));
     case TypeId::kMacaddr:
       return absl::StrAppend(out, MacaddrText(value.text()));
+    case TypeId::kPgLsn:
+      return absl::StrAppend(out, LsnText(UnsignedOf(value)));
+    case TypeId::kXid8:
+      return absl::StrAppend(out, UnsignedOf(value));
     case TypeId::kTsvector:
       return search::AppendTsvectorText(value, out);
     case TypeId::kTsquery:
@@ -240,6 +251,9 @@ absl::StatusOr<Datum> FromText(const Type& type, absl::string_view text,
     case TypeId::kBit:
     case TypeId::kVarbit:
       return Wrap(ParseBits(text));
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
+      return UnsignedFromText(type.id, text);
     case TypeId::kTsvector:
       return search::ParseTsvector(text);
     case TypeId::kTsquery:

@@ -13,6 +13,7 @@
 #include "sql/types/enum_value.h"
 #include "sql/types/format.h"
 #include "sql/types/network.h"
+#include "sql/types/unsigned_value.h"
 
 namespace sql {
 
@@ -135,6 +136,9 @@ uint64_t HashKeyValue(const Type& type, const Datum& value) {
       return HashFolded(value.text().empty() ? 0 : static_cast<int8_t>(value.text()[0]));
     case TypeId::kBpchar:
       return Lookup3::Of(value.text().substr(0, value.text().find_last_not_of(' ') + 1));
+    case TypeId::kPgLsn:
+    case TypeId::kXid8:
+      return HashFolded(static_cast<int64_t>(UnsignedOf(value)));
     case TypeId::kEnum:
       return Lookup3::Of(EnumKeyOf(value));
     case TypeId::kUuid:
@@ -159,7 +163,7 @@ bool HasPartitionHash(const Type& type) {
   // TypeId starts with the numbers, the strings, the times and uuid.
   return (type.id > TypeId::kUnknown && type.id <= TypeId::kUuid) || type.id == TypeId::kOid ||
          type.id == TypeId::kEnum || type.id == TypeId::kInet || type.id == TypeId::kCidr ||
-         type.id == TypeId::kMacaddr;
+         type.id == TypeId::kMacaddr || type.id == TypeId::kPgLsn || type.id == TypeId::kXid8;
 }
 
 uint64_t PartitionHash(const std::vector<Type>& types, const Row& key) {

@@ -75,6 +75,8 @@ constexpr TypeFacts kTypes[] = {
     {TypeId::kHstore, "hstore", "hstore", 14'902, 14'903, -1, "hstore"},
     {TypeId::kRefcursor, "refcursor", "refcursor", 1790, 2201, -1},
     {TypeId::kRegoperator, "regoperator", "regoperator", 2204, 2209, 4},
+    {TypeId::kPgLsn, "pg_lsn", "pg_lsn", 3220, 3221, 8},
+    {TypeId::kXid8, "xid8", "xid8", 5069, 271, 8},
 };
 
 constexpr uint32_t kInt2VectorOid = 22, kOidVectorOid = 30;
@@ -193,6 +195,11 @@ bool IsRegistered(TypeId id) {
 }
 
 bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }
+
+std::optional<Type> FormerTypeOf(const Type& type) {
+  if (type.id != TypeId::kPgLsn && type.id != TypeId::kXid8) return std::nullopt;
+  return Type{type.id == TypeId::kPgLsn ? TypeId::kText : TypeId::kBigint, type.array};
+}
 
 std::ostream& operator<<(std::ostream& out, const Type& type) { return out << TypeName(type); }
 

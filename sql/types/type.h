@@ -74,9 +74,11 @@ enum class TypeId : uint8_t {
   kHstore,
   kRefcursor,
   kRegoperator,
+  kPgLsn,
+  kXid8,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kRegoperator;
+inline constexpr TypeId kLastTypeId = TypeId::kXid8;
 // The first level whose nodes have the type. A type after those of the last release has the newest.
 constexpr runtime::Level SinceOf(TypeId id) {
   if (id <= TypeId::kTstzRange) return runtime::Level::k1;
@@ -191,6 +193,7 @@ inline constexpr Type kNumericType{TypeId::kNumeric};
 inline constexpr Type kTextType{TypeId::kText};
 inline constexpr Type kJsonType{TypeId::kJson};
 inline constexpr Type kJsonbType{TypeId::kJsonb};
+inline constexpr Type kPgLsnType{TypeId::kPgLsn};
 
 // int2vector and oidvector occur only in the system catalog. They are arrays of smallint and oid
 // with their own type OIDs and the text format "1 2". Functions and operators treat them as
@@ -226,6 +229,9 @@ bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
 bool IsRange(TypeId id);       // int4range and the other range types.
 // Whether values can be compared, and therefore sorted and grouped. This is false for json.
 bool IsComparable(const Type& type);
+// Release 0.2.0 returned text in place of pg_lsn, and bigint in place of xid8. A value converts to
+// that type where its own does not fit. Returns nullopt for all other types.
+std::optional<Type> FormerTypeOf(const Type& type);
 
 std::ostream& operator<<(std::ostream& out, const Type& type);
 

@@ -90,6 +90,8 @@ constexpr TypeRow kTypes[] = {
     {TypeId::kCitext, {"S", false, 46}},
     {TypeId::kHstore, {"U", false, 0}},
     {TypeId::kRefcursor, {"U", false, 46}},
+    {TypeId::kPgLsn, {"U", false, 3229}},
+    {TypeId::kXid8, {"U", false, 5070}},
 };
 
 // Returns the type's alignment code for pg_type.typalign.

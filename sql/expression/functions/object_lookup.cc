@@ -39,7 +39,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "money",
     "nummultirange",
     "path",
-    "pg_lsn",
     "pg_node_tree",
     "pg_snapshot",
     "point",
@@ -51,7 +50,6 @@ constexpr absl::string_view kUnsupportedTypes[] = {
     "tstzmultirange",
     "txid_snapshot",
     "xid",
-    "xid8",
     "xml",
 };
 
