@@ -76,6 +76,7 @@ inline constexpr Feature kSubscriptions{Level::k3, "a subscription"};
 inline constexpr Feature kStandby{Level::k3, "a standby cluster"};
 inline constexpr Feature kStreamEvents{Level::k3, "a message or a passing row in the stream"};
 inline constexpr Feature kBackupScopes{Level::k3, "a backup's scope by identity"};
+inline constexpr Feature kStoreAddresses{Level::k3, "a session token or a style of address"};
 inline constexpr Feature kChangeScans{Level::k3, "a scan of the changes in several shards"};
 
 }  // namespace feature

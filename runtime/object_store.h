@@ -2,7 +2,8 @@
 //
 // A name has the form "folder/file". A file appears whole or not at all.
 //
-// Errors:      NOT_FOUND for a missing file, and UNAVAILABLE if another try may succeed.
+// Errors:      NOT_FOUND for a missing file. Another try may succeed after UNAVAILABLE (the store
+//              did not answer) and after ABORTED (it has asked for another try).
 // Concurrency: calls block, so they go through Blocking. Any number may run at once.
 #ifndef RUNTIME_OBJECT_STORE_H_
 #define RUNTIME_OBJECT_STORE_H_
@@ -36,6 +37,7 @@ struct ObjectStoreAddress {
   // For S3. If they are empty, the node's environment has them.
   std::string access_key_id = {};
   std::string secret_access_key = {};
+  std::string session_token = {};
 };
 
 // Checks the address without I/O. Any thread may call it.

@@ -6,7 +6,8 @@ add_floor(
           network/message_handlers.cc network/message_sender.cc network/peer_listener.cc
           network/peer_stream.cc network/real_network.cc network/served_method.cc
           network/served_stream.cc network/shared_call.cc network/wire.cc
-          objects/bucket_store.cc objects/object_stores.cc
+          objects/bucket_address.cc objects/bucket_replies.cc objects/bucket_store.cc
+          objects/object_stores.cc
           process/host_clocks.cc process/output_queue.cc process/server_process.cc
           process/resource_use.cc process/service_manager.cc process/text_log.cc
           sockets/client_listener.cc sockets/connection_limit.cc sockets/listen_address.cc

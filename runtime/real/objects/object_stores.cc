@@ -73,7 +73,10 @@ class DirectoryStore final : public runtime::ObjectStore {
   static absl::Status ErrorOf(int number) {
     const std::string text = std::generic_category().message(number);
     if (number == ENOENT) return absl::NotFoundError(text);
-    const bool passes = number == EIO || number == ESTALE || number == EMFILE;
+    // A network file system gives most of these while its server is away.
+    const bool passes = number == EIO || number == ESTALE || number == EMFILE || number == ENFILE ||
+                        number == EAGAIN || number == ETIMEDOUT || number == ENOTCONN ||
+                        number == EHOSTDOWN || number == EHOSTUNREACH || number == ECONNABORTED;
     return passes ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
   }
 

@@ -1,10 +1,10 @@
 // The object stores of a real node: a directory, and a bucket of an S3-like service.
 //
 //   /var/backups/isochron
-//   s3://bucket/path?endpoint=https://host:port&region=name
+//   s3://bucket/path?endpoint=https://host:port&region=name&style=virtual
 //
-// What the address leaves out comes from AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID,
-// AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN. No host but the endpoint is ever contacted.
+// What the address leaves out comes from the environment (bucket_address.h). No host but the
+// endpoint, or the bucket's name below it, is ever contacted.
 #ifndef RUNTIME_REAL_OBJECTS_OBJECT_STORES_H_
 #define RUNTIME_REAL_OBJECTS_OBJECT_STORES_H_
 
