@@ -11,8 +11,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -63,6 +65,8 @@ class BackupCall {
   absl::StatusOr<backup::pb::RestoreRequest> MakeRestoreRequest() const;
   // Adds the place and the scope to the request.
   sql::JobSpec MakeBackupJob(backup::pb::BackupRequest request);
+  // Any node may run the job, so all must understand its place.
+  Task<absl::Status> RequireLevelOfPlace();
   Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
   // Records the request. The job records its own end.
   Task<absl::Status> Audit(sql::JobSpec spec) const {
@@ -108,6 +112,7 @@ absl::Status BackupCall::Open() {
   place.set_passphrase(frame_.settings().Get("backup.passphrase").value_or(""));
   place.set_access_key_id(frame_.settings().Get("backup.access_key_id").value_or(""));
   place.set_secret_access_key(frame_.settings().Get("backup.secret_access_key").value_or(""));
+  place.set_session_token(frame_.settings().Get("backup.session_token").value_or(""));
   ASSIGN_OR_RETURN(archive_,
                    backup::Archive::Open(&shared_.world(), service_.options().open_store, place));
   return absl::OkStatus();
@@ -124,8 +129,20 @@ absl::StatusOr<int64_t> BackupCall::LengthOf(absl::string_view name, int32_t def
                        absl::StrCat("\"", name, "\" must be between a second and 100 years"));
 }
 
+Task<absl::Status> BackupCall::RequireLevelOfPlace() {
+  const backup::pb::Place& given = archive_->place();
+  const bool has_style =
+      given.url().starts_with("s3://") &&
+      (absl::StrContains(given.url(), "?style=") || absl::StrContains(given.url(), "&style="));
+  if (given.session_token().empty() && !has_style) co_return absl::OkStatus();
+  co_return co_await shared_.world().level().Require(runtime::feature::kStoreAddresses);
+}
+
 Task<absl::StatusOr<Datum>> BackupCall::RunJob(sql::JobSpec spec) {
   sql::Jobs& jobs = shared_.jobs();
+  CO_RETURN_IF_ERROR(co_await RequireLevelOfPlace());
+  // A job waits for its store, so it would hide a mistyped endpoint from the caller for long.
+  if (!Is("detached")) CO_RETURN_IF_ERROR(co_await archive_->CheckAnswers());
   CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_ASSIGN_OR_RETURN(const sql::JobId id, co_await jobs.Start(std::move(spec)));
   if (Is("detached")) co_return Datum(absl::StrCat(id));
@@ -163,6 +180,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
   request.set_full_every(full_every);
   request.set_keep(keep);
   const sql::JobSpec spec = MakeBackupJob(request);
+  CO_RETURN_IF_ERROR(co_await RequireLevelOfPlace());
   // A mistake shows now, and not only in the jobs.
   CO_RETURN_IF_ERROR(backup::CheckScope(frame_.catalog(), scope_));
   CO_RETURN_IF_ERROR(
@@ -171,7 +189,11 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
   CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_RETURN_IF_ERROR(
       co_await shared_.jobs().SetSchedule({place(), spec, runtime::Duration(every)}));
-  co_return Datum("scheduled backups of " + spec.description);
+  const char* const remark = archive_->place().session_token().empty()
+                                 ? ""
+                                 : "; they will fail once the session token expires, so give the "
+                                   "nodes AWS_SHARED_CREDENTIALS_FILE instead";
+  co_return Datum("scheduled backups of " + spec.description + remark);
 }
 
 absl::StatusOr<backup::pb::RestoreRequest> BackupCall::MakeRestoreRequest() const {

@@ -115,6 +115,8 @@ class ArchiveCommand : public Command {
     if (place_.starts_with("s3://")) {
       set("access_key_id", Variable("AWS_ACCESS_KEY_ID"));
       set("secret_access_key", Variable("AWS_SECRET_ACCESS_KEY"));
+      if (!Variable("AWS_ACCESS_KEY_ID").empty())
+        set("session_token", Variable("AWS_SESSION_TOKEN"));
     }
     return text;
   }
@@ -131,6 +133,7 @@ class ArchiveCommand : public Command {
     };
     add("endpoint=", Variable("AWS_ENDPOINT_URL"));
     add("region=", Variable("AWS_REGION"));
+    add("region=", Variable("AWS_DEFAULT_REGION"));
     return url;
   }
 

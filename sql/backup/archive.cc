@@ -11,6 +11,7 @@
 #include "runtime/blocking.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/jobs/passing_error.h"
 #include "sql/types/error.h"
 
 namespace sql::backup {
@@ -38,7 +39,8 @@ std::string NameOfPlace(const pb::Place& place) {
 absl::StatusOr<Archive> Archive::Open(runtime::World* world,
                                       const runtime::ObjectStoreOpener& opener, pb::Place place) {
   if (opener == nullptr) return NotSupported("a backup on this node");
-  auto store = opener({place.url(), place.access_key_id(), place.secret_access_key()});
+  auto store = opener(
+      {place.url(), place.access_key_id(), place.secret_access_key(), place.session_token()});
   if (!store.ok()) return SqlError(sqlstate::kInvalidParameter, store.status().message());
   return Archive(world, *std::move(store), std::move(place));
 }
@@ -62,12 +64,15 @@ Task<absl::Status> Archive::Try(const char* verb, std::string name,
     const absl::Status status =
         co_await runtime::RunBlocking(&world_->blocking(), call, runtime::Blocks::kLong);
     if (status.ok()) co_return status;
-    if (!absl::IsUnavailable(status) || tries == kStoreTriesMax) {
-      co_return SqlError(absl::IsNotFound(status) ? sqlstate::kUndefinedFile : sqlstate::kIoError,
-                         absl::StrCat("could not ", verb, " \"", NameOfPlace(place_), "/", name,
-                                      "\": ", status.message()));
+    const bool may_pass = absl::IsUnavailable(status) || absl::IsAborted(status);
+    if (!may_pass || tries == kStoreTriesMax) {
+      const absl::Status error =
+          SqlError(absl::IsNotFound(status) ? sqlstate::kUndefinedFile : sqlstate::kIoError,
+                   absl::StrCat("could not ", verb, " \"", NameOfPlace(place_), "/", name,
+                                "\": ", status.message()));
+      co_return may_pass ? MarkAsPassing(error) : error;
     }
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.NextWithJitter(world_->random())));
   }
 }
 
@@ -77,6 +82,14 @@ Task<absl::StatusOr<std::vector<std::string>>> Archive::List(std::string folder)
   CO_RETURN_IF_ERROR(co_await Try("list", folder, list));
   std::ranges::sort(*names);
   co_return names;
+}
+
+Task<absl::Status> Archive::CheckAnswers() {
+  const auto ask = [this] {
+    const absl::Status listed = store_->List("isochron-probe").status();
+    return absl::IsUnavailable(listed) ? listed : absl::OkStatus();
+  };
+  co_return co_await Try("reach", "", ask);
 }
 
 Task<absl::Status> Archive::CheckWritable() {

@@ -2,6 +2,7 @@
 // that the store fails.
 //
 // Errors:      name the file. 58P01: it is missing. XX001: it is damaged. 58030: the store fails.
+//              After a few seconds of tries, a failure that may pass makes a job run again.
 // Concurrency: one loop, and one call at a time. The work runs on helper threads.
 #ifndef SQL_BACKUP_ARCHIVE_H_
 #define SQL_BACKUP_ARCHIVE_H_
@@ -43,6 +44,8 @@ class Archive {
   // The result is sorted.
   runtime::Task<absl::StatusOr<std::vector<std::string>>> List(std::string folder);
   runtime::Task<absl::Status> Delete(std::string name);
+  // Fails if nothing answers at the place. Any answer will do, also a refusal.
+  runtime::Task<absl::Status> CheckAnswers();
   // Writes a file and deletes it.
   runtime::Task<absl::Status> CheckWritable();
 

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/system_scan.h"
 #include "sql/jobs/job_rows.h"
+#include "sql/jobs/passing_error.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
 #include "storage/faults.h"
@@ -99,6 +100,7 @@ Task<absl::StatusOr<std::string>> RunOrCleanUp(const JobKind* kind, JobRun* run)
 }
 
 bool MayPass(const absl::Status& error) {
+  if (IsMarkedAsPassing(error)) return true;
   // A shard is overloaded, or its disk is full.
   if (absl::IsResourceExhausted(error)) return txn::IsOverload(error) || storage::IsDiskFull(error);
   return absl::IsUnavailable(error) || absl::IsAborted(error) || absl::IsUnknown(error) ||

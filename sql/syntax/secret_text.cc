@@ -12,8 +12,8 @@ namespace sql::syntax {
 namespace {
 
 constexpr absl::string_view kSecretPrefix = "backup";
-constexpr std::array<absl::string_view, 2> kSecretSettings = {"backup.passphrase",
-                                                              "backup.secret_access_key"};
+constexpr std::array<absl::string_view, 3> kSecretSettings = {
+    "backup.passphrase", "backup.secret_access_key", "backup.session_token"};
 
 // Whether a constant follows, as after the PASSWORD of a role. "%" stands for one in format().
 bool StartsWithConstant(absl::string_view text) {

@@ -1,7 +1,8 @@
 // Keeps secrets out of the texts that views, logs and errors show.
 //
-// The secrets are the passwords of roles, and the settings backup.passphrase and
-// backup.secret_access_key. A text need not be valid SQL, and may be the start of a longer one.
+// The secrets are the passwords of roles, and the settings backup.passphrase,
+// backup.secret_access_key and backup.session_token. A text need not be valid SQL, and may be the
+// start of a longer one.
 #ifndef SQL_SYNTAX_SECRET_TEXT_H_
 #define SQL_SYNTAX_SECRET_TEXT_H_
 
