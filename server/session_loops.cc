@@ -24,6 +24,9 @@ class SessionLoops::Services final : public sql::TableShards, public sql::RowCou
   Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) override {
     return RunOn(home_, shards_.Found(std::move(ranges)));
   }
+  Task<absl::Status> FoundOnce(storage::KeyRange range) override {
+    return RunOn(home_, shards_.FoundOnce(std::move(range)));
+  }
   Task<absl::Status> Place(sql::TableId table, sql::TablePlacement placement) override {
     return RunOn(home_, shards_.Place(table, std::move(placement)));
   }

@@ -1,6 +1,7 @@
 #include "shardmaster/new_shards.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,7 +16,9 @@
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
 #include "shardmaster/wants.h"
+#include "sql/catalog/key_space.h"
 #include "sql/types/error.h"
+#include "storage/key_encoding.h"
 
 namespace shardmaster {
 
@@ -33,6 +36,28 @@ constexpr runtime::Duration kRetellMax = std::chrono::seconds(10);
 constexpr runtime::Duration kRetellPause = std::chrono::milliseconds(100);
 // The maximum number of new shards announced in one request.
 constexpr size_t kToldMax = 256;
+
+// Replaces the one shard in `shards` by the recorded one of the same range, or else records it.
+Task<absl::Status> RecordOnce(txn::Transaction* transaction, GroupId used,
+                              std::vector<cluster::ShardRecord>* shards) {
+  const storage::Key prefix = sql::SystemPrefix(sql::SystemRows::kShards);
+  for (std::optional rest = storage::PrefixRange(prefix); rest;) {
+    const txn::ScanQuery query{.range = *rest};
+    CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
+                        co_await transaction->Scan(query, txn::LockMode::kExclusive));
+    rest = page.rest;
+    for (const txn::ScannedRow& row : page.rows) {
+      wire::Shard stored;
+      if (!stored.ParseFromString(row.value)) co_return absl::DataLossError("invalid shard record");
+      // A row that only reserves the number of a split need not be a valid record.
+      const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(stored);
+      if (!shard.ok() || shard->descriptor.range != shards->front().descriptor.range) continue;
+      shards->front() = *shard;
+      co_return absl::OkStatus();
+    }
+  }
+  co_return co_await cluster::TakeShardNumbers(transaction, used, shards);
+}
 
 }  // namespace
 
@@ -52,6 +77,15 @@ void NewShards::Start(paxos::Host* host) {
 }
 
 Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
+  co_return co_await Create(std::move(ranges), /*once=*/false);
+}
+
+Task<absl::Status> NewShards::FoundOnce(storage::KeyRange range) {
+  std::vector<storage::KeyRange> ranges = {std::move(range)};
+  co_return co_await Create(std::move(ranges), /*once=*/true);
+}
+
+Task<absl::Status> NewShards::Create(std::vector<storage::KeyRange> ranges, bool once) {
   const Picture picture = co_await master_.TakePicture();
   const std::vector<std::vector<NodeId>> places = PlaceNew(picture, ranges.size());
   std::vector<cluster::ShardRecord> shards;
@@ -63,8 +97,9 @@ Task<absl::Status> NewShards::Found(std::vector<storage::KeyRange> ranges) {
                       .configuration = paxos::Configuration::Initial(places[i])});
   }
   const GroupId used = directory_.known().shards().rbegin()->first;
-  const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
-    return cluster::TakeShardNumbers(transaction, used, &shards);
+  const txn::Gateway::Body body = [used, once, &shards](txn::Transaction* transaction) {
+    return once ? RecordOnce(transaction, used, &shards)
+                : cluster::TakeShardNumbers(transaction, used, &shards);
   };
   CO_RETURN_IF_ERROR((co_await gateway_.Run(body)).status());
   for (size_t begin = 0; begin < shards.size(); begin += kToldMax) {

@@ -38,9 +38,12 @@ class NewShards final : public sql::TableShards {
   void Close() { answering_ = {}; }
 
   runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) override;
+  runtime::Task<absl::Status> FoundOnce(storage::KeyRange range) override;
   runtime::Task<absl::Status> Place(sql::TableId table, sql::TablePlacement placement) override;
 
  private:
+  // With `once`, there is one range, and a shard that was recorded for it is used again.
+  runtime::Task<absl::Status> Create(std::vector<storage::KeyRange> ranges, bool once);
   // Notifies all nodes. Succeeds if a majority of each shard's replicas has been created.
   runtime::Task<absl::Status> TellAll(std::vector<cluster::ShardRecord> shards);
   // Notifies one node. Succeeds once that node has created its replicas.

@@ -89,6 +89,11 @@ void Catalog::NoteUseOfAll() const {
   if (uses_ != nullptr) uses_->NoteList();
 }
 
+StandbyPhase Catalog::standby_phase() const {
+  const auto* const initial = ObjectAs<DatabaseDefinition>(objects_.Find(kInitialDatabase).get());
+  return initial != nullptr ? initial->standby : StandbyPhase::kNone;
+}
+
 const ObjectSet& Catalog::objects() const {
   NoteUseOfAll();
   return objects_;

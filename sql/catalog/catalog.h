@@ -98,6 +98,9 @@ class Catalog {
   bool holds_roles() const { return Find(kBuiltInOwner) != nullptr; }
   // Whether a privilege statement has turned PostgreSQL's rules on. That is never undone.
   bool enforces_rights() const { return enforces_rights_; }
+  // Only the first cluster's transactions change a standby (SB-READ-ONLY). These record no use.
+  StandbyPhase standby_phase() const;
+  bool is_standby() const { return standby_phase() != StandbyPhase::kNone; }
   // Null unless this is a snapshot's catalog with the rights of the present.
   const SnapshotRights* snapshot_rights() const { return snapshot_rights_.get(); }
   std::vector<const Role*> roles() const;  // Without the built-in owner.

@@ -218,6 +218,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
     for (const auto& one : database->placements) EncodePlacement(one, out->add_placements());
     if (database->connection_limit >= 0) out->set_connection_limit(database->connection_limit);
+    if (object.id == kInitialDatabase) out->set_standby(static_cast<uint32_t>(database->standby));
     if (const auto& locale = database->locale(); locale != DatabaseDefinition::Locale()) {
       out->mutable_locale()->set_collate(locale.collate);
       out->mutable_locale()->set_ctype(locale.ctype);
@@ -511,6 +512,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
   } else if (auto* const database = object->As<DatabaseDefinition>()) {
     database->initial_schema = !in.initial_schema_dropped();
     if (in.has_connection_limit()) database->connection_limit = in.connection_limit();
+    database->standby = static_cast<StandbyPhase>(in.standby());
     for (const auto& one : in.placements()) database->placements.push_back(DecodePlacement(one));
     if (const proto::DatabaseLocale& locale = in.locale(); in.has_locale())
       database->set_locale(

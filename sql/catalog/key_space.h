@@ -32,6 +32,9 @@ inline constexpr uint32_t kFirstTableId = 16384;
 // The last part is for tables with dedicated shards (sql/migration/table_shards.h). No other shard
 // covers its keys, so creating such a table takes no range from an existing shard.
 inline constexpr uint32_t kOwnShardsPart = kParts - 1;
+inline constexpr bool HasOwnShards(TableId id) {
+  return id.value() / kIdsPerPart == kOwnShardsPart;
+}
 // Within a part, the numbers from here on are the OIDs of indexes and constraints (oids.h).
 inline constexpr uint32_t kTableIdsEnd = kIdsPerPart / 2;
 
@@ -65,6 +68,7 @@ enum class SystemRows : uint8_t {
   kBackups = 30,         // One row per finished backup.
   kRestores = 31,        // The fences of running restores, and the objects that they load.
   kLiveness = 50,        // One row per recent incarnation of a node: its last renewal.
+  kStandby = 70,         // What a standby cluster knows of the cluster that it follows.
   // The audit trail can be large. It comes last, so that a split within it parts no other rows.
   kNewAuditRecords = 240,  // The records of changes that are not yet in a node's file.
   kAuditRecords = 241,     // All other records, by time.

@@ -151,6 +151,9 @@ struct StoredSetting {
   std::string value = {};
 };
 
+// Whether the cluster is the standby of another one (sql/standby). The numbers are stored.
+enum class StandbyPhase : uint8_t { kNone, kCopying, kFollowing };
+
 struct DatabaseDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kDatabase; }
 
@@ -159,7 +162,8 @@ struct DatabaseDefinition : Object {
   std::vector<StoredSetting> settings = {};  // In the order of their creation.
   // Only the initial database has these. They are sorted by name.
   std::vector<NamedPlacement> placements = {};
-  int32_t connection_limit = -1;  // -1 means none.
+  int32_t connection_limit = -1;               // -1 means none.
+  StandbyPhase standby = StandbyPhase::kNone;  // Only that of the initial database counts.
 
   // As CREATE DATABASE gave it. Any other than the initial values needs level 2.
   struct Locale {

@@ -9,6 +9,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/standby_errors.h"
 #include "storage/coding.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
@@ -81,6 +82,8 @@ uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) 
 }  // namespace
 
 Task<absl::StatusOr<TableId>> TableIds::Take(const Catalog* catalog, bool own_shards) {
+  // The first cluster may assign any id that a standby would reserve.
+  if (catalog->is_standby()) co_return RefusedOnStandby("CREATE");
   const uint32_t part =
       own_shards ? kOwnShardsPart : PartWithFewestTables(*catalog, gateway_.map());
   std::deque<TableId>& reserved = reserved_[part];

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/commands/copy/copy.h"
 #include "sql/commands/cursors/cursor_commands.h"
 #include "sql/commands/cursors/prepare_commands.h"
@@ -53,6 +54,7 @@ struct Command {
   // It changes the session, and a repetition of the query would change it again.
   absl::string_view refused_in_query = {};
   absl::string_view refused_if_restricted = {};  // See Frame::RestrictToOwnerOf().
+  absl::string_view refused_on_standby = {};     // It fails there, although it writes no row.
   // It neither uses nor changes what only the session's node has (TX-FORWARD).
   bool on_any_node = false;
   Gate gate = Gate::kBefore;
@@ -95,6 +97,9 @@ class CommandTable {
     const char* const name = command.kind == Kind::kListen ? "LISTEN" : "UNLISTEN";
     return {.run = &RunChannelCommand,
             .refused_if_restricted = command.kind == Kind::kNotify ? "" : name,
+            .refused_on_standby = command.kind == Kind::kUnlisten ? ""
+                                  : command.kind == Kind::kNotify ? "NOTIFY"
+                                                                  : name,
             .gate = Gate::kInSteps};
   }
   Command operator()(const syntax::SetConstraints&) const {
@@ -120,10 +125,15 @@ class CommandTable {
   }
   Command operator()(const syntax::Maintenance& command) const {
     return {.run = command.reindex ? &RunReindex : &RunMaintenance,
-            .refused_in_block = command.refused_in_block};
+            .refused_in_block = command.refused_in_block,
+            .refused_on_standby = command.reindex ? "REINDEX" : ""};
   }
-  Command operator()(const syntax::LockTable&) const {
-    return {.run = &RunLockTable, .needs_block = "LOCK TABLE", .gate = Gate::kInSteps};
+  Command operator()(const syntax::LockTable& lock) const {
+    return {.run = &RunLockTable,
+            .needs_block = "LOCK TABLE",
+            .refused_on_standby =
+                lock.mode > syntax::LockTable::Mode::kRowExclusive ? "LOCK TABLE" : "",
+            .gate = Gate::kInSteps};
   }
 
   Command operator()(const syntax::Prepare&) const {
@@ -189,6 +199,8 @@ absl::Status CheckNeeds(const Command& command, const Frame& frame) {
   if (!command.needs_block.empty() && frame.transaction() == nullptr) {
     RETURN_IF_ERROR(frame.RequireBlock(command.needs_block));
   }
+  if (!command.refused_on_standby.empty() && frame.session().on_standby)
+    return RefusedOnStandby(command.refused_on_standby);
   return command.writes.empty() ? absl::OkStatus() : frame.CheckWritable(command.writes);
 }
 

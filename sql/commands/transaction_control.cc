@@ -32,7 +32,14 @@ absl::Status SetDeferrable(std::optional<bool> deferrable, bool as_default, Sett
                        value, /*local=*/!as_default);
 }
 
+absl::Status CheckMode(const Frame& frame, std::optional<bool> read_only) {
+  if (read_only.value_or(true) || !frame.session().on_standby) return absl::OkStatus();
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  "cannot set transaction read-write mode during recovery");
+}
+
 absl::Status BeginBlock(Frame* frame, const TransactionControl& begin) {
+  RETURN_IF_ERROR(CheckMode(*frame, begin.read_only));
   SessionState& session = frame->session();
   TransactionBlock& block = session.block;
   if (block.is_explicit()) {
@@ -130,6 +137,7 @@ absl::Status SetTransaction(Frame* frame, const syntax::Set& set) {
                 "SET TRANSACTION can only be used in transaction blocks");
     return absl::OkStatus();
   }
+  RETURN_IF_ERROR(CheckMode(*frame, set.read_only));
   RETURN_IF_ERROR(SetIsolation(frame, set.isolation));
   RETURN_IF_ERROR(SetDeferrable(set.deferrable, /*as_default=*/false, &settings));
   if (!set.read_only.has_value()) return absl::OkStatus();

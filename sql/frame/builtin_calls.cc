@@ -5,6 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_builtins.h"
@@ -28,6 +29,8 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
     co_return NotSupported(function->name + "() in this place");
   if (function->Has(kWritesRows) && transaction->read_only())
     co_return ReadOnlyViolation(function->name + "()");
+  if (function->Has(kInTransaction) && function->Has(kReadsRows) && frame->stored_catalog())
+    CO_RETURN_IF_ERROR(CheckNotCopying(*frame->stored_catalog()));
   if (transaction != nullptr && (function->Has(kLastingEffect) || function->Has(kInTransaction)))
     CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
   if (function->Has(kUnrepeatable)) {

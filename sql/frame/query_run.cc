@@ -15,6 +15,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/auditing.h"
@@ -54,6 +55,15 @@ bool WritesOnlyTemporaryTables(const PlannedStatement& plan) {
     return plan.catalog->FindTable(id)->temporary();
   };
   return !tables.empty() && std::ranges::all_of(tables, is_temporary);
+}
+
+bool ReadsStoredRows(const PlannedStatement& plan) {
+  const auto has_rows = [&plan](TableId id) {
+    const Table& table = *plan.catalog->FindTable(id);
+    return table.kind != Object::Kind::kSystemView || table.name.starts_with("pg_largeobject") ||
+           table.name == "pg_sequences";
+  };
+  return std::ranges::any_of(plan.relations, has_rows);
 }
 
 absl::Status CheckParameterCount(const BoundStatement* query, size_t needed) {
@@ -174,6 +184,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   transaction.SetLockTimeout(session.settings.effects().lock_timeout);
   if (transaction.reader().wants_tables()) run->AnnounceTables(options);
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
+  const absl::Status copied = CheckNotCopying(*catalog);
   run->frame_.UseCatalog(std::move(catalog));
   const Frame* const calling = run->frame_.CallingQuery();
   run->frame_.snapshot_ =
@@ -201,6 +212,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
     co_return ReadOnlyViolation("a function that writes");
   CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
+  if (!copied.ok() && ReadsStoredRows(plan)) co_return copied;
   CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
   CO_RETURN_IF_ERROR(transaction.stamps().Admit(plan, *run->frame_.stored_catalog()));
   if (!plan.stamped_columns.empty()) {

@@ -39,6 +39,7 @@ SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId d
       scope(database_id) {
   if (!is_guest) record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);
+  NoteStandby(*database.catalogs().LastKnown());
 }
 
 SessionState::~SessionState() {
@@ -61,6 +62,7 @@ void SessionState::ApplySettings() {
 
 std::optional<std::string> SessionState::Setting(absl::string_view name) const {
   if (absl::EqualsIgnoreCase(name, "transaction_read_only")) return read_only() ? "on" : "off";
+  if (absl::EqualsIgnoreCase(name, "in_hot_standby")) return on_standby ? "on" : "off";
   if (absl::EqualsIgnoreCase(name, "transaction_isolation")) {
     return std::string(IsolationName(isolation()));
   }
@@ -112,6 +114,12 @@ std::string SessionState::TemporarySchema() {
 
 // --- The mode of transactions ---
 
+void SessionState::NoteStandby(const Catalog& catalog) {
+  if (catalog.version() <= standby_version) return;
+  standby_version = catalog.version();
+  on_standby = catalog.is_standby();
+}
+
 Isolation SessionState::IsolationFor(Isolation named) const {
   const bool counts = settings.effects().isolation_levels &&
                       database.world().level().Allows(runtime::feature::kIsolationLevels);
@@ -144,6 +152,7 @@ SqlTransactionOptions SessionState::WriteOptions() {
 }
 
 SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation level) {
+  only_reads = only_reads || on_standby;
   SqlTransactionOptions options = only_reads ? ReadOptions() : WriteOptions();
   options.isolation = level;
   options.one_query = false;

@@ -60,7 +60,10 @@ struct SessionState {
   Isolation default_isolation() const { return IsolationFor(settings.effects().isolation); }
   // These two describe the open block, or else the next transaction.
   Isolation isolation() const { return block.open() ? block.isolation() : default_isolation(); }
-  bool read_only() const { return block.open() ? block.read_only() : settings.effects().read_only; }
+  bool read_only() const { return block.open() ? block.read_only() : default_read_only(); }
+  bool default_read_only() const { return settings.effects().read_only || on_standby; }
+  // Sets `on_standby`, unless the session has seen a later catalog.
+  void NoteStandby(const Catalog& catalog);
   // The options for a single query that only reads.
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
@@ -84,6 +87,10 @@ struct SessionState {
   StepInputs inputs{database.world().random().Fork()};
   SessionChannels channels{&database.coordination().notifications(),
                            database.world().node().value(), scope.database()};
+
+  // Whether the cluster was a standby when the request began, and the catalog version that said so.
+  bool on_standby = false;
+  uint64_t standby_version = 0;
 
   // The client's current request. Inner statements add to it, and only the Session resets it.
   struct Request {

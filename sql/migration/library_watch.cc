@@ -135,7 +135,7 @@ Task<absl::Status> LibraryWatch::Inspect(std::shared_ptr<const Catalog> catalog)
     LogOutdated(*catalog);
     NoteUnrecorded(*catalog);
   }
-  if (complete_version_ == catalog->version() ||
+  if (complete_version_ == catalog->version() || catalog->is_standby() ||
       !service_.catalogs().world().level().Allows(runtime::feature::kKeyLibraries)) {
     co_return absl::OkStatus();
   }

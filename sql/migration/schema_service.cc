@@ -114,11 +114,15 @@ Task<absl::Status> SchemaService::Sweep(LibraryWatch* libraries) {
   // A new cluster leaves this to its first change.
   if (lease.catalog->version() > 0 && !lease.catalog->holds_roles() &&
       catalogs_.world().level().Allows(runtime::feature::kRolesInRecords)) {
-    (co_await RunChangeExactlyOnce(&gateway_, &catalogs_, TakeOverLegacyRows)).IgnoreError();
+    (co_await TakeOverRoles()).IgnoreError();
   }
   (co_await libraries->Inspect(lease.catalog)).IgnoreError();
   CO_RETURN_IF_ERROR(co_await removals_.TakeOver());
   co_return co_await DeleteExpiredClaims(&gateway_, &catalogs_.truetime());
+}
+
+Task<absl::Status> SchemaService::TakeOverRoles() {
+  return RunChangeExactlyOnce(&gateway_, &catalogs_, TakeOverLegacyRows);
 }
 
 Task<void> SchemaService::Revoke(uint64_t claim) {

@@ -50,6 +50,9 @@ class SchemaService {
   // per node is enough.
   void StartSweeping();
 
+  // Moves the roles and comments of level 1 into the catalog, unless they are there (SC-TAKEOVER).
+  runtime::Task<absl::Status> TakeOverRoles();
+
   runtime::Task<void> Close();
 
  private:

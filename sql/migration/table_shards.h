@@ -23,6 +23,8 @@ class TableShards {
   // Creates one shard per range. The ranges must be adjacent, ascending and without rows. When this
   // returns, every node can find the new shards.
   virtual runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) = 0;
+  // Like Found() for one range, but it may be repeated: it completes the shard of an earlier call.
+  virtual runtime::Task<absl::Status> FoundOnce(storage::KeyRange range) = 0;
 
   // Sets the desired placement of the table's shards, which they reach gradually. Fails with 22023
   // and a one-sentence reason if the cluster cannot satisfy it.

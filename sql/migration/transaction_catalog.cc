@@ -13,6 +13,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/record_level.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/define/dependencies.h"
 #include "sql/migration/expiry_schedules.h"
 #include "txn/gateway/write_buffer.h"
@@ -259,10 +260,20 @@ Task<absl::Status> TransactionCatalog::DoCommitWork(CommitStage, CommitContext* 
   co_return absl::OkStatus();
 }
 
+// SB-READ-ONLY. A session refuses such a transaction earlier, unless its node was out of touch.
+absl::Status TransactionCatalog::CheckStandby() const {
+  if (allowed_on_standby_ || committed_ == nullptr || !committed_->is_standby() ||
+      (!has_changes() && std::ranges::none_of(uses_, &Usage::written))) {
+    return absl::OkStatus();
+  }
+  return RefusedOnStandby("COMMIT");
+}
+
 Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transaction* transaction,
                                                                   uint64_t build_claim) {
   // A reopened change has written its rows already, and holds their locks again.
   if (announced_ != nullptr) co_return Timestamp::Max();
+  CO_RETURN_IF_ERROR(CheckStandby());
   if (has_changes() && !changes().empty()) {
     const absl::Status written = co_await WriteChanges(transaction, build_claim);
     if (written.ok()) co_return Timestamp::Max();
@@ -390,8 +401,10 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   const bool uses_legacy_rows = !may_take_over && !committed_->holds_roles();
   Announcement change;
   CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
-  CO_RETURN_IF_ERROR(co_await WriteExpirySchedules(
-      committed_, changes(), catalogs_.truetime().Now().middle(), transaction));
+  if (!current()->is_standby()) {  // The first cluster deletes the expired rows of a standby.
+    CO_RETURN_IF_ERROR(co_await WriteExpirySchedules(
+        committed_, changes(), catalogs_.truetime().Now().middle(), transaction));
+  }
   truetime::TrueTime& truetime = catalogs_.truetime();
   HomeFence fence;
   if (may_take_over) {  // SC-REGION
@@ -411,6 +424,7 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   };
   if (overtaken) {
     CO_RETURN_IF_ERROR(co_await Refresh());
+    CO_RETURN_IF_ERROR(CheckStandby());
     if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles()) ||
         !fence.Covers(*committed_, *current())) {
       co_return absl::AbortedError("the catalog changed during the commit");

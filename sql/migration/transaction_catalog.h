@@ -73,6 +73,8 @@ class TransactionCatalog : public TransactionPart {
   // Like Change(), for objects that keep their revisions. That aborts none of their users, and the
   // comments of concurrent transactions are merged. Two changes of an object's ACLs conflict.
   void Annotate(const CatalogChanges& changes);
+  // Lets the transaction commit on a standby, where all others that write fail with 25006.
+  void AllowOnStandby() { allowed_on_standby_ = true; }
 
   // --- Savepoints and the commit ---
 
@@ -103,6 +105,7 @@ class TransactionCatalog : public TransactionPart {
   static std::set<Name> TakenNames(const Object& object);
 
   absl::Status Changed(TableId id) const;
+  absl::Status CheckStandby() const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
   absl::Status CheckAclsAgainst(const Catalog& newest) const;
   absl::Status Rebase(std::shared_ptr<const Catalog> newest);
@@ -124,6 +127,8 @@ class TransactionCatalog : public TransactionPart {
   std::set<TableId> edited_ids_;
   std::set<Name> edited_names_;
   std::set<ObjectId> regranted_ids_;  // Those of which it has changed the ACLs or the owner.
+
+  bool allowed_on_standby_ = false;
 
   // The commit, between PrepareCommit() and AfterCommit().
   int leased_commits_ = 0;

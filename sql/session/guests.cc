@@ -147,6 +147,7 @@ Task<absl::StatusOr<BoundStatement>> Guests::Visit::Prepare() {
   CO_RETURN_IF_ERROR(forward::Decode(request_.session(), &session_));
   forward::Decode(request_.draws(), &session_);
   session_.request.wants_timeline = request_.wants_timeline();
+  session_.NoteStandby(*session_.database.catalogs().LastKnown());
   session_.lost_age.reset();
   session_.timeline.clear();
   for (const std::string& id : request_.ids()) {

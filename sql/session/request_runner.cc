@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
 #include "sql/exec/spill/statement_heap.h"
@@ -72,6 +73,7 @@ RequestRunner::RequestRunner(SessionState* session, SessionCommands* commands)
 void RequestRunner::TakeDefaults(const Catalog* catalog) {
   lacks_defaults_ = catalog == nullptr;
   if (lacks_defaults_) return;
+  session_.NoteStandby(*catalog);
   for (ErrorReport& warning : ApplyStoredDefaults(*catalog, session_.scope.database(),
                                                   session_.record.user, &session_.settings)) {
     session_.notices.push_back(std::move(warning));
@@ -103,10 +105,20 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
   co_return absl::OkStatus();
 }
 
+Task<void> RequestRunner::LookForPromotion() {
+  // Reads of the past go on while the newest catalog is out of reach.
+  constexpr runtime::Duration kWaitMax = std::chrono::seconds(1);
+  VersionedCatalog& catalogs = session_.database.catalogs();
+  const absl::StatusOr<CatalogLease> newest =
+      co_await runtime::WithTimeout(kWaitMax, catalogs.NewestOrKept());
+  if (newest.ok()) session_.NoteStandby(*newest->catalog);
+}
+
 // --- Texts ---
 
 Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   BeginStatement(text);
+  if (session_.on_standby) co_await LookForPromotion();
   StatementLog log(&session_, commands_, text);
   const absl::Status status = co_await RunText(std::move(text), &log, sink);
   if (status.ok()) log.Complete();
@@ -288,6 +300,7 @@ void RequestRunner::BeginStatement(absl::string_view text) {
     session_.tally.wants_timeline = false;
     session_.audited.reads.clear();
   }
+  session_.NoteStandby(*session_.database.catalogs().LastKnown());
   session_.ApplySettings();
 }
 

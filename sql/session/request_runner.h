@@ -41,6 +41,8 @@ class RequestRunner {
 
   // The parts of a request, which the extended protocol puts together itself.
   void BeginStatement(absl::string_view text);
+  // On a standby, call it next. It finds out whether the cluster has been promoted.
+  runtime::Task<void> LookForPromotion();
   runtime::Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Parse(std::string text);
   // Runs `work` so that Cancel() and statement_timeout end it.
   runtime::Task<absl::Status> Bounded(runtime::Task<absl::Status> work);

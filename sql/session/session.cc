@@ -45,6 +45,7 @@ struct Session::Parts {
   SessionCommands commands;
   absl::Status opened;
   bool replicates = false;
+  bool told_standby = false;  // The client's value of in_hot_standby.
   std::shared_ptr<CountedLogin> counted;
 };
 
@@ -143,6 +144,7 @@ Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_ma
     co_return false;
   }
   requests.BeginStatement(statement.text);
+  if (parts_->state.on_standby) co_await requests.LookForPromotion();
   StatementLog log(&parts_->state, &parts_->commands, statement.text);
   log.SetParameters(found->description()->parameters, found->parameters());
   log.Announce(*statement.bound.statement);
@@ -215,7 +217,13 @@ const FormatOptions& Session::format() const { return parts_->state.format; }
 int32_t Session::process_id() const { return parts_->state.record.process_id; }
 
 std::vector<std::pair<std::string, std::string>> Session::TakeParameterStatus() {
-  return parts_->state.settings.TakeChanges();
+  std::vector<std::pair<std::string, std::string>> changes = parts_->state.settings.TakeChanges();
+  const bool on_standby = parts_->state.on_standby;
+  if (std::exchange(parts_->told_standby, on_standby) != on_standby) {
+    std::erase_if(changes, [](const auto& change) { return change.first == "in_hot_standby"; });
+    changes.emplace_back("in_hot_standby", on_standby ? "on" : "off");
+  }
+  return changes;
 }
 
 std::vector<ErrorReport> Session::TakeNotices() {

@@ -9,6 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/system/system_tables.h"
@@ -46,6 +47,7 @@ Task<absl::StatusOr<Datum>> SleepSeconds(const Function*, Row arguments, Frame* 
 }
 
 Task<absl::StatusOr<Datum>> NotifyChannel(const Function*, Row arguments, Frame* frame) {
+  if (frame->session().on_standby) co_return RefusedOnStandby("NOTIFY");
   const auto text = [](const Datum& value) { return value.is_null() ? "" : value.text(); };
   SqlTransaction& transaction = *frame->transaction();
   CO_RETURN_IF_ERROR(transaction.channel_commands().Add(

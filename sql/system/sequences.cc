@@ -64,7 +64,8 @@ StepInputs::Call SequenceCall(const Function& function, const Table& sequence) {
 
 absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
                                    const Table& sequence) {
-  if (sequence.temporary() || !frame.session().read_only()) return absl::OkStatus();
+  if (!frame.catalog().is_standby() && (sequence.temporary() || !frame.session().read_only()))
+    return absl::OkStatus();
   return ReadOnlyViolation(function.name + "()");
 }
 

@@ -156,7 +156,7 @@ Array ExtensionRows(const Function& self) {
   return rows;
 }
 
-bool No() { return false; }
+bool IsInRecovery(const Evaluation& in) { return in.session->Setting("in_hot_standby") == "on"; }
 
 constexpr FunctionEntry kSystemFunctions[] = {
     {"version() text", Wrap<Version>, kStable},
@@ -171,7 +171,7 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_backend_pid() int4", Wrap<ProcessId>, kStable},
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
     {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
-    {"pg_is_in_recovery() bool", Wrap<No>, kStable},
+    {"pg_is_in_recovery() bool", Wrap<IsInRecovery>, kStable},
     {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
      Wrap<KeywordRows>, kStable},
     {"pg_available_extensions() setof name name, default_version text, comment text",

@@ -385,7 +385,7 @@ constexpr SettingDefinition kSettings[] = {
      "How long a client may be idle within a transaction; 0 turns the limit off", Time},
     {"idle_session_timeout", "0",
      "How long a client may be idle outside of transactions; 0 turns the limit off", Time},
-    {"in_hot_standby", "off", "Every node takes writes", nullptr, true},
+    {"in_hot_standby", "off", "Whether the cluster is a standby", nullptr, true},
     {"integer_datetimes", "on", "Times are integers in the binary format", nullptr, true},
     {"IntervalStyle", "postgres", "How intervals are written", Choice, true,
      "postgres, postgres_verbose, sql_standard, iso_8601"},

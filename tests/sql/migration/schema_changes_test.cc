@@ -355,6 +355,7 @@ class RecordedShards final : public TableShards {
     founded = std::move(ranges);
     co_return absl::OkStatus();
   }
+  runtime::Task<absl::Status> FoundOnce(storage::KeyRange range) override { return Found({range}); }
   runtime::Task<absl::Status> Place(TableId, TablePlacement placement) override {
     placed = std::move(placement);
     co_return absl::OkStatus();
