@@ -16,6 +16,7 @@ add_floor(
     commands/finalize_command.cc
     commands/generate_command.cc
     commands/import_command.cc
+    commands/migrate_command.cc
     commands/paper_command.cc
     commands/recover_command.cc
     commands/repair_command.cc
@@ -98,6 +99,10 @@ add_floor(
     paper/report.cc
     paper/testbed.cc
     paper/zone_loss.cc
+    migrate/contents.cc
+    migrate/database_move.cc
+    migrate/schema_copy.cc
+    migrate/side.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
          simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

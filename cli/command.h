@@ -41,6 +41,7 @@ std::unique_ptr<Command> MakeFinalizeCommand();
 std::unique_ptr<Command> MakeGenerateCommand();
 std::unique_ptr<Command> MakeImportCommand();
 std::unique_ptr<Command> MakeInitCommand();
+std::unique_ptr<Command> MakeMigrateCommand();
 std::unique_ptr<Command> MakePaperCommand();
 std::unique_ptr<Command> MakeRecoverCommand();
 std::unique_ptr<Command> MakeShardsCommand();

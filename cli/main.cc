@@ -50,6 +50,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeInitCommand());
   commands.push_back(MakeSqlCommand());
   commands.push_back(MakeImportCommand());
+  commands.push_back(MakeMigrateCommand());
   commands.push_back(MakeChangesCommand());
   commands.push_back(MakeShardsCommand());
   commands.push_back(MakeBackupCommand());

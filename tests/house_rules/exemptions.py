@@ -115,6 +115,7 @@ EXEMPTIONS: List[Exemption] = [
         "shows progress while it waits for the server, and hangs up on a silent stream",
     ),
     Exemption("cli/commands/changes_command.cc", {"sleep"}, "pauses before it connects again"),
+    Exemption("cli/migrate/side.cc", {"sleep", "thread"}, "pauses between polls of two servers"),
     Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
     Exemption("sql/types/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),

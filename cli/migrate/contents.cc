@@ -1,0 +1,153 @@
+#include "cli/migrate/contents.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cli/terminal/progress_line.h"
+#include "runtime/status_macros.h"
+
+namespace cli {
+
+namespace {
+
+// Returns a query for `columns` of the user's relations of one kind, in the order of creation.
+std::string QueryOfRelations(const std::string& columns, char kind) {
+  return absl::StrCat(
+      "SELECT format('%I.%I', n.nspname, c.relname), ", columns,
+      " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = '",
+      std::string(1, kind),
+      "' AND c.oid >= 16384 AND c.relpersistence <> 't' AND c.oid NOT IN (SELECT objid FROM "
+      "pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e') ORDER BY c.oid");
+}
+
+// Returns the number of rows, and a sum that does not depend on their order.
+absl::StatusOr<std::vector<std::string>> ChecksumOfTable(const MovedTable& table, Side* side) {
+  ASSIGN_OR_RETURN(TextRows rows, side->Rows(absl::StrCat(
+                                      "SELECT count(*), sum(('x' || left(md5(ROW(", table.columns,
+                                      ")::text), 15))::bit(60)::bigint) FROM ONLY ", table.name)));
+  return std::move(rows.at(0));
+}
+
+absl::Status CopyLargeObject(const std::string& oid, Side* from, Side* to) {
+  constexpr int64_t kPieceBytes = 1 << 20;
+  RETURN_IF_ERROR(to->Run(absl::StrCat("SELECT lo_create(", oid, ")")));
+  for (int64_t offset = 0;; offset += kPieceBytes) {
+    ASSIGN_OR_RETURN(
+        const std::string piece,
+        from->Value(absl::StrCat("SELECT lo_get(", oid, ", ", offset, ", ", kPieceBytes, ")")));
+    if (piece == "\\x") return absl::OkStatus();
+    RETURN_IF_ERROR(
+        to->Run(absl::StrCat("SELECT lo_put(", oid, ", ", offset, ", ", QuotedText(piece), ")")));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
+  ASSIGN_OR_RETURN(const TextRows rows, side->Rows(QueryOfRelations(R"(
+      (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
+       WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
+      c.relpersistence = 'u',
+      c.relreplident <> 'f' AND NOT EXISTS (
+        SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate AND indisvalid
+        AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END))",
+                                                                    'r')));
+  std::vector<MovedTable> tables;
+  for (const std::vector<std::string>& row : rows)
+    tables.push_back({row[0], row[1], row[2] == "t", row[3] == "t"});
+  return tables;
+}
+
+absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables, Side* from,
+                                          Side* to) {
+  ProgressLine progress;
+  std::string differences;
+  int64_t total = 0;
+  for (const MovedTable& table : tables) {
+    progress.Show("comparing " + table.name);
+    ASSIGN_OR_RETURN(const std::vector<std::string> expected, ChecksumOfTable(table, from));
+    ASSIGN_OR_RETURN(const std::vector<std::string> found, ChecksumOfTable(table, to));
+    if (int64_t rows = 0; absl::SimpleAtoi(expected[0], &rows)) total += rows;
+    if (found == expected) continue;
+    absl::StrAppend(&differences, differences.empty() ? "" : ", ", table.name, " (", expected[0],
+                    " rows, and ", found[0], " in the copy)");
+  }
+  if (!differences.empty())
+    return absl::FailedPreconditionError("the checksums differ in " + differences);
+  return absl::StrCat("The checksums are equal. Tables: ", tables.size(), ". Rows: ", total, ".");
+}
+
+absl::Status RefreshMovedViews(Side* from, Side* to) {
+  const std::string query = QueryOfRelations("c.relispopulated", 'm');
+  ASSIGN_OR_RETURN(const TextRows theirs, from->Rows(query));
+  std::set<std::string> filled;
+  for (const std::vector<std::string>& view : theirs) {
+    if (view[1] == "t") filled.insert(view[0]);
+  }
+  ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
+  for (const std::vector<std::string>& view : ours) {
+    if (!filled.contains(view[0])) continue;
+    // The view's functions may rely on the usual path, and its owner may be under policies.
+    RETURN_IF_ERROR(
+        to->Run(absl::StrCat("SET LOCAL search_path = public; SET LOCAL row_security = ",
+                             "on; REFRESH MATERIALIZED VIEW ", view[0])));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
+  SqlHearer receiver;
+  receiver.copy_in = [&](const CopySender& send) {
+    absl::Status sent;
+    SqlHearer reader;
+    reader.copy_out = [&](const std::string& data) {
+      if (sent.ok()) sent = send(data);
+    };
+    RETURN_IF_ERROR(from->client().Run("COPY " + table.name + " TO STDOUT", reader));
+    return sent;
+  };
+  return to->client().Run(absl::StrCat("SET LOCAL session_replication_role = replica; DELETE FROM ",
+                                       table.name, "; COPY ", table.name, " FROM STDIN"),
+                          receiver);
+}
+
+absl::Status CopySequences(Side* from, Side* to) {
+  const std::string query = QueryOfRelations("0", 'S');
+  ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
+  const std::set<std::vector<std::string>> present(ours.begin(), ours.end());
+  ASSIGN_OR_RETURN(const TextRows theirs, from->Rows(query));
+  std::string reads;
+  for (const std::vector<std::string>& sequence : theirs) {
+    if (!present.contains(sequence)) continue;  // Its table was refused.
+    absl::StrAppend(&reads, "SELECT format('SELECT setval(%L, %s, %L);', ", QuotedText(sequence[0]),
+                    ", last_value, is_called) FROM ", sequence[0], ";");
+  }
+  std::string writes;
+  SqlHearer collector;
+  collector.answer = [&writes](const SqlAnswer& answer) {
+    if (answer.table) writes += answer.table->rows.at(0).at(0).value_or("");
+  };
+  RETURN_IF_ERROR(from->client().Run(reads, collector));
+  return to->Run(writes);
+}
+
+absl::Status CopyLargeObjects(Side* from, Side* to) {
+  ASSIGN_OR_RETURN(const TextRows objects, from->Rows(R"(
+      SELECT oid, format('ALTER LARGE OBJECT %s OWNER TO %I;', oid, pg_get_userbyid(lomowner)), (
+        SELECT string_agg(format('GRANT %s ON LARGE OBJECT %s TO %s%s;', privilege_type, m.oid,
+          CASE grantee WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(grantee)) END,
+          CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END), '')
+        FROM aclexplode(lomacl) WHERE grantee <> lomowner)
+      FROM pg_largeobject_metadata m)"));
+  RETURN_IF_ERROR(to->Run("SELECT lo_unlink(oid) FROM pg_largeobject_metadata"));
+  for (const std::vector<std::string>& object : objects) {
+    RETURN_IF_ERROR(CopyLargeObject(object[0], from, to));
+    RETURN_IF_ERROR(to->Run(object[1] + object[2]));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace cli

@@ -1,0 +1,38 @@
+// Reads the roles and the schema of a database with pg_dump, and tries them in Isochron.
+#ifndef CLI_MIGRATE_SCHEMA_COPY_H_
+#define CLI_MIGRATE_SCHEMA_COPY_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/migrate/side.h"
+
+namespace cli {
+
+struct DumpedSchema {
+  std::string create_database;
+  std::vector<std::string> statements;
+  // It changes with the schema, but not with what a move itself sets.
+  std::string fingerprint;
+};
+
+absl::StatusOr<DumpedSchema> DumpSchema(Side* source);
+
+// Returns the statements that create the roles which `target` lacks. Other roles stay as they are.
+// `remarks` gets a sentence for each thing that is left out.
+absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
+                                                   std::vector<std::string>* remarks);
+
+// Runs the statements in a block, which it leaves open. A statement that fails has no effect.
+// Returns a description of each of those. Only a lost connection or a conflict is an error.
+absl::StatusOr<std::vector<std::string>> TryStatements(Side* target,
+                                                       const std::vector<std::string>& statements);
+
+// Whether a step that failed so may succeed when it runs again, as after the loss of a node.
+bool IsWorthAnotherTry(const absl::Status& error);
+
+}  // namespace cli
+
+#endif  // CLI_MIGRATE_SCHEMA_COPY_H_

@@ -1,0 +1,65 @@
+// Side: the database at one end of a move, in PostgreSQL or in Isochron.
+//
+// Its sessions may write although the database is read-only by default. They have no timeouts, and
+// print values in one fixed way.
+//
+// Concurrency: calls block.
+#ifndef CLI_MIGRATE_SIDE_H_
+#define CLI_MIGRATE_SIDE_H_
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/client/sql_client.h"
+
+namespace cli {
+
+using TextRows = std::vector<std::vector<std::string>>;
+
+class Side {
+ public:
+  // Each address is one that ConnectionInfo() accepts. Several are the nodes of one cluster.
+  static absl::StatusOr<Side> Connect(const std::vector<std::string>& addresses);
+  // Opens another session, by default in the same database.
+  absl::StatusOr<Side> NewSession(const std::string& database = "", bool replication = false) const;
+
+  SqlClient& client() { return *client_; }
+  std::string database() const { return client_->database(); }
+  // With it, another server reaches this database. It has the password.
+  std::string ConnectionString() const;
+
+  absl::Status Run(const std::string& text) { return client_->Run(text, {}); }
+  // Returns the last statement's rows. A null is "".
+  absl::StatusOr<TextRows> Rows(const std::string& text);
+  // Returns the first value, or "" if there is no row.
+  absl::StatusOr<std::string> Value(const std::string& text);
+
+  // Runs pg_dump or pg_dumpall here, and returns what it has printed.
+  absl::StatusOr<std::string> Dump(const std::string& command);
+
+  // Sets the database's default, runs `also` in the same transaction, and then ends the sessions
+  // of all other programs, because those keep the old default.
+  absl::Status SetWritable(bool writable, const std::string& also = "");
+
+ private:
+  using Options = std::map<std::string, std::string>;  // By libpq's keywords.
+
+  Side(Options options, std::unique_ptr<SqlClient> client)
+      : options_(std::move(options)), client_(std::move(client)) {}
+  static absl::StatusOr<Side> Open(Options options, bool replication);
+
+  Options options_;
+  std::unique_ptr<SqlClient> client_;
+};
+
+// Sleeps between two polls or tries.
+void PauseMove(int milliseconds);
+
+}  // namespace cli
+
+#endif  // CLI_MIGRATE_SIDE_H_

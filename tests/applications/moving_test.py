@@ -1,0 +1,167 @@
+"""Moves databases from PostgreSQL and back. The suite Manual runs the commands of docs/moving.md.
+
+Usage: moving_test.py ISOCHRON [TEST...]
+"""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+import databases
+from node_process import Node, start_cluster, until
+
+ISOCHRON = os.path.abspath(sys.argv.pop(1))
+PAGE = (Path(__file__).resolve().parents[2] / "docs/moving.md").read_text(encoding="utf-8")
+
+
+@unittest.skipUnless(databases.HAS_POSTGRESQL, "it needs PostgreSQL 15")
+class Case(unittest.TestCase):
+    def start(self, count):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.nodes = [Node(ISOCHRON, folder, n + 1, clock="fixed:100us") for n in range(count)]
+        for node in self.nodes:
+            self.addCleanup(node.end)
+        if count == 1:
+            self.nodes[0].start()
+        else:
+            start_cluster(self.nodes)
+        server = self.enterContext(databases.postgresql("-c", "wal_level=logical"))
+        self.source = server.create("shop")
+        self.target = databases.Database(self.nodes[-1].sql_port, "shop")
+        self.variables = {
+            "PATH": f"{os.path.dirname(ISOCHRON)}:{os.environ['PATH']}",
+            "SOURCE": f"postgresql://postgres@127.0.0.1:{server.port}/shop",
+            "NODES": " ".join(node.sql_address for node in self.nodes)}
+
+    def shell(self, script, status=0):
+        done = subprocess.run(["sh", "-euc", script], env=self.variables, text=True, timeout=300,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(status, done.returncode, done.stdout)
+        return done.stdout
+
+    def migrate(self, flags="", status=0):
+        return self.shell(f'isochron migrate --from "$SOURCE" {flags} $NODES', status)
+
+    def value(self, side, text):
+        return side.run("psql", "-XqAt", "-c", text).strip()
+
+    def assert_read_only(self, side):
+        with self.assertRaisesRegex(AssertionError, "read-only transaction"):
+            side.psql("CREATE TABLE stray ()")
+
+
+class Manual(Case):
+    def follow(self, heading):
+        section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+        return self.shell(re.search(r"(?s)```sh\n(.*?)```", section)[1])
+
+    def keep_pgbench_running(self):
+        """It connects to whichever side takes writes."""
+        ports = [self.source.port] + [node.sql_port for node in reversed(self.nodes)]
+        url = (f"postgresql://postgres@{','.join(f'127.0.0.1:{port}' for port in ports)}/shop"
+               "?target_session_attrs=read-write")
+        while not self.stop.wait(0.05):
+            report = subprocess.run(["pgbench", "-n", "-c2", "-R60", "-T1", url], text=True,
+                                    capture_output=True, check=False).stdout
+            if found := re.search(r"actually processed: (\d+)", report):
+                self.committed += int(found[1])
+
+    def await_writes(self, side):
+        count = "SELECT count(*) FROM pgbench_history"
+        before = int(self.value(side, count))
+        until("more commits", lambda: int(self.value(side, count)) > before + 10, 0.3)
+
+    def test_pgbench_moves_while_a_node_is_killed_and_goes_back(self):
+        self.start(3)
+        self.source.run("pgbench", "-iq", "--foreign-keys")
+        self.source.psql("DELETE FROM pgbench_history; ALTER TABLE pgbench_history ADD id serial")
+        self.stop, self.committed = threading.Event(), 0
+        clients = threading.Thread(target=self.keep_pgbench_running)
+        clients.start()
+        self.addCleanup(clients.join)
+        self.addCleanup(self.stop.set)
+        self.assertIn("accepts all", self.follow("Check"))
+
+        def kill_the_copying_node():
+            running = "SELECT node FROM isochron.jobs WHERE kind = 'subscription' AND runs > 0"
+            until("the subscription", lambda: self.nodes[-1].sql(running))
+            self.nodes[0].end()
+
+        killer = threading.Thread(target=kill_the_copying_node)
+        killer.start()
+        self.assertIn("checksums are equal. Tables: 4.", self.follow("Copy and follow"))
+        killer.join()
+        self.assertIsNotNone(self.nodes[0].process.poll())
+        self.assert_read_only(self.target)
+        self.assertEqual(2, self.follow("Cut over").count("checksums are equal"))
+        self.assert_read_only(self.source)
+        self.await_writes(self.target)
+        self.assertIn("checksums are equal", self.follow("Go back"))
+        self.assert_read_only(self.target)
+        self.await_writes(self.source)
+        self.stop.set()
+        clients.join()
+
+        total, accounts, rows, ids = self.value(self.source, """
+            SELECT sum(delta), (SELECT sum(abalance) FROM pgbench_accounts), count(*),
+                   count(DISTINCT id) FROM pgbench_history""").split("|")
+        self.assertEqual((total, rows), (accounts, ids))
+        self.assertGreaterEqual(int(rows), self.committed)
+        for side in self.source, self.target:
+            self.assertEqual("", self.value(side, """
+                SELECT slot_name FROM pg_replication_slots UNION SELECT pubname FROM pg_publication
+                UNION SELECT subname FROM pg_subscription"""))
+
+
+class Objects(Case):
+    def test_refusals_differences_and_what_no_subscription_carries(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE ROLE ada LOGIN PASSWORD 'pencil'; CREATE SCHEMA "A b" AUTHORIZATION ada;
+            CREATE TABLE "A b".t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, "x y" text,
+              f float8, at timestamptz, twice int GENERATED ALWAYS AS (2 * id) STORED);
+            INSERT INTO "A b".t ("x y", f, at) VALUES ('it''s', 0.1, now()), (NULL, 1e300, NULL);
+            GRANT SELECT ON "A b".t TO ada;
+            CREATE TABLE parts (n int) PARTITION BY LIST (n);
+            CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO parts VALUES (1), (1);
+            CREATE UNLOGGED TABLE cache AS SELECT 7 AS n;
+            CREATE MATERIALIZED VIEW totals AS SELECT sum(n) FROM parts;
+            CREATE SEQUENCE fresh; SELECT setval('fresh', 50, false);
+            SELECT lo_from_bytea(4711, 'abc'); GRANT SELECT ON LARGE OBJECT 4711 TO ada;
+            CREATE RULE quiet AS ON DELETE TO cache DO ALSO NOTHING""")
+        for flags in ["--check", ""]:
+            self.assertRegex(self.migrate(flags, 1), "Refused: CREATE RULE quiet .*\n.*supported")
+        self.assertEqual([], self.nodes[0].sql(
+            "SELECT 1 FROM pg_database WHERE datname = 'shop' UNION "
+            "SELECT 1 FROM pg_roles WHERE rolname = 'ada'"))
+        self.assertEqual("d", self.value(
+            self.source, "SELECT relreplident FROM pg_class WHERE relname = 'part'"))
+        self.assertIn("no move", self.migrate("--go-back", 1))
+
+        self.migrate("--skip-refused")
+        self.source.psql("UPDATE parts SET n = n + 1")
+        stray = 'SET default_transaction_read_only = off;\nUPDATE "A b".t SET f = {} WHERE id = 1'
+        self.target.psql(stray.format("0.2"))
+        self.assertIn('differ in "A b".t', self.migrate("--cut-over", 1))
+        self.target.psql(stray.format("0.1"))
+        self.source.psql("CREATE INDEX ON cache (n)")
+        self.assertIn("schema has changed", self.migrate("--cut-over", 1))
+        self.migrate("--cut-over --accept-schema-changes")
+
+        self.assertEqual("3\n7|4|50|\\x616263", self.value(self.target, """
+            INSERT INTO "A b".t DEFAULT VALUES RETURNING id;
+            SELECT n, sum, nextval('fresh'), lo_get(4711) FROM cache, totals"""))
+        password = "SELECT rolpassword FROM pg_authid WHERE rolname = 'ada'"
+        self.assertEqual(self.value(self.source, password), self.value(self.target, password))
+        self.assertEqual("\\x616263", self.value(self.target, "SET ROLE ada; SELECT lo_get(4711)"))
+        self.assertIn("is not empty", self.migrate(status=1))
+
+
+if __name__ == "__main__":
+    result = unittest.main(exit=False).result
+    sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)
