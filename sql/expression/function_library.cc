@@ -80,6 +80,7 @@ std::vector<FunctionTable> CoreTables() {
        .traits = kOrderedSet,
        .since = runtime::Level::k2},
       {"Windows", WindowFunctions()},
+      {"Change streams", LsnFunctions()},
   };
 }
 

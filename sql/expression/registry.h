@@ -66,6 +66,7 @@ FunctionEntries UnaccentFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();
 FunctionEntries BitFunctions();
+FunctionEntries LsnFunctions();
 FunctionEntries UuidFunctions();
 FunctionEntries DigestFunctions();
 FunctionEntries CitextFunctions();

@@ -69,7 +69,8 @@ std::optional<std::string> SessionState::Setting(absl::string_view name) const {
   if (absl::EqualsIgnoreCase(name, "default_transaction_isolation")) {
     return std::string(IsolationName(default_isolation()));
   }
-  if (absl::EqualsIgnoreCase(name, "max_connections"))
+  if (absl::EqualsIgnoreCase(name, "max_connections") ||
+      absl::EqualsIgnoreCase(name, "max_wal_senders"))
     return std::to_string(database.shared().connections_max());
   if (absl::EqualsIgnoreCase(name, "isochron.commit_timestamp")) {
     return last_commit.has_value() ? ExactText(*last_commit) : "";

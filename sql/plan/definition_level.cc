@@ -23,6 +23,7 @@ class NeedFinder final : public syntax::TreeVisitor {
 
   void Visit(syntax::ExpressionPtr* expression) override {
     const syntax::Expression::Node& node = (*expression)->node;
+    if (FormerTypeOf((*expression)->type)) See((*expression)->type);
     if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) used_.insert(*key);
     if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) See(*constant);
     if (const auto* const collate = std::get_if<syntax::Collate>(&node)) {

@@ -14,6 +14,7 @@
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/unsigned_value.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -36,6 +37,12 @@ Task<absl::StatusOr<Datum>> NumberIfAssigned(const Function* self, Row arguments
   const txn::WriteBuffer* const writes = transaction.writes();
   if (transaction.number() == 0 && (writes == nullptr || writes->empty())) co_return Datum();
   co_return co_await NumberOfTransaction(self, std::move(arguments), frame);
+}
+
+template <WaitingBody kNumber>
+Task<absl::StatusOr<Datum>> AsXid8(const Function* self, Row arguments, Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const Datum number, co_await kNumber(self, std::move(arguments), frame));
+  co_return number.is_null() ? Datum() : UnsignedDatum(static_cast<uint64_t>(number.integer()));
 }
 
 Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
@@ -84,8 +91,9 @@ Task<absl::StatusOr<Datum>> ChannelsOfSession(const Function*, Row, Frame* frame
 constexpr FunctionEntry kSessionFactFunctions[] = {
     {"txid_current() int8", NumberOfTransaction, kInTransaction | kOnAnyNode},
     {"txid_current_if_assigned() int8", NumberIfAssigned, kInTransaction | kOnAnyNode},
-    {"pg_current_xact_id() int8", NumberOfTransaction, kInTransaction | kOnAnyNode},
-    {"pg_current_xact_id_if_assigned() int8", NumberIfAssigned, kInTransaction | kOnAnyNode},
+    // These two stay at home, because a node of release 0.2.0 would misread their results.
+    {"pg_current_xact_id() xid8", AsXid8<NumberOfTransaction>, kInTransaction},
+    {"pg_current_xact_id_if_assigned() xid8", AsXid8<NumberIfAssigned>, kInTransaction},
     {"pg_export_snapshot() text", NameOfSnapshot, kInTransaction | kReadsRows},
     {"current_query() text", TextOfClient},
     {"inet_client_addr() inet", HostOfClient},

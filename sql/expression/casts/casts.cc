@@ -122,8 +122,9 @@ class CastTable {
     for (const Relabel& relabel : kRelabels) {
       At({relabel.from}, {relabel.to}) = {CastPath::Kind::kRelabel, relabel.context};
     }
-    for (const auto& entries : {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(),
-                                NetworkCasts(), BitCasts(), CitextCasts(), HstoreCasts()}) {
+    for (const auto& entries :
+         {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
+          CitextCasts(), HstoreCasts(), Xid8Casts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {

@@ -365,6 +365,8 @@ constexpr FunctionEntry kAggregates[] = {
     {"min(oid) oid", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(timetz) timetz", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(inet) inet", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(pg_lsn) pg_lsn", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast, runtime::Level::k3},
+    {"min(xid8) xid8", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast, runtime::Level::k3},
     {"min(anyenum) anyenum", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(T[]) T[]", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"max(int2) int2", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
@@ -383,6 +385,8 @@ constexpr FunctionEntry kAggregates[] = {
     {"max(oid) oid", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(timetz) timetz", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(inet) inet", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(pg_lsn) pg_lsn", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest, runtime::Level::k3},
+    {"max(xid8) xid8", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest, runtime::Level::k3},
     {"max(anyenum) anyenum", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(T[]) T[]", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
 

@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
+#include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/type_category.h"
 
@@ -137,6 +138,16 @@ class Chooser {
 
 }  // namespace
 
+bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
+  if (SameKind(from, to) || IsUnknown(from)) return true;
+  if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
+  const CastPath& path = FindCast(from, to);
+  if (path.kind != CastPath::Kind::kNone && path.context <= context) return true;
+  // The text of a pg_lsn is of use only as a string.
+  const std::optional<Type> former = FormerTypeOf(from);
+  return former && (from.id == TypeId::kXid8 || IsText(to.id)) && CanCast(*former, to, context);
+}
+
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
               bool is_operator) {
   Chooser chooser(signatures, arguments);
@@ -148,7 +159,13 @@ Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arg
   if (const std::optional<size_t> exact = chooser.Exact(tried)) {
     return {Choice::Result::kFound, *exact};
   }
-  return chooser.Best();
+  const Choice best = chooser.Best();
+  const auto has_former = [](const Type& type) { return FormerTypeOf(type).has_value(); };
+  if (best.result == Choice::Result::kFound || absl::c_none_of(arguments, has_former)) return best;
+  // A pg_lsn or an xid8 that fits no candidate best counts as a value of its former type.
+  tried.assign(arguments.begin(), arguments.end());
+  for (Type& type : tried) type = FormerTypeOf(type).value_or(type);
+  return Choose(signatures, tried, is_operator);
 }
 
 Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments) {

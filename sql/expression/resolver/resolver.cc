@@ -1,6 +1,7 @@
 // Resolves calls, operators, parameters and casts. Constructs that need a common type are in
 // resolver_common.cc.
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -227,6 +228,9 @@ ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
   }
   if (!SameKind(operand->type, to)) {
     const CastPath& path = FindCast(operand->type, to);
+    const std::optional<Type> former = FormerTypeOf(operand->type);
+    if (former && path.kind == CastPath::Kind::kNone)
+      return Converted(Converted(std::move(operand), *former, cut), to, cut);
     // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
     // the operand's index or order for it.
     if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
@@ -352,13 +356,6 @@ absl::StatusOr<ExpressionPtr> Resolver::Parameter(int number, int position) {
   const size_t index = static_cast<size_t>(number) - 1;
   if (index >= parameters_.types.size()) parameters_.types.resize(index + 1);
   return WithDomainChecks(MakeExpression(parameters_.types[index], ParameterRef{index}, position));
-}
-
-bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
-  if (SameKind(from, to) || IsUnknown(from)) return true;
-  if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
-  const CastPath& path = FindCast(from, to);
-  return path.kind != CastPath::Kind::kNone && path.context <= context;
 }
 
 absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Type& to,

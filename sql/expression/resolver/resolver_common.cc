@@ -44,6 +44,16 @@ Type CommonRecordType(const Type& a, const Type& b) {
   return PlainTypeOf(IdentityOf(a) != 0 ? a : b);
 }
 
+// A pg_lsn matches a string, and an xid8 a number, as a value of its former type.
+void UseFormerTypeToMatch(Type* a, Type* b) {
+  for (const auto& [one, other] : {std::pair(a, b), std::pair(b, a)}) {
+    const std::optional<Type> former = FormerTypeOf(*one);
+    if (former && former->array == other->array &&
+        CategoryOf({former->id}) == CategoryOf({other->id}))
+      *one = *former;
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expressions,
@@ -52,7 +62,8 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
   bool has_unknown = false;
   for (const ExpressionPtr& undecided : expressions) {
     const ExpressionPtr expression = Decided(undecided);
-    const Type& type = expression->type;
+    Type type = expression->type;
+    if (common) UseFormerTypeToMatch(&*common, &type);
     if (IsUnknown(type)) {
       has_unknown = true;
     } else if (!common || *common == type) {

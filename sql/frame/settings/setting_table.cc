@@ -453,6 +453,8 @@ constexpr SettingDefinition kSettings[] = {
     {"max_parallel_workers", "8", kForPlanner, Integer<0, 1024>},
     {"max_parallel_workers_per_gather", "2", kForPlanner, Integer<0, 1024>},
     {"max_prepared_transactions", "0", "PREPARE TRANSACTION is not supported", nullptr},
+    {"max_replication_slots", "262143", "Slots have no limit; PostgreSQL's highest value", nullptr},
+    {"max_wal_senders", "1000", "The same as max_connections: any session may send", nullptr},
     {"min_parallel_index_scan_size", "512kB", kForPlanner, Pages},
     {"min_parallel_table_scan_size", "8MB", kForPlanner, Pages},
     {"parallel_leader_participation", "on", kForPlanner, Boolean},

@@ -1,0 +1,89 @@
+// The arithmetic of pg_lsn, and the cast of xid8 to the type that stood for it in release 0.2.0.
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/expression/casts/casts.h"
+#include "sql/expression/registry.h"
+#include "sql/expression/wrap.h"
+#include "sql/types/decimal.h"
+#include "sql/types/error.h"
+#include "sql/types/unsigned_value.h"
+
+namespace sql {
+namespace {
+
+absl::StatusOr<Decimal> BytesBetween(uint64_t to, uint64_t from) {
+  return Decimal::FromText(to >= from ? absl::StrCat(to - from) : absl::StrCat("-", from - to));
+}
+
+absl::StatusOr<Decimal> SubtractLsns(const Datum& to, const Datum& from) {
+  return BytesBetween(UnsignedOf(to), UnsignedOf(from));
+}
+
+absl::StatusOr<Decimal> SubtractLsnTexts(const std::string& end, const std::string& start) {
+  ASSIGN_OR_RETURN(const uint64_t to, ParseLsn(end));
+  ASSIGN_OR_RETURN(const uint64_t from, ParseLsn(start));
+  return BytesBetween(to, from);
+}
+
+absl::StatusOr<Datum> LsnOfText(const std::string& text) {
+  ASSIGN_OR_RETURN(const uint64_t lsn, ParseLsn(text));
+  return UnsignedDatum(lsn);
+}
+
+absl::StatusOr<Datum> LsnOfNumber(const Decimal& number) {
+  if (!number.is_number()) {
+    return SqlError(sqlstate::kFeatureNotSupported, number.kind() == Decimal::Kind::kNaN
+                                                        ? "cannot convert NaN to pg_lsn"
+                                                        : "cannot convert infinity to pg_lsn");
+  }
+  uint64_t lsn = 0;
+  if (absl::SimpleAtoi(number.Rounded(0).ToText(), &lsn)) return UnsignedDatum(lsn);
+  return SqlError(sqlstate::kInvalidParameter, "pg_lsn out of range");
+}
+
+template <int kSign>
+absl::StatusOr<Datum> MoveLsn(const Datum& lsn, const Decimal& bytes) {
+  if (bytes.kind() == Decimal::Kind::kNaN) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    kSign > 0 ? "cannot add NaN to pg_lsn" : "cannot subtract NaN from pg_lsn");
+  }
+  ASSIGN_OR_RETURN(const Decimal start, BytesBetween(UnsignedOf(lsn), 0));
+  ASSIGN_OR_RETURN(const Decimal end, Decimal::Add(start, kSign > 0 ? bytes : bytes.Negated()));
+  return LsnOfNumber(end);
+}
+
+absl::StatusOr<Datum> AddLsnToBytes(const Decimal& bytes, const Datum& lsn) {
+  return MoveLsn<1>(lsn, bytes);
+}
+
+absl::StatusOr<int64_t> BigintOfXid8(const Datum& id) {
+  if (UnsignedOf(id) < kUnsignedBias) return static_cast<int64_t>(UnsignedOf(id));
+  return SqlError(sqlstate::kNumberOutOfRange, "bigint out of range");
+}
+
+constexpr FunctionEntry kLsnFunctions[] = {
+    {"-(pg_lsn, pg_lsn) numeric", Wrap<SubtractLsns>, 0, runtime::Level::k3},
+    {"-(pg_lsn, numeric) pg_lsn", Wrap<MoveLsn<-1>>, 0, runtime::Level::k3},
+    {"+(pg_lsn, numeric) pg_lsn", Wrap<MoveLsn<1>>, 0, runtime::Level::k3},
+    {"+(numeric, pg_lsn) pg_lsn", Wrap<AddLsnToBytes>, 0, runtime::Level::k3},
+    {"pg_lsn(numeric) pg_lsn", Wrap<LsnOfNumber>, 0, runtime::Level::k3},
+    {"pg_lsn(text) pg_lsn", Wrap<LsnOfText>, 0, runtime::Level::k2},
+    {"pg_wal_lsn_diff(pg_lsn, pg_lsn) numeric", Wrap<SubtractLsns>, 0, runtime::Level::k3},
+    {"pg_wal_lsn_diff(text, text) numeric", Wrap<SubtractLsnTexts>, 0, runtime::Level::k2},
+};
+
+constexpr CastEntry kXid8Casts[] = {
+    {"int8(xid8) int8", Wrap<BigintOfXid8>, CastContext::kImplicit},
+};
+
+}  // namespace
+
+FunctionEntries LsnFunctions() { return kLsnFunctions; }
+absl::Span<const CastEntry> Xid8Casts() { return kXid8Casts; }
+
+}  // namespace sql
