@@ -66,21 +66,25 @@ class ChangePrinter {
 
  private:
   void Print(Lsn lsn, const std::string& line) {
-    if (received_ == 0 && BeginsBehindTheEnd(line)) {
+    if (received_ == 0 && EndOfTransaction(line) > until_) {
       position_ = until_;
       return;
     }
     if (++received_ > printed_) absl::PrintF("%s\n", line);
     printed_ = std::max(printed_, received_);
-    if (!line.starts_with(R"({"action":"commit")")) return;
+    // A message that is not transactional may be the last line of its timestamp.
+    const bool ends = line.starts_with(R"({"action":"commit")") ||
+                      (line.starts_with(R"({"action":"message")") && EndOfTransaction(line) == lsn);
+    if (!ends) return;
     position_ = lsn;
     received_ = printed_ = 0;
   }
 
-  bool BeginsBehindTheEnd(const std::string& line) const {
+  // Returns 0 if the line names no transaction.
+  static Lsn EndOfTransaction(const std::string& line) {
     const auto begin = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
     const auto at = sql::ParseExactTime(begin.is_object() ? begin.value("transaction", "") : "");
-    return at.ok() && sql::changes::LsnAfter(*at) > until_;
+    return at.ok() ? sql::changes::LsnAfter(*at) : 0;
   }
 
   Lsn position_;  // All transactions up to here are printed.

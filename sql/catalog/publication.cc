@@ -60,4 +60,11 @@ const Index* ReplicaIdentityIndex(const Table& table) {
   return by_index && found != table.indexes.end() ? &*found : nullptr;
 }
 
+bool NeedsFullIdentity(const PublishedAs& as) {
+  const Index* const key = ReplicaIdentityIndex(*as.table);
+  return key == nullptr || std::ranges::any_of(key->columns, [&as](const IndexColumn& part) {
+           return std::ranges::count(as.columns, part.column) == 0;
+         });
+}
+
 }  // namespace sql

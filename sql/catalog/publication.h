@@ -45,6 +45,8 @@ PublishedAs HowPublished(const Catalog& catalog, const Publication& publication,
 
 // Returns the index whose columns identify a row to subscribers, or null if all columns do.
 const Index* ReplicaIdentityIndex(const Table& table);
+// Whether all published columns identify a row, because there is no such index among them.
+bool NeedsFullIdentity(const PublishedAs& as);
 
 }  // namespace sql
 

@@ -30,6 +30,7 @@ void EncodeReplication(const Table& table, isochron::sql::Table* out) {
   }
   out->set_truncations(replication.truncations);
   out->set_restarted_identity(replication.restarted_identity);
+  out->set_truncation_cascaded(replication.cascaded);
   for (const Listing& listing : replication.listings) {
     isochron::sql::Listing& one = *out->add_listings();
     one.set_publication(listing.publication.value());
@@ -48,6 +49,7 @@ void DecodeReplication(const isochron::sql::Table& in, Table* table) {
     index.replica_identity = index.id.value() == in.replica_index();
   replication.truncations = in.truncations();
   replication.restarted_identity = in.restarted_identity();
+  replication.cascaded = in.truncation_cascaded();
   for (const isochron::sql::Listing& one : in.listings()) {
     Listing& listing = replication.listings.emplace_back();
     listing.publication = ObjectId(one.publication());

@@ -116,6 +116,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k2, "Trigger", 60, 60},
     {Level::k2, "View", 5, 5, kTree},
     {Level::k2, "View", 6, 7, "security_barrier or security_invoker"},
+
+    // It can ignore these.
+    {Level::k2, "Table", 107, 107, "logical replication"},
 });
 
 // Returns null if no release knows the field with this value.

@@ -237,9 +237,17 @@ struct Replication {
 
   Identity identity = Identity::kDefault;
   std::vector<Listing> listings = {};
-  // TRUNCATE and a rewrite both give a table new indexes. This count tells them apart.
+  // TRUNCATE and a rewrite both give a table new indexes. This count tells them apart. It also
+  // counts a recovery or a restore, whose rows replace those that a subscriber has.
   uint64_t truncations = 0;
   bool restarted_identity = false;  // The last TRUNCATE had RESTART IDENTITY.
+  bool cascaded = false;            // It had CASCADE.
+
+  void NoteTruncation(bool restarts_identity = false, bool cascades = false) {
+    ++truncations;
+    restarted_identity = restarts_identity;
+    cascaded = cascades;
+  }
 };
 
 // The rule by which a job deletes a table's old rows. It covers the table's partitions too.

@@ -1,5 +1,6 @@
 #include "sql/changes/change_reader.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,21 @@ namespace sql::changes {
 
 using runtime::Task;
 using runtime::Timestamp;
+
+namespace {
+
+// Whether the catalogs differ in more than temporary objects and the objects of other databases.
+bool DiffersForStream(const Catalog& before, const Catalog& after, ObjectId database) {
+  const auto matters = [&](const auto& change) {
+    const Object* const old = before.objects().Find(change.first).get();
+    const Object* const object = change.second ? change.second.get() : old;
+    if (old != nullptr && old != object && old->revision == object->revision) return false;
+    return object->id == database || (object->database == database && !object->temporary());
+  };
+  return std::ranges::any_of(after.objects().ChangesSince(before.objects()), matters);
+}
+
+}  // namespace
 
 Task<absl::Status> ChangeReader::ReadWindow(Timestamp through) {
   hold_ = frame_.session().database.gateway().BeginReadOnly(txn::ReadBound::At(end_));
@@ -29,11 +45,15 @@ Task<absl::Status> ChangeReader::ReadWindow(Timestamp through) {
 
 Task<absl::Status> ChangeReader::TryWindow(Timestamp through) {
   changes_.emplace(frame_.memory_limits(), &frame_);
+  events_.emplace(frame_.memory_limits(), &*changes_);
   truncated_.clear();
   rewritten_.clear();
   CO_ASSIGN_OR_RETURN(through, co_await ReadCatalogs(through));
   CO_RETURN_IF_ERROR(co_await ReadRows(through));
-  CO_RETURN_IF_ERROR(changes_->Finish());
+  const auto tables_at = [this](Timestamp at) -> const PublishedTables& { return *TablesAt(at); };
+  CO_RETURN_IF_ERROR(events_->Finish(tables_at));
+  events_.reset();
+  CO_RETURN_IF_ERROR(changes_->Finish(tables_at));
   end_ = through;
   co_return absl::OkStatus();
 }
@@ -64,6 +84,7 @@ Task<absl::StatusOr<Timestamp>> ChangeReader::ReadCatalogs(Timestamp through) {
   CO_RETURN_IF_ERROR(CheckPublicationsExist(Catalog(*newest.catalog, {.database = own})));
   for (const Timestamp start : starts) {
     CO_ASSIGN_OR_RETURN(const auto catalog, co_await database.catalogs().At(start));
+    if (!eras_.empty() && !DiffersForStream(TablesAt(start)->catalog(), *catalog, own)) continue;
     CO_ASSIGN_OR_RETURN(TablesPtr tables,
                         PublishedTables::Make(*catalog, own, publications_, &frame_));
     eras_[start] = std::move(tables);
@@ -101,6 +122,9 @@ Task<absl::Status> ChangeReader::CompareCatalogs(Timestamp committed) {
           emptied, co_await AddChangesOfRewrite(&frame_.session().database.gateway(),
                                                 {committed, old, &table}, frame_.memory_limits(),
                                                 &*changes_));
+      // A subscriber may still have the rows of a table that is recovered or restored.
+      emptied |= old == nullptr && table.stored->replication.truncations > 0 &&
+                 table.shown == table.stored;
     }
     if (emptied && table.Publishes(Publication::kTruncate)) {
       truncated_[committed].insert(table.shown->id);
@@ -112,10 +136,12 @@ Task<absl::Status> ChangeReader::CompareCatalogs(Timestamp committed) {
 Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
   std::map<storage::Key, storage::Key> ranges;
   for (const auto& [start, tables] : eras_) {
-    for (const auto& [id, table] : tables->all()) {
-      storage::KeyRange range = table.codec.All();
+    for (storage::KeyRange& range : tables->Ranges())
       ranges.emplace(std::move(range.start), std::move(range.end));
-    }
+  }
+  if (reads_messages_) {
+    storage::KeyRange range = EventsOf(frame_.session().scope.database());
+    ranges.emplace(std::move(range.start), std::move(range.end));
   }
   std::optional<storage::VersionQuery> query =
       storage::VersionQuery{.ranges = {}, .after = end_, .with_previous = true};
@@ -131,6 +157,8 @@ Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
 }
 
 absl::Status ChangeReader::Add(const storage::KeyVersion& version) {
+  ASSIGN_OR_RETURN(const bool is_mark, events_->Add(version));
+  if (is_mark) return runtime::CheckInterrupt();
   for (const PublishedTable* table : TablesAt(version.timestamp)->Holding(version.key)) {
     if (rewritten_.contains({version.timestamp, table->stored->id})) continue;
     RowChange change{table};
@@ -159,6 +187,7 @@ absl::StatusOr<std::optional<CommittedTransaction>> ChangeReader::Next() {
     }
   }
   ASSIGN_OR_RETURN(next.changes, changes_->Open(next.timestamp));
+  next.lone_messages = changes_->lone_messages();
   return next;
 }
 

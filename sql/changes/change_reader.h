@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/changes/change_sorter.h"
+#include "sql/changes/event_collector.h"
 #include "sql/frame/frame.h"
 
 namespace sql::changes {
@@ -27,7 +28,9 @@ namespace sql::changes {
 struct CommittedTransaction {
   runtime::Timestamp timestamp;
   std::vector<const PublishedTable*> truncated = {};  // They are emptied before any row changes.
-  size_t changes = 0;
+  size_t changes = 0;                                 // Messages count too.
+  // The first changes are messages that have the same timestamp, but belong to no transaction.
+  size_t lone_messages = 0;
 };
 
 class ChangeReader {
@@ -36,6 +39,8 @@ class ChangeReader {
   ChangeReader(Frame* frame, std::vector<std::string> publications, runtime::Timestamp after)
       : frame_(*frame), publications_(std::move(publications)), end_(after) {}
 
+  // Adds the messages of pg_logical_emit_message() to the changes.
+  void ReadMessages() { reads_messages_ = true; }
   // Reads the next window, which ends at `through` or earlier. The last one must be used up.
   runtime::Task<absl::Status> ReadWindow(runtime::Timestamp through);
   runtime::Timestamp end() const { return end_; }
@@ -60,13 +65,16 @@ class ChangeReader {
 
   Frame& frame_;
   const std::vector<std::string> publications_;
+  bool reads_messages_ = false;
   runtime::Timestamp end_;
   std::unique_ptr<txn::ReadOnly> hold_;  // Keeps the versions of a stream without a slot (TX-HOLD).
-  // The published tables at the window's start, and from each later version of the catalog on.
+  // The published tables at the window's start, and from each later version of the catalog on
+  // that may change them.
   std::map<runtime::Timestamp, TablesPtr> eras_;
   std::map<runtime::Timestamp, std::set<TableId>> truncated_;
   std::set<std::pair<runtime::Timestamp, TableId>> rewritten_;
   std::optional<ChangeSorter> changes_;
+  std::optional<EventCollector> events_;  // Set while a window is read.
 };
 
 }  // namespace sql::changes

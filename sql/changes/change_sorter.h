@@ -9,9 +9,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "runtime/time.h"
 #include "sql/changes/published_tables.h"
@@ -19,32 +22,48 @@
 
 namespace sql::changes {
 
+using TablesAtTime = absl::FunctionRef<const PublishedTables&(runtime::Timestamp)>;
+
 class ChangeSorter {
  public:
   ChangeSorter(const MemoryLimits& limits, const SessionFacts* session);
 
   // Adds what the publications let pass of a change. `key` is unique within its transaction.
   absl::Status Add(runtime::Timestamp committed, const std::string& key, RowChange change);
-  absl::Status Finish();
+  // These two add an event. Those of a transaction come in the order of their names. A passing row
+  // becomes an insert and a delete.
+  absl::Status AddPassingRow(runtime::Timestamp committed, const std::string& name,
+                             const PublishedTable& table, const Row& row);
+  absl::Status AddMessage(runtime::Timestamp committed, const std::string& name,
+                          LogicalMessage message);
+  absl::Status Finish(TablesAtTime tables_at);
 
   // The timestamp of the next transaction, or nullopt at the end.
   std::optional<runtime::Timestamp> next() const;
   // Makes the changes at this timestamp the current ones, and returns their number.
   absl::StatusOr<size_t> Open(runtime::Timestamp committed);
+  // How many of the first current changes are messages that are not transactional.
+  size_t lone_messages() const { return lone_messages_; }
   // Moves a current change out. `tables` are those at its timestamp.
   absl::StatusOr<RowChange> Take(size_t index, const PublishedTables& tables);
 
  private:
   absl::Status AddUpdate(Row entry, const RowChange& change);
-  absl::Status SplitDependentUpdates();
+  // Adds the keys of the updates in the tables with passing rows to `passing_keys_`.
+  absl::Status AddKeysOfUpdates(TablesAtTime tables_at);
+  absl::Status SplitDependentUpdates(RowSorter* keys);
   absl::Status Advance();
 
   const SessionFacts* const session_;
   MemoryBudget budget_;
-  RowSorter changes_;
-  RowSorter unique_keys_;  // The unique keys that updates free and take.
+  std::unique_ptr<RowSorter> changes_;
+  RowSorter unique_keys_;   // The unique keys that updates free and take.
+  RowSorter passing_keys_;  // Those of passing rows, and of the updates that may meet them.
+  std::set<TableId> updated_;
+  std::set<TableId> passed_;  // The tables with passing rows.
   std::optional<Row> ahead_;
   RowStore current_{&budget_};
+  size_t lone_messages_ = 0;
 };
 
 }  // namespace sql::changes

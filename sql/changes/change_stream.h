@@ -39,9 +39,9 @@ class ChangeStream {
                                                             runtime::Timestamp after);
   ChangeStream(Frame* frame, std::unique_ptr<OutputPlugin> plugin,
                std::vector<std::string> publications, runtime::Timestamp after)
-      : plugin_(std::move(plugin)),
-        reader_(frame, std::move(publications), after),
-        passed_(after) {}
+      : plugin_(std::move(plugin)), reader_(frame, std::move(publications), after), passed_(after) {
+    if (plugin_->sends_messages()) reader_.ReadMessages();
+  }
 
   bool is_binary() const { return plugin_->is_binary(); }
   // Call it first, and whenever Next() has returned nullopt. The window may end before `through`.
@@ -54,8 +54,10 @@ class ChangeStream {
   bool in_transaction() const { return transaction_.has_value(); }
 
  private:
-  absl::Status BeginTransaction();
+  absl::Status OpenTransaction();
   absl::Status ContinueTransaction();
+  void QueueBegin();
+  absl::Status QueueChange();
   void Describe(const PublishedTable& table);
   void Queue(std::string data, bool describes = false);
 
@@ -64,6 +66,7 @@ class ChangeStream {
   runtime::Timestamp passed_;
   std::optional<CommittedTransaction> transaction_;
   size_t changes_taken_ = 0;
+  bool begun_ = false;  // BEGIN is queued. The messages that are not transactional precede it.
   Lsn next_lsn_ = 0;
   std::deque<StreamMessage> queued_;  // The messages of one step.
 };

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
@@ -10,6 +11,7 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/types/json/json_text.h"
+#include "sql/types/utf8.h"
 
 namespace sql::changes {
 namespace {
@@ -38,6 +40,22 @@ class JsonOutput final : public OutputPlugin {
     if (change.after) RETURN_IF_ERROR(AppendRow("new", *change.table, *change.after, &line));
     // A value of the type json keeps the line breaks between its tokens.
     std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+    return line + "}";
+  }
+
+  std::string Message(const LogicalMessage& message, runtime::Timestamp committed,
+                      Lsn position) override {
+    transaction_ = ExactText(committed);
+    std::string line = absl::StrCat(Start("message"), R"(,"transactional":)",
+                                    message.transactional ? "true" : "false", R"(,"prefix":)");
+    AppendJsonString(message.prefix, &line);
+    if (CheckText(message.content).ok()) {
+      line += R"(,"content":)";
+      AppendJsonString(message.content, &line);
+    } else {
+      absl::StrAppend(&line, R"(,"hex":")", absl::BytesToHexString(message.content), "\"");
+    }
+    if (!message.transactional) absl::StrAppend(&line, R"(,"lsn":")", LsnText(position), "\"");
     return line + "}";
   }
 

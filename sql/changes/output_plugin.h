@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/changes/change_reader.h"
+#include "sql/changes/lsn.h"
 
 namespace sql::changes {
 
@@ -38,12 +39,16 @@ class OutputPlugin {
   virtual absl::Status Configure(NamedOptions* /*options*/) { return absl::OkStatus(); }
   virtual bool is_binary() const { return false; }
   virtual bool needs_publications() const { return false; }
+  // Whether the client wants the messages of pg_logical_emit_message().
+  virtual bool sends_messages() const { return true; }
 
   // Returns the messages that the client still needs before a change of the table.
   virtual std::vector<std::string> Describe(const PublishedTable& /*table*/) { return {}; }
   virtual std::string Begin(const CommittedTransaction& transaction) = 0;
   virtual std::string Truncate(const CommittedTransaction& transaction) = 0;
   virtual absl::StatusOr<std::string> Change(const RowChange& change) = 0;
+  virtual std::string Message(const LogicalMessage& message, runtime::Timestamp committed,
+                              Lsn position) = 0;
   virtual std::string Commit(const CommittedTransaction& transaction) = 0;
 };
 

@@ -29,14 +29,15 @@ class Pgoutput final : public OutputPlugin {
                                    " but we only support protocols 1 to 3"));
     }
     ASSIGN_OR_RETURN(binary_values_, options->TakeBoolean("binary"));
-    // These two allow messages that no stream needs: of open transactions, and of applications.
+    // It allows the changes of open transactions, which no stream needs.
     RETURN_IF_ERROR(options->TakeBoolean("streaming").status());
-    RETURN_IF_ERROR(options->TakeBoolean("messages").status());
+    ASSIGN_OR_RETURN(sends_messages_, options->TakeBoolean("messages"));
     ASSIGN_OR_RETURN(const bool two_phase, options->TakeBoolean("two_phase"));
     return two_phase ? NotSupported("two_phase") : absl::OkStatus();
   }
   bool is_binary() const override { return true; }
   bool needs_publications() const override { return true; }
+  bool sends_messages() const override { return sends_messages_; }
 
   std::vector<std::string> Describe(const PublishedTable& table) override {
     const Table& shown = *table.shown;
@@ -68,15 +69,18 @@ class Pgoutput final : public OutputPlugin {
   }
 
   std::string Truncate(const CommittedTransaction& transaction) override {
+    constexpr int kCascade = 1;
     constexpr int kRestartIdentity = 2;
     std::string tables;
     bool restarts = true;
+    bool cascades = true;
     for (const PublishedTable* table : transaction.truncated) {
       tables += BigEndian<4>(OidOf(*table->shown));
       restarts &= table->shown->replication.restarted_identity;
+      cascades &= table->shown->replication.cascaded;
     }
     return "T" + BigEndian<4>(transaction.truncated.size()) +
-           BigEndian<1>(restarts ? kRestartIdentity : 0) + tables;
+           BigEndian<1>((cascades ? kCascade : 0) | (restarts ? kRestartIdentity : 0)) + tables;
   }
 
   absl::StatusOr<std::string> Change(const RowChange& change) override {
@@ -88,6 +92,12 @@ class Pgoutput final : public OutputPlugin {
     }
     if (change.after) AppendTuple('N', table, *change.after, &message);
     return message;
+  }
+
+  std::string Message(const LogicalMessage& message, runtime::Timestamp /*committed*/,
+                      Lsn position) override {
+    return "M" + BigEndian<1>(message.transactional) + BigEndian<8>(position) + message.prefix +
+           '\0' + BigEndian<4>(message.content.size()) + message.content;
   }
 
   std::string Commit(const CommittedTransaction& transaction) override {
@@ -117,6 +127,7 @@ class Pgoutput final : public OutputPlugin {
 
   const SessionFacts& session_;
   bool binary_values_ = false;
+  bool sends_messages_ = false;
   std::map<TableId, std::vector<std::string>> described_;
 };
 

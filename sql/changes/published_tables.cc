@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/error.h"
 #include "storage/coding.h"
@@ -14,13 +15,10 @@ namespace sql::changes {
 namespace {
 
 // The store has each old row, so all columns can stand in for a key that is missing or unpublished.
-void ChooseFields(const std::vector<size_t>& columns, PublishedTable* table) {
+void ChooseFields(const PublishedAs& as, PublishedTable* table) {
   const Index* const key = ReplicaIdentityIndex(*table->shown);
-  const auto is_published = [&columns](const IndexColumn& part) {
-    return std::ranges::count(columns, part.column) > 0;
-  };
-  table->full_identity = key == nullptr || !std::ranges::all_of(key->columns, is_published);
-  for (const size_t i : columns) {
+  table->full_identity = NeedsFullIdentity(as);
+  for (const size_t i : as.columns) {
     const Column& column = table->shown->columns[i];
     table->fields.push_back({&column, *table->stored->FindColumn(column.name),
                              key == nullptr || table->full_identity ||
@@ -101,7 +99,7 @@ absl::Status PublishedTables::Add(const Table& table,
   if (ways.empty()) return absl::OkStatus();
   const PublishedAs& first = ways.front().second;
   PublishedTable published{&table, first.table, IndexCodec(catalog_, table, table.primary())};
-  ChooseFields(first.columns, &published);
+  ChooseFields(first, &published);
   for (const auto& [actions, as] : ways) {
     if (as.columns != first.columns) {
       return SqlError(sqlstate::kFeatureNotSupported,
@@ -121,6 +119,15 @@ absl::Status PublishedTables::Add(const Table& table,
   const PublishedTable& added = tables_.emplace(table.id, std::move(published)).first->second;
   by_prefix_[added.codec.All().start].push_back(&added);
   return absl::OkStatus();
+}
+
+std::vector<storage::KeyRange> PublishedTables::Ranges() const {
+  std::vector<storage::KeyRange> ranges;
+  for (const auto& [prefix, tables] : by_prefix_) {
+    ranges.push_back(EventsOf(TableOfKey(prefix)));
+    ranges.push_back(tables.front()->codec.All());
+  }
+  return ranges;
 }
 
 std::vector<const PublishedTable*> PublishedTables::Holding(const storage::Key& key) const {

@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/publication.h"
+#include "sql/exec/stream_events.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/rows/row_codec.h"
 
@@ -54,11 +55,13 @@ struct PublishedTable {
   std::string Fingerprint(const Row& row, bool only_key) const;
 };
 
-// One row's change by one transaction. An insert has no `before`, and a delete no `after`.
+// One row's change by one transaction. An insert has no `before`, and a delete no `after`. A
+// message takes a place among the changes, and has only `message`.
 struct RowChange {
   const PublishedTable* table = nullptr;
   std::optional<Row> before = {};
   std::optional<Row> after = {};
+  std::optional<LogicalMessage> message = {};
 
   Publication::Action action() const {
     if (!before) return Publication::kInsert;
@@ -82,6 +85,8 @@ class PublishedTables {
 
   const Catalog& catalog() const { return catalog_; }
   const std::map<TableId, PublishedTable>& all() const { return tables_; }
+  // The keys of the tables' rows, and of the marks of their passing rows. A range may be repeated.
+  std::vector<storage::KeyRange> Ranges() const;
   // Returns the tables whose range contains the key. Interleaved tables share one.
   std::vector<const PublishedTable*> Holding(const storage::Key& key) const;
 

@@ -1,6 +1,7 @@
 // The plugin test_decoding: lines for people to read. It is the default of pg_recvlogical.
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -10,6 +11,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/type_category.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/types/utf8.h"
 
 namespace sql::changes {
 namespace {
@@ -31,12 +33,15 @@ class TestDecoding final : public OutputPlugin {
   std::string Truncate(const CommittedTransaction& transaction) override {
     std::vector<std::string> names;
     bool restarts = true;
+    bool cascades = true;
     for (const PublishedTable* table : transaction.truncated) {
       names.push_back(NameOf(*table));
       restarts &= table->shown->replication.restarted_identity;
+      cascades &= table->shown->replication.cascaded;
     }
     return absl::StrCat("table ", absl::StrJoin(names, ", "),
-                        ": TRUNCATE: ", restarts ? "restart_seqs" : "(no-flags)");
+                        ": TRUNCATE:", restarts ? " restart_seqs" : "", cascades ? " cascade" : "",
+                        restarts || cascades ? "" : " (no-flags)");
   }
 
   absl::StatusOr<std::string> Change(const RowChange& change) override {
@@ -48,6 +53,16 @@ class TestDecoding final : public OutputPlugin {
       absl::StrAppend(&line, " old-key:", TupleText(table, *change.before, true), " new-tuple:");
     }
     return line + TupleText(table, *change.after, false);
+  }
+
+  std::string Message(const LogicalMessage& message, runtime::Timestamp /*committed*/,
+                      Lsn /*position*/) override {
+    // The line must be a valid text.
+    const std::string& content = message.content;
+    return absl::StrCat(
+        "message: transactional: ", message.transactional ? 1 : 0, " prefix: ", message.prefix,
+        ", sz: ", content.size(),
+        " content:", CheckText(content).ok() ? content : "\\x" + absl::BytesToHexString(content));
   }
 
   std::string Commit(const CommittedTransaction& transaction) override {

@@ -214,8 +214,7 @@ absl::Status AddTruncatedChildren(const Table& table, bool cascade, TruncatedTab
 absl::Status TruncateTable(const syntax::Truncate& written, Table* table, Editor* editor) {
   RenewIndexes(table);
   if (editor->context().Allows(runtime::feature::kChangeStreams)) {
-    ++table->replication.truncations;
-    table->replication.restarted_identity = written.restart_identity;
+    table->replication.NoteTruncation(written.restart_identity, written.cascade);
   }
   if (!written.restart_identity) return absl::OkStatus();
   for (const Table* owned : SequencesOwnedBy(*editor, table->id)) {

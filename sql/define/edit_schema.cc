@@ -19,6 +19,7 @@
 #include "sql/define/grants.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/partitions.h"
+#include "sql/define/publications.h"
 #include "sql/define/rebuilds.h"
 #include "sql/define/row_work.h"
 #include "sql/define/user_types.h"
@@ -155,6 +156,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   }
   RETURN_IF_ERROR(CheckDefaultsOfChanged(&editor));
   editor.result().changes = editor.Changes();
+  define::WarnOfUnfindableRows(&editor);
   for (const auto& [id, object] : editor.result().changes) {
     if (object == nullptr) continue;
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");

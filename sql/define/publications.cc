@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "sql/define/columns.h"
@@ -194,7 +196,60 @@ absl::Status CheckIdentityIndex(const Table& table, const Index& index) {
   return absl::OkStatus();
 }
 
+// Returns a column by which a subscriber must find the table's rows, and that has no equality.
+const Column* IncomparableIdentityOf(const Catalog& catalog, const Table& table) {
+  for (const Publication* publication : PublicationsOf(catalog)) {
+    if ((publication->actions & (Publication::kUpdate | Publication::kDelete)) == 0) continue;
+    const PublishedAs as = HowPublished(catalog, *publication, table);
+    if (as.table != &table || !NeedsFullIdentity(as)) continue;
+    for (const size_t i : as.columns) {
+      if (!IsComparable(table.columns[i].type)) return &table.columns[i];
+    }
+  }
+  return nullptr;
+}
+
+// Returns the tables whose way into a stream the changes may concern.
+std::set<TableId> TablesConcerned(const Catalog& after, const CatalogChanges& changes) {
+  std::set<TableId> ids;
+  for (const auto& [id, object] : changes) {
+    const Table* const table = after.FindTable(id);
+    if (table != nullptr && IsPublishable(*table) && !table->partitioning) ids.insert(id);
+    if (table != nullptr && table->partitioning) {
+      for (const Table* each : after.TreeOf(*table)) ids.insert(each->id);
+    }
+    if (ObjectAs<Publication>(object.get()) == nullptr) continue;
+    for (const Table* each : after.database_objects()) ids.insert(each->id);
+  }
+  return ids;
+}
+
 }  // namespace
+
+void WarnOfUnfindableRows(Editor* editor) {
+  const Catalog& before = editor->original();
+  const CatalogChanges& changes = editor->result().changes;
+  const auto is_publication = [](const auto& change) {
+    return ObjectAs<Publication>(change.second.get()) != nullptr;
+  };
+  if (PublicationsOf(before).empty() && std::ranges::none_of(changes, is_publication)) return;
+  const Catalog after(*before.With(before.version(), changes), before.scope());
+  for (const TableId id : TablesConcerned(after, changes)) {
+    const Table& table = *after.FindTable(id);
+    const Table* const old = before.FindTable(id);
+    const Column* const column = IncomparableIdentityOf(after, table);
+    if (column == nullptr || (old != nullptr && IncomparableIdentityOf(before, *old) != nullptr))
+      continue;
+    editor->result().notices.push_back(
+        {.sqlstate = sqlstate::kWarning,
+         .message = "a PostgreSQL subscriber cannot apply updates and deletes of table " +
+                    Quoted(table.name),
+         .detail = absl::StrCat("Its rows are identified by all columns, and the type ",
+                                TypeName(column->type), " of column ", Quoted(column->name),
+                                " has no equality operator."),
+         .hint = "Publish a primary key or an index of REPLICA IDENTITY, or only inserts."});
+  }
+}
 
 absl::Status CheckPublicationNameFree(const Editor& editor, const std::string& name) {
   if (FindPublication(editor.catalog(), name) == nullptr) return absl::OkStatus();

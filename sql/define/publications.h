@@ -15,6 +15,9 @@ absl::Status CheckPublicationOwner(const Catalog& catalog, const Publication& pu
                                    const Role& owner);
 // Makes the publications of a schema follow its new name. An empty `to` means that it is dropped.
 void RenamePublishedSchema(const std::string& from, const std::string& to, Editor* editor);
+// Warns of each table that the editor's result makes a stream send with an identity that PostgreSQL
+// cannot compare.
+void WarnOfUnfindableRows(Editor* editor);
 
 }  // namespace sql::define
 

@@ -95,6 +95,10 @@ bool AdvanceTrail(const std::map<txn::Key, Departures>& known, RowTrail* trail) 
 // The numbers of the other marks start at 1.
 txn::Key LockMarkOfRow(const txn::Key& key) { return MarkOf(key, 0); }
 
+txn::KeyRange MoveMarksOf(const txn::Key& key) {
+  return {MarkOf(key, 1), storage::PrefixRange(absl::StrCat(key, kMarkSeparator)).end};
+}
+
 void MoveMarker::BeginWrite(bool removes, bool adds) {
   if (removes && (adds || !removing_)) departure_ = writes_.NextMarkNumber();
   removing_ = !adds;

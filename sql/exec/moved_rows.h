@@ -46,6 +46,8 @@ class MoveMarker {
 // Returns the key for the mark of an explicit lock on a row (TX-REPLAY). It lies among the row's
 // other marks, and FollowTrails() ignores it.
 txn::Key LockMarkOfRow(const txn::Key& key);
+// Returns the range of the marks that a MoveMarker writes for the rows that leave a key.
+txn::KeyRange MoveMarksOf(const txn::Key& key);
 
 // The last known place of a row that the statement's snapshot has.
 struct RowTrail {

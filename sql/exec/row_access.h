@@ -75,6 +75,14 @@ class RowAccess {
   // Whether the transaction's last write of the key is a deletion.
   virtual absl::StatusOr<bool> HasDeleted(const txn::Key& /*key*/) const { return false; }
 
+  // For the rows that the transaction inserts and deletes (CS-EVENT). If RecordsPassingRows() holds,
+  // call RecordIfWritten() before each row of the table is deleted.
+  virtual void NoteInsertion(TableId /*table*/) {}
+  virtual bool RecordsPassingRows(const Table& /*table*/) const { return false; }
+  virtual absl::Status RecordIfWritten(const Table& /*table*/, const txn::Key& /*key*/) {
+    return absl::OkStatus();
+  }
+
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;
   virtual absl::Status Delete(txn::Key key) = 0;

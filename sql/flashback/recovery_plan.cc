@@ -10,6 +10,7 @@
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/rights.h"
 #include "sql/define/dependencies.h"
 #include "sql/expression/library_versions.h"
@@ -82,6 +83,7 @@ absl::Status RecoveryPlan::Create(const Object& old) {
   objects_.created[old.id] = object;
   if (Table* const table = object->As<Table>()) {
     CutTies(table);
+    if (IsPublishable(*table)) table->replication.NoteTruncation();
     // This node makes all its entries anew.
     for (Index& index : table->indexes) {
       for (KeyLibrary& library : index.libraries)
@@ -155,6 +157,15 @@ void RecoveryPlan::CutTies(Table* table) {
     table->expiry.reset();
     omissions_.push_back(
         absl::StrCat("the rows of the copy of \"", table->name, "\" do not expire"));
+  }
+  for (const Listing& listing : table->replication.listings) {
+    if (!into_schema_.empty()) break;
+    if (now_.Find(listing.publication) != nullptr) {
+      reachable.insert(listing.publication);
+      continue;
+    }
+    omissions_.push_back(absl::StrCat("\"", table->name, "\" was in the dropped publication \"",
+                                      then_.Find(listing.publication)->name, "\""));
   }
   for (const std::string& key : backup::CutTies(reachable, table)) {
     omissions_.push_back(absl::StrCat("foreign key \"", key, "\" is not recovered"));

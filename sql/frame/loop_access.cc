@@ -16,6 +16,7 @@
 #include "sql/catalog/local_reads.h"
 #include "sql/exec/step.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/passing_rows.h"
 #include "sql/frame/transaction/route.h"
 #include "sql/migration/build_keys.h"
 #include "txn/gateway/write_reader.h"
@@ -346,6 +347,21 @@ absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
   if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
   ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*rows_->writes(), key));
   return written.has_value() && !written->has_value();
+}
+
+void LoopRows::NoteInsertion(TableId table) {
+  const runtime::OnLoop on_loop;
+  if (!rows_->insertions().Has(table)) rows_->insertions().tables.push_back(table);
+}
+
+bool LoopRows::RecordsPassingRows(const Table& table) const {
+  const runtime::OnLoop on_loop;
+  return MayHavePassingRows(frame_, table);
+}
+
+absl::Status LoopRows::RecordIfWritten(const Table& table, const txn::Key& key) {
+  const runtime::OnLoop on_loop;
+  return sql::RecordIfWritten(frame_, table, key);
 }
 
 absl::Status LoopRows::Put(txn::Key key, std::string value) {

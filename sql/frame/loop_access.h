@@ -70,6 +70,9 @@ class LoopRows final : public RowAccess {
   void DropReadPoint() override;
   uint64_t NextMarkNumber() override;
   absl::StatusOr<bool> HasDeleted(const txn::Key& key) const override;
+  void NoteInsertion(TableId table) override;
+  bool RecordsPassingRows(const Table& table) const override;
+  absl::Status RecordIfWritten(const Table& table, const txn::Key& key) override;
   absl::Status Put(txn::Key key, std::string value) override;
   absl::Status Delete(txn::Key key) override;
 

@@ -23,4 +23,5 @@ add_floor(
     audit_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
+         sql/migration
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

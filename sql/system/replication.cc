@@ -1,12 +1,14 @@
-// The functions and views of replication slots, and of positions in the change stream.
+// The functions and views of replication slots, and of positions and messages in the stream.
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_rows.h"
@@ -14,8 +16,10 @@
 #include "sql/changes/change_stream.h"
 #include "sql/changes/slot_keeper.h"
 #include "sql/changes/slots.h"
+#include "sql/exec/stream_events.h"
 #include "sql/expression/wrap.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/migration/commits.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
@@ -34,22 +38,11 @@ Task<absl::StatusOr<Datum>> CurrentLsn(const Function*, Row, Frame* frame) {
   CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
   // Later commits must lie behind the position.
   CO_RETURN_IF_ERROR(co_await frame->session().database.catalogs().truetime().WaitUntilAfter(end));
-  co_return Datum(LsnText(end));
+  co_return LsnDatum(end);
 }
 
 // No node is a standby.
 Datum LsnOfStandby() { return Datum(); }
-
-absl::StatusOr<std::string> CheckedLsn(const std::string& text) {
-  RETURN_IF_ERROR(ParseLsn(text).status());
-  return absl::AsciiStrToUpper(text);
-}
-
-absl::StatusOr<Decimal> LsnDifference(const std::string& end, const std::string& start) {
-  ASSIGN_OR_RETURN(const Lsn to, ParseLsn(end));
-  ASSIGN_OR_RETURN(const Lsn from, ParseLsn(start));
-  return Decimal::FromText(to >= from ? absl::StrCat(to - from) : absl::StrCat("-", from - to));
-}
 
 // Returns the timestamp of a position, but at most the present. Null stands for the present.
 absl::StatusOr<Timestamp> LimitOf(const Datum& position, const Frame& frame) {
@@ -57,6 +50,42 @@ absl::StatusOr<Timestamp> LimitOf(const Datum& position, const Frame& frame) {
   if (position.is_null()) return end;
   ASSIGN_OR_RETURN(const Lsn lsn, ParseLsn(position.text()));
   return std::min(end, TimestampAt(lsn));
+}
+
+// --- Messages ---
+
+Task<absl::Status> WriteLoneMessage(ObjectId database, LogicalMessage message,
+                                    txn::Transaction* transaction) {
+  co_return WriteEvent(
+      database, transaction->id(), /*number=*/0, std::move(message),
+      [transaction](txn::Key mark) { return transaction->Delete(std::move(mark)); });
+}
+
+// A message has no position before its commit, so the result is one that precedes it. A replay
+// writes a transactional message again, and does not repeat the other kind (TX-REPLAY).
+Task<absl::StatusOr<Datum>> EmitMessage(const Function* self, Row arguments, Frame* frame) {
+  SessionState& session = frame->session();
+  CO_RETURN_IF_ERROR(
+      co_await session.database.world().level().Require(runtime::feature::kStreamEvents));
+  const ObjectId database = session.scope.database();
+  const LogicalMessage message{arguments[0].boolean(), arguments[1].text(), arguments[2].text()};
+  StepInputs::Call call{.text = self->name, .lasting = !message.transactional};
+  if (message.transactional) {
+    SqlTransaction& transaction = *frame->transaction();
+    CO_RETURN_IF_ERROR(
+        WriteEvent(database, transaction.underlying().id(), transaction.TakeMarkNumber(), message,
+                   [&](txn::Key mark) { return transaction.Delete(std::move(mark)); }));
+  } else {
+    call.text += EncodeEvent(message);
+  }
+  if (auto old = session.inputs.Recall(call)) co_return *std::move(old);
+  call.result = LsnDatum(session.database.catalogs().truetime().Now().earliest);
+  if (!message.transactional) {
+    const absl::Status written = co_await RunExactlyOnce(
+        &session.database.gateway(), std::bind_front(&WriteLoneMessage, database, message));
+    if (!written.ok()) call.result = written;
+  }
+  co_return session.inputs.Note(std::move(call));
 }
 
 // --- Slots ---
@@ -68,7 +97,7 @@ Task<absl::StatusOr<Datum>> CreateLogicalSlot(const Function* self, Row argument
   CO_ASSIGN_OR_RETURN(
       const Timestamp start,
       co_await CreateSlot(frame, arguments[0].text(), arguments[1].text(), arguments[2].boolean()));
-  co_return Datum(Record{self->result, {arguments[0], Datum(LsnText(start))}});
+  co_return Datum(Record{self->result, {arguments[0], LsnDatum(start)}});
 }
 
 Task<absl::StatusOr<Datum>> DropNamedSlot(const Function*, Row arguments, Frame* frame) {
@@ -88,7 +117,7 @@ Task<absl::StatusOr<Datum>> AdvanceSlot(const Function* self, Row arguments, Fra
                        absl::StrCat("cannot advance replication slot to ", arguments[1].text(),
                                     ", minimum is ", LsnText(least)));
   }
-  co_return Datum(Record{self->result, {arguments[0], Datum(LsnText(target))}});
+  co_return Datum(Record{self->result, {arguments[0], LsnDatum(target)}});
 }
 
 // The arguments of pg_logical_slot_get_changes() and its relatives.
@@ -130,7 +159,7 @@ Task<absl::StatusOr<Datum>> CollectMessages(const Function* self, Row arguments,
     }
     rows.elements.emplace_back(Record{
         self->result,
-        {Datum(LsnText(message->lsn)), Number(message->xid), Datum(std::move(message->data))}});
+        {UnsignedDatum(message->lsn), Number(message->xid), Datum(std::move(message->data))}});
     CO_RETURN_IF_ERROR(memory.Take(rows.elements.back().bytes()));
     if (rows.elements.size() % 256 == 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
   }
@@ -180,8 +209,8 @@ Task<absl::Status> FillReplicationSlots(Frame* frame, ViewRows* rows) {
                  {"active", Datum(slot.user.has_value())},
                  {"active_pid", slot.user ? Number(slot.user->process_id) : Datum()},
                  {"catalog_xmin", Number(XidOf(slot.confirmed))},
-                 {"restart_lsn", Text(LsnText(slot.confirmed))},
-                 {"confirmed_flush_lsn", Text(LsnText(slot.confirmed))},
+                 {"restart_lsn", LsnDatum(slot.confirmed)},
+                 {"confirmed_flush_lsn", LsnDatum(slot.confirmed)},
                  {"two_phase", Datum(false)}});
     if (!rows->Wants("wal_status")) continue;
     const auto reads = database.gateway().BeginReadOnly(txn::ReadBound::At(slot.confirmed));
@@ -206,12 +235,12 @@ Task<absl::Status> FillSenders(Frame* frame, ViewRows* rows) {
                  {"usename", Text(slot.user->role)},
                  {"application_name", Text(slot.progress->application_name)}});
     if (!Rights(catalog).HasRightsOf(kReadAllStatsRole)) continue;
-    const Datum confirmed(LsnText(slot.confirmed));
+    const Datum confirmed = LsnDatum(slot.confirmed);
     const Datum lag(
         Interval{.microseconds = ToTimestamptz(database.Now()) - ToTimestamptz(slot.confirmed)});
     rows->Amend({{"backend_start", Datum(ToTimestamptz(slot.user->connected))},
                  {"state", Text("streaming")},
-                 {"sent_lsn", Text(LsnText(slot.progress->sent))},
+                 {"sent_lsn", LsnDatum(slot.progress->sent)},
                  {"write_lsn", confirmed},
                  {"flush_lsn", confirmed},
                  {"replay_lsn", confirmed},
@@ -226,44 +255,48 @@ Task<absl::Status> FillSenders(Frame* frame, ViewRows* rows) {
 }
 
 constexpr unsigned kChangesSlot = kLastingEffect | kUnrepeatable;
+constexpr unsigned kEmitsMessage = kInTransaction | kWritesRows;
 
+// The arguments that are positions are texts, which a pg_lsn converts to.
 constexpr FunctionEntry kReplicationFunctions[] = {
-    {"pg_current_wal_lsn() text", CurrentLsn, kRecorded},
-    {"pg_current_wal_flush_lsn() text", CurrentLsn, kRecorded},
-    {"pg_current_wal_insert_lsn() text", CurrentLsn, kRecorded},
-    {"pg_last_wal_receive_lsn() text", Wrap<LsnOfStandby>, kStable},
-    {"pg_last_wal_replay_lsn() text", Wrap<LsnOfStandby>, kStable},
-    {"pg_lsn(text) text", Wrap<CheckedLsn>},
-    {"pg_wal_lsn_diff(text, text) numeric", Wrap<LsnDifference>},
+    {"pg_current_wal_lsn() pg_lsn", CurrentLsn, kRecorded},
+    {"pg_current_wal_flush_lsn() pg_lsn", CurrentLsn, kRecorded},
+    {"pg_current_wal_insert_lsn() pg_lsn", CurrentLsn, kRecorded},
+    {"pg_last_wal_receive_lsn() pg_lsn", Wrap<LsnOfStandby>, kStable},
+    {"pg_last_wal_replay_lsn() pg_lsn", Wrap<LsnOfStandby>, kStable},
+    {"pg_logical_emit_message(bool, text, text) pg_lsn", EmitMessage, kEmitsMessage,
+     runtime::Level::k3},
+    {"pg_logical_emit_message(bool, text, bytea) pg_lsn", EmitMessage, kEmitsMessage,
+     runtime::Level::k3},
     {"pg_create_logical_replication_slot(slot_name name, plugin name, temporary bool = false, "
-     "twophase bool = false) slot_name name, lsn text",
+     "twophase bool = false) slot_name name, lsn pg_lsn",
      CreateLogicalSlot, kChangesSlot},
     {"pg_drop_replication_slot(name) void", DropNamedSlot, kChangesSlot},
-    {"pg_replication_slot_advance(name, text) slot_name name, end_lsn text", AdvanceSlot,
+    {"pg_replication_slot_advance(name, text) slot_name name, end_lsn pg_lsn", AdvanceSlot,
      kChangesSlot},
     {"pg_logical_slot_get_changes(name, text, int4) "
-     "setof lsn text, xid int8, data text",
+     "setof lsn pg_lsn, xid int8, data text",
      ChangesOfSlot<true>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_get_changes(name, text, int4, text...) "
-     "setof lsn text, xid int8, data text",
+     "setof lsn pg_lsn, xid int8, data text",
      ChangesOfSlot<true>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_get_binary_changes(name, text, int4) "
-     "setof lsn text, xid int8, data bytea",
+     "setof lsn pg_lsn, xid int8, data bytea",
      ChangesOfSlot<true>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_get_binary_changes(name, text, int4, text...) "
-     "setof lsn text, xid int8, data bytea",
+     "setof lsn pg_lsn, xid int8, data bytea",
      ChangesOfSlot<true>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_peek_changes(name, text, int4) "
-     "setof lsn text, xid int8, data text",
+     "setof lsn pg_lsn, xid int8, data text",
      ChangesOfSlot<false>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_peek_changes(name, text, int4, text...) "
-     "setof lsn text, xid int8, data text",
+     "setof lsn pg_lsn, xid int8, data text",
      ChangesOfSlot<false>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_peek_binary_changes(name, text, int4) "
-     "setof lsn text, xid int8, data bytea",
+     "setof lsn pg_lsn, xid int8, data bytea",
      ChangesOfSlot<false>, kChangesSlot | kTakesNulls},
     {"pg_logical_slot_peek_binary_changes(name, text, int4, text...) "
-     "setof lsn text, xid int8, data bytea",
+     "setof lsn pg_lsn, xid int8, data bytea",
      ChangesOfSlot<false>, kChangesSlot | kTakesNulls},
 };
 
@@ -272,14 +305,14 @@ constexpr SystemView kReplicationViews[] = {
     {12205, "pg_catalog", "pg_stat_replication",
      "pid int4, usesysid oid, usename name, application_name text, client_addr inet, "
      "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin int8, "
-     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
+     "state text, sent_lsn pg_lsn, write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn pg_lsn, "
      "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
      "sync_state text, reply_time timestamptz",
      FillSenders, 0, {}, runtime::Level::k2},
     {12206, "pg_catalog", "pg_replication_slots",
      "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, "
-     "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn text, "
-     "confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase bool",
+     "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn pg_lsn, "
+     "confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, two_phase bool",
      FillReplicationSlots, 0, {}, runtime::Level::k2},
 };
 // clang-format on

@@ -27,6 +27,7 @@
 #include "sql/expression/routine_function.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
+#include "sql/frame/passing_rows.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/settings.h"
@@ -378,6 +379,8 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_ASSIGN_OR_RETURN(step, co_await FireBeforeTruncate(frame, std::move(step)));
     CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   }
+  for (const TableId table : step.edit.truncated)
+    CO_RETURN_IF_ERROR(co_await RecordWrittenRows(frame, table));
   session.inputs.NoteObjectIds(step.ids_to_keep);
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));

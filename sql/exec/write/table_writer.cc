@@ -206,6 +206,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   }
   if (!parts_.empty() && parts_.front().touched)  // A view has no parts.
     marker_.BeginWrite(pass != Pass::kAdditions, pass != Pass::kRemovals);
+  CO_RETURN_IF_ERROR(NotePassage(entries));
   // The writes below make the cached reads stale.
   if (!reads_ahead_) locked_.Forget();
   for (Entry& entry : entries) {
@@ -222,6 +223,25 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
   co_return absl::OkStatus();
+}
+
+absl::Status TableWriter::NotePassage(const std::vector<Entry>& entries) const {
+  const auto inserts = [](const Entry& entry) {
+    return entry.added && entry.change->before == nullptr;
+  };
+  const auto deletes = [](const Entry& entry) {
+    return entry.part->primary && entry.removed && entry.change->after == nullptr &&
+           entry.change->moved_to == nullptr;
+  };
+  RowAccess& writes = *context_.writes;
+  if (std::ranges::any_of(entries, deletes) && writes.RecordsPassingRows(table_)) {
+    for (const Entry& entry : entries) {
+      if (entry.removed && deletes(entry))
+        RETURN_IF_ERROR(writes.RecordIfWritten(table_, *entry.removed));
+    }
+  }
+  if (std::ranges::any_of(entries, inserts)) writes.NoteInsertion(table_.id);
+  return absl::OkStatus();
 }
 
 absl::Status TableWriter::MarkArrival(const Entry& entry) {

@@ -115,6 +115,8 @@ class TableWriter {
   void ForeseeLocks(const std::vector<Entry>& entries) const;
   // Checks that the added entries are unique once the removed entries are gone.
   absl::Status Check(const std::vector<Entry>& entries);
+  // Tells the transaction of the rows that come and go (CS-EVENT). Call it before the removals.
+  absl::Status NotePassage(const std::vector<Entry>& entries) const;
   // Writes the marks that an added row needs (TX-MOVED). Call it after the removals.
   absl::Status MarkArrival(const Entry& entry);
 

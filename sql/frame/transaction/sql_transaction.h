@@ -11,6 +11,7 @@
 #ifndef SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
 #define SQL_FRAME_TRANSACTION_SQL_TRANSACTION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -160,6 +162,14 @@ class SqlTransaction final : public RowAccess {
   // These two serve RowAccess::NextMarkNumber() and RowAccess::HasDeleted().
   uint64_t TakeMarkNumber() { return ++mark_number_; }
   bool has_deletions() const { return has_deletions_; }
+  // The tables into which it has inserted rows, also those that it has rolled back (passing_rows.h).
+  struct Insertions {
+    absl::InlinedVector<TableId, 4> tables;
+    bool warned = false;  // The client knows that streams omit some of the rows.
+
+    bool Has(TableId table) const { return std::ranges::find(tables, table) != tables.end(); }
+  };
+  Insertions& insertions() { return insertions_; }
 
  private:
   // Commits the LISTEN and NOTIFY of a transaction that has nothing else to commit.
@@ -174,6 +184,7 @@ class SqlTransaction final : public RowAccess {
   Joined<LargeObjectCalls> large_objects_{&core_.parts, this};
   TableChanges changes_;  // The numbers of rows that the statements have changed.
 
+  Insertions insertions_;
   bool writes_refused_ = false;
   bool queried_ = false;
   bool has_deletions_ = false;

@@ -1,0 +1,110 @@
+#include "sql/changes/event_collector.h"
+
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/stream_events.h"
+
+namespace sql::changes {
+namespace {
+
+// The columns of a piece, and of a whole event.
+enum PieceColumn : size_t { kPieceTime, kPieceName, kPieceNumber, kPieceBytes };
+// The columns among the keys. A key that had a row has an empty name, and no event.
+enum OccupiedColumn : size_t { kKeyTime, kKeyBytes, kKeyEventName, kKeyEvent };
+
+bool AgreeInTimeAndText(const Row& a, const Row& b) {
+  return !a.empty() && a[0].integer() == b[0].integer() && a[1].text() == b[1].text();
+}
+
+absl::Status AddPassingRow(runtime::Timestamp committed, const std::string& name,
+                           const PassingRow& passing, const PublishedTables& tables,
+                           ChangeSorter* changes) {
+  const auto found = tables.all().find(passing.table);
+  if (found == tables.all().end()) return absl::OkStatus();
+  const PublishedTable& table = found->second;
+  ASSIGN_OR_RETURN(const Row row, DecodePassingValues(*table.stored, passing.values, committed));
+  return changes->AddPassingRow(committed, name, table, row);
+}
+
+}  // namespace
+
+EventCollector::EventCollector(const MemoryLimits& limits, ChangeSorter* changes)
+    : changes_(*changes),
+      budget_(limits),
+      pieces_(
+          {{kPieceTime, kBigintType}, {kPieceName, {TypeId::kBytea}}, {kPieceNumber, kBigintType}},
+          &budget_),
+      keys_({{kKeyTime, kBigintType},
+             {kKeyBytes, {TypeId::kBytea}},
+             {kKeyEventName, {TypeId::kBytea}}},
+            &budget_) {}
+
+absl::StatusOr<bool> EventCollector::Add(const storage::KeyVersion& version) {
+  const Datum committed(version.timestamp.nanoseconds());
+  if (version.previous) RETURN_IF_ERROR(keys_.Add({committed, Datum(version.key), Datum(""), {}}));
+  if (version.previous || version.value) return false;
+  ASSIGN_OR_RETURN(std::optional<EventPiece> piece, PieceOfMark(version.key));
+  if (!piece) return false;
+  RETURN_IF_ERROR(pieces_.Add({committed, Datum(std::move(piece->name)), Datum(piece->number),
+                               Datum(std::move(piece->bytes))}));
+  return true;
+}
+
+absl::Status EventCollector::Finish(TablesAtTime tables_at) {
+  const runtime::SelfContained sorting;
+  RETURN_IF_ERROR(pieces_.Finish());
+  Row event;
+  std::string bytes;
+  const auto end_event = [&] {
+    if (event.empty()) return absl::OkStatus();
+    event[kPieceBytes] = Datum(std::exchange(bytes, {}));
+    return AddEvent(std::exchange(event, {}), tables_at);
+  };
+  while (pieces_.remaining() > 0) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    ASSIGN_OR_RETURN(Row piece, pieces_.Take());
+    if (!AgreeInTimeAndText(event, piece)) RETURN_IF_ERROR(end_event());
+    bytes += piece[kPieceBytes].text();
+    event = std::move(piece);
+  }
+  RETURN_IF_ERROR(end_event());
+  return has_rows_in_doubt_ ? AddRowsOfFreeKeys(tables_at) : absl::OkStatus();
+}
+
+absl::Status EventCollector::AddEvent(Row event, TablesAtTime tables_at) {
+  const runtime::Timestamp committed(event[kPieceTime].integer());
+  const std::string& name = event[kPieceName].text();
+  ASSIGN_OR_RETURN(StreamEvent decoded, DecodeEvent(event[kPieceBytes].text()));
+  if (auto* const message = std::get_if<LogicalMessage>(&decoded))
+    return changes_.AddMessage(committed, name, std::move(*message));
+  const auto& row = std::get<PassingRow>(decoded);
+  if (row.refilled) return AddPassingRow(committed, name, row, tables_at(committed), &changes_);
+  has_rows_in_doubt_ = true;
+  return keys_.Add(
+      {event[kPieceTime], Datum(row.key), event[kPieceName], std::move(event[kPieceBytes])});
+}
+
+absl::Status EventCollector::AddRowsOfFreeKeys(TablesAtTime tables_at) {
+  RETURN_IF_ERROR(keys_.Finish());
+  Row occupied;
+  while (keys_.remaining() > 0) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    ASSIGN_OR_RETURN(Row entry, keys_.Take());
+    if (entry[kKeyEvent].is_null()) {
+      occupied = std::move(entry);
+    } else if (!AgreeInTimeAndText(occupied, entry)) {
+      const runtime::Timestamp committed(entry[kKeyTime].integer());
+      ASSIGN_OR_RETURN(const StreamEvent event, DecodeEvent(entry[kKeyEvent].text()));
+      RETURN_IF_ERROR(AddPassingRow(committed, entry[kKeyEventName].text(),
+                                    std::get<PassingRow>(event), tables_at(committed), &changes_));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql::changes

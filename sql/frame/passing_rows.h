@@ -1,0 +1,25 @@
+// Leaves events for the rows of published tables that a transaction inserts and then removes, so
+// that change streams send them (CS-EVENT). Below level 3, it warns instead.
+//
+// Concurrency: the session's loop.
+#ifndef SQL_FRAME_PASSING_ROWS_H_
+#define SQL_FRAME_PASSING_ROWS_H_
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "sql/catalog/table.h"
+#include "sql/frame/frame.h"
+
+namespace sql {
+
+// Whether the frame's transaction has inserted into the table, and a publication has the table.
+bool MayHavePassingRows(const Frame& frame, const Table& table);
+// Call it for such a table before the row at `key` is deleted. It ignores a row that the
+// transaction has not written.
+absl::Status RecordIfWritten(const Frame& frame, const Table& table, const txn::Key& key);
+// Does the same for all rows of a table, before TRUNCATE.
+runtime::Task<absl::Status> RecordWrittenRows(const Frame* frame, TableId id);
+
+}  // namespace sql
+
+#endif  // SQL_FRAME_PASSING_ROWS_H_
