@@ -103,8 +103,9 @@ add_floor(
     migrate/database_move.cc
     migrate/schema_copy.cc
     migrate/side.cc
-  FLOORS runtime runtime/real runtime/simulated truetime sql/types server workload/checker workload
-         simulation simulation/explorer
+    client/backup_list.cc
+  FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server workload/checker
+         workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER})
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})

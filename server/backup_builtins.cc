@@ -8,11 +8,14 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
@@ -20,6 +23,9 @@
 #include "runtime/status_macros.h"
 #include "server/node_services.h"
 #include "sql/backup/backup_job.h"
+#include "sql/backup/inspection.h"
+#include "sql/backup/known_place.h"
+#include "sql/backup/reach.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/oids.h"
@@ -53,6 +59,7 @@ class BackupCall {
   Task<absl::StatusOr<Datum>> Schedule();
   Task<absl::StatusOr<Datum>> Restore();
   Task<absl::StatusOr<Datum>> Verify();
+  Task<absl::StatusOr<Datum>> List();
 
  private:
   Datum Get(absl::string_view name) const;
@@ -64,7 +71,12 @@ class BackupCall {
   absl::StatusOr<int64_t> LengthOf(absl::string_view name, int32_t default_days) const;
   absl::StatusOr<backup::pb::RestoreRequest> MakeRestoreRequest() const;
   // Adds the place and the scope to the request.
-  sql::JobSpec MakeBackupJob(backup::pb::BackupRequest request);
+  void Complete(backup::pb::BackupRequest* request);
+  sql::JobSpec MakeBackupJob(const backup::pb::BackupRequest& request,
+                             const std::string& place) const;
+  // Fails unless the schedule can use its place, and marks it.
+  Task<absl::Status> ClaimPlace(const backup::pb::BackupRequest* request,
+                                const backup::KnownPlace* known);
   // Any node may run the job, so all must understand its place.
   Task<absl::Status> RequireLevelOfPlace();
   Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
@@ -156,11 +168,15 @@ Task<absl::StatusOr<Datum>> BackupCall::RunJob(sql::JobSpec spec) {
   co_return result.status();
 }
 
-sql::JobSpec BackupCall::MakeBackupJob(backup::pb::BackupRequest request) {
+void BackupCall::Complete(backup::pb::BackupRequest* request) {
   if (scope_.database().empty() && !scope_.tables().empty()) scope_.set_database(frame_.database());
-  *request.mutable_scope() = scope_;
-  *request.mutable_place() = archive_->place();
-  return {"backup", backup::DescribeScope(scope_) + " to " + place(), frame_.user(),
+  *request->mutable_scope() = scope_;
+  *request->mutable_place() = archive_->place();
+}
+
+sql::JobSpec BackupCall::MakeBackupJob(const backup::pb::BackupRequest& request,
+                                       const std::string& place) const {
+  return {"backup", backup::DescribeScope(scope_) + " to " + place, frame_.user(),
           request.SerializeAsString()};
 }
 
@@ -168,7 +184,26 @@ Task<absl::StatusOr<Datum>> BackupCall::Backup() {
   backup::pb::BackupRequest request;
   request.set_incremental(Is("incremental"));
   request.set_hurry(Is("hurry"));
-  return RunJob(MakeBackupJob(request));
+  Complete(&request);
+  CO_ASSIGN_OR_RETURN(Datum result, co_await RunJob(MakeBackupJob(request, place())));
+  const std::vector<std::string> parts = absl::StrSplit(result.text(), backup::kWarningInResult);
+  for (size_t i = 1; i < parts.size(); ++i) frame_.Warn(sql::sqlstate::kWarning, parts[i]);
+  co_return result;
+}
+
+Task<absl::Status> BackupCall::ClaimPlace(const backup::pb::BackupRequest* request,
+                                          const backup::KnownPlace* known) {
+  CO_ASSIGN_OR_RETURN(const backup::Predecessor last,
+                      co_await backup::ReadPredecessor(&*archive_, known, service_.cluster()));
+  if (last.manifest) {
+    CO_RETURN_IF_ERROR(
+        backup::CheckSameScope(*archive_, *last.manifest, *request, frame_.catalog()));
+  }
+  if (!last.obstacle.empty())
+    frame_.Warn(sql::sqlstate::kWarning, "the next backup is a full one: " + last.obstacle);
+  CO_RETURN_IF_ERROR(co_await archive_->EnsureKey(
+      absl::StrCat(service_.cluster(), known->name, request->marked())));
+  co_return co_await backup::MarkPlace(&*archive_, request->marked());
 }
 
 Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
@@ -179,16 +214,23 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
   request.set_incremental(true);
   request.set_full_every(full_every);
   request.set_keep(keep);
-  const sql::JobSpec spec = MakeBackupJob(request);
+  Complete(&request);
   CO_RETURN_IF_ERROR(co_await RequireLevelOfPlace());
   // A mistake shows now, and not only in the jobs.
   CO_RETURN_IF_ERROR(backup::CheckScope(frame_.catalog(), scope_));
-  CO_RETURN_IF_ERROR(
-      (co_await backup::ReadPredecessor(&*archive_, service_.cluster(), scope_)).status());
-  CO_RETURN_IF_ERROR(co_await archive_->CheckWritable());
+  if (shared_.world().level().Allows(runtime::feature::kBackupScopes)) {
+    backup::ScopeFollower follower(scope_, {});
+    follower.Advance(frame_.catalog());
+    *request.mutable_reach() = follower.reach();
+    request.set_marked(shared_.jobs().Now().nanoseconds());
+  }
+  CO_ASSIGN_OR_RETURN(const backup::KnownPlace known,
+                      co_await backup::ReadKnownPlace(&shared_.jobs(), request.place()));
+  CO_RETURN_IF_ERROR(co_await ClaimPlace(&request, &known));
+  const sql::JobSpec spec = MakeBackupJob(request, known.name);
   CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_RETURN_IF_ERROR(
-      co_await shared_.jobs().SetSchedule({place(), spec, runtime::Duration(every)}));
+      co_await shared_.jobs().SetSchedule({known.name, spec, runtime::Duration(every)}));
   const char* const remark = archive_->place().session_token().empty()
                                  ? ""
                                  : "; they will fail once the session token expires, so give the "
@@ -231,6 +273,19 @@ Task<absl::StatusOr<Datum>> BackupCall::Verify() {
   co_return co_await RunJob({"verify", place(), frame_.user(), request.SerializeAsString()});
 }
 
+Task<absl::StatusOr<Datum>> BackupCall::List() {
+  CO_ASSIGN_OR_RETURN(const auto listed, co_await backup::ListPlace(&*archive_));
+  sql::Array rows;
+  for (const std::vector<std::string>& texts : listed) {
+    sql::Row row;
+    for (const std::string& text : texts) row.push_back(sql::TextOrNull(text));
+    if (int64_t bytes = 0; absl::SimpleAtoi(texts[backup::kListedBytes], &bytes))
+      row[backup::kListedBytes] = sql::Number(bytes);
+    rows.elements.emplace_back(sql::Record{function_.result, std::move(row)});
+  }
+  co_return Datum(std::move(rows));
+}
+
 template <auto kMethod>
 Task<absl::StatusOr<Datum>> CallBackup(const sql::Function* function, sql::Row arguments,
                                        sql::Frame* frame) {
@@ -256,7 +311,8 @@ Task<absl::Status> FillBackups(sql::Frame* frame, sql::ViewRows* rows) {
                {"files", sql::Number(static_cast<int64_t>(backup.files()))},
                {"rows", sql::Number(static_cast<int64_t>(backup.rows()))},
                {"bytes", sql::Number(static_cast<int64_t>(backup.bytes()))},
-               {"encrypted", Datum(backup.encrypted())}});
+               {"encrypted", Datum(backup.encrypted())},
+               {"warning", sql::TextOrNull(backup.warning())}});
   }
   co_return absl::OkStatus();
 }
@@ -277,6 +333,9 @@ constexpr sql::FunctionEntry kBackupFunctions[] = {
      CallBackup<&BackupCall::Restore>, kStartsWrites, runtime::Level::k2},
     {"verify_backup(place text, as_of any = '', detached bool = false) text",
      CallBackup<&BackupCall::Verify>, kStartsJob, runtime::Level::k2},
+    {"list_backups(place text) setof name text, state text, scope text, since text, as_of text, "
+     "bytes int8, problem text",
+     CallBackup<&BackupCall::List>, sql::kUnrepeatable | sql::kTakesNulls, runtime::Level::k3},
 };
 
 constexpr sql::SystemView kBackupViews[] = {
@@ -284,11 +343,12 @@ constexpr sql::SystemView kBackupViews[] = {
      "isochron",
      "backups",
      "name text, place text, kind text, scope text, since timestamptz, as_of timestamptz, "
-     "finished timestamptz, files int8, rows int8, bytes int8, encrypted bool",
+     "finished timestamptz, files int8, rows int8, bytes int8, encrypted bool, warning text",
      FillBackups,
      0,
      {},
-     runtime::Level::k2},
+     runtime::Level::k2,
+     {{1, runtime::Level::k3}}},
 };
 
 }  // namespace

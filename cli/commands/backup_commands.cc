@@ -7,6 +7,7 @@
 #include <fstream>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,11 +17,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "cli/client/backup_list.h"
 #include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
+#include "runtime/status_macros.h"
 #include "sql/types/error.h"
 
 namespace cli {
@@ -32,6 +35,7 @@ class ArchiveCommand : public Command {
   int Run() final {
     const absl::StatusOr<std::string> secrets = SecretSettings();
     if (!secrets.ok()) return Refuse(secrets.status());
+    if (Has("--list")) return List(*secrets);
     const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
     if (!client.ok()) return Refuse(client.status());
     ProgressLine progress;
@@ -91,12 +95,46 @@ class ArchiveCommand : public Command {
         "--" + argument, [this, argument] { arguments_[argument] = "true"; }, help);
   }
 
+  // Call it after all other flags are added.
+  void AddList() {
+    CLI::Option* const list = command_->add_flag("--list")->description(
+        "List the backups and the times that they restore. Without an address, it needs no node");
+    const std::set<std::string> fitting = {"--list", "--to", "--from", "--passphrase-file",
+                                           "--help"};
+    for (CLI::Option* other : command_->get_options()) {
+      if (other->nonpositional() && !fitting.contains(other->get_name())) list->excludes(other);
+    }
+  }
+
   bool Has(const char* flag) const { return command_->count(flag) > 0; }
 
  private:
   static std::string Variable(const char* name) {
     const char* const value = std::getenv(name);
     return value != nullptr ? value : "";
+  }
+
+  std::string Passphrase() const {
+    std::string passphrase;
+    if (!passphrase_file_.empty()) std::getline(std::ifstream(passphrase_file_), passphrase);
+    return passphrase;
+  }
+
+  absl::StatusOr<ResultTable> AskForList(const std::string& secrets) const {
+    ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, SqlClient::Connect(address_));
+    RETURN_IF_ERROR(client->Ask("SET statement_timeout = 0;" + secrets + "SELECT 1").status());
+    return client->Ask("SELECT * FROM isochron.list_backups(" + QuotedText(Place()) + ")");
+  }
+
+  int List(const std::string& secrets) const {
+    const absl::StatusOr<ResultTable> list =
+        Has("address") ? AskForList(secrets) : ReadBackupList(Place(), Passphrase());
+    if (!list.ok()) return Refuse(list.status());
+    const std::string coverage = DescribeCoverage(*list);
+    if (!list->rows.empty()) absl::PrintF("%s%s", Draw(*list, {}), coverage);
+    if (!coverage.empty()) return kExitOk;
+    absl::FPrintF(stderr, "isochron: the place has no backup that can be restored\n");
+    return kExitFailed;
   }
 
   absl::StatusOr<std::string> SecretSettings() const {
@@ -106,8 +144,7 @@ class ArchiveCommand : public Command {
         absl::StrAppend(&text, "SET backup.", name, " = ", QuotedText(value), ";");
     };
     if (!passphrase_file_.empty()) {
-      std::string passphrase;
-      std::getline(std::ifstream(passphrase_file_), passphrase);
+      const std::string passphrase = Passphrase();
       if (passphrase.empty() || absl::StrContains(passphrase, '\0'))
         return absl::InvalidArgumentError(passphrase_file_ + " must start with a line of text");
       set("passphrase", passphrase);
@@ -171,6 +208,7 @@ class BackupCommand final : public ArchiveCommand {
     backup->add_flag("--verify")
         ->description("Check the newest backup in the place, and take none")
         ->excludes("--incremental", "--hurry", "--every", "--database", "--table");
+    AddList();
     return backup;
   }
 
@@ -192,6 +230,7 @@ class RestoreCommand final : public ArchiveCommand {
     restore->add_flag("--verify")
         ->description("Check all files and checksums, and restore nothing")
         ->excludes("--database", "--table", "--before", "--into-database", "--into-schema");
+    AddList();
     return restore;
   }
 

@@ -4,7 +4,8 @@ add_floor(
           dispatcher.cc file_format.cc new_ids.cc pieces.cc renumbering.cc restore_job.cc
           restore_plan.cc row_translator.cc selection.cc system_rows.cc worker.cc rebuild.cc
           stale_tables.cc rights/acls.cc rights/entrances.cc rights/merging.cc rights/narrowing.cc
-          rights/policies.cc rights/roles.cc rights/timeline.cc
+          rights/policies.cc rights/roles.cc rights/timeline.cc expiry.cc inspection.cc
+          known_place.cc left_out.cc reach.cc beginning.cc
   PROTOS backup.proto
   FLOORS runtime truetime storage paxos txn sql/types sql/syntax sql/catalog sql/history sql/jobs
          sql/rows sql/expression sql/plan sql/define sql/migration sql/check sql/frame sql/session

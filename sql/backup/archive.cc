@@ -23,12 +23,12 @@ namespace {
 constexpr int kStoreTriesMax = 7;
 constexpr runtime::Duration kFirstStorePause = std::chrono::milliseconds(100);
 
+}  // namespace
+
 std::string NameOfFile(const pb::File& file) {
   return absl::StrCat(file.folder(), "/", absl::BytesToHexString(file.sha256().substr(0, 16)),
                       ".data");
 }
-
-}  // namespace
 
 std::string NameOfPlace(const pb::Place& place) {
   const std::string& url = place.url();
@@ -90,12 +90,6 @@ Task<absl::Status> Archive::CheckAnswers() {
     return absl::IsUnavailable(listed) ? listed : absl::OkStatus();
   };
   co_return co_await Try("reach", "", ask);
-}
-
-Task<absl::Status> Archive::CheckWritable() {
-  const std::string name = "isochron-probe/probe";
-  CO_RETURN_IF_ERROR(co_await Try("write", name, [&] { return store_->Put(name, "probe"); }));
-  co_return co_await Delete(name);
 }
 
 Task<absl::Status> Archive::Delete(std::string name) {

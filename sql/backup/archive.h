@@ -30,6 +30,8 @@ inline constexpr char kManifestFile[] = "/MANIFEST";
 
 // Returns the URL without its parameters and its last slash.
 std::string NameOfPlace(const pb::Place& place);
+// Returns "folder/file".
+std::string NameOfFile(const pb::File& file);
 
 class Archive {
  public:
@@ -46,8 +48,6 @@ class Archive {
   runtime::Task<absl::Status> Delete(std::string name);
   // Fails if nothing answers at the place. Any answer will do, also a refusal.
   runtime::Task<absl::Status> CheckAnswers();
-  // Writes a file and deletes it.
-  runtime::Task<absl::Status> CheckWritable();
 
   runtime::Task<absl::Status> WriteManifest(std::string name, const pb::Manifest* manifest);
   runtime::Task<absl::StatusOr<pb::Manifest>> ReadManifest(std::string name);

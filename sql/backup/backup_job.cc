@@ -1,25 +1,38 @@
 #include "sql/backup/backup_job.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
+#include "absl/strings/str_join.h"
+#include "runtime/backoff.h"
 #include "runtime/experiments.h"
+#include "runtime/log.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/beginning.h"
 #include "sql/backup/catalog_history.h"
 #include "sql/backup/chain.h"
+#include "sql/backup/expiry.h"
+#include "sql/backup/inspection.h"
 #include "sql/backup/job_audit.h"
+#include "sql/backup/known_place.h"
+#include "sql/backup/reach.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/system_rows.h"
+#include "sql/catalog/rights.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/history/holds.h"
+#include "sql/jobs/passing_error.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
 
@@ -30,7 +43,27 @@ using runtime::Timestamp;
 
 namespace {
 
+// How often each node may find that it does not see the place, before the job fails.
+constexpr int64_t kLooksPerNodeMax = 6;
+// The nodes look for jobs at least this often.
+constexpr runtime::Duration kTurnOfNodes = std::chrono::seconds(3);
+// The listings of some stores lag behind their files.
+constexpr int kListingsMax = 5;
+constexpr runtime::Duration kFirstListingPause = std::chrono::milliseconds(200);
+
 std::string HoldOfJob(const JobRun& run) { return absl::StrCat("backup job ", run.id()); }
+
+Task<absl::Status> DeleteSummaries(const std::vector<pb::Summary>* summaries,
+                                   txn::Transaction* transaction) {
+  for (const pb::Summary& summary : *summaries)
+    CO_RETURN_IF_ERROR(transaction->Delete(SummaryKey(summary)));
+  co_return absl::OkStatus();
+}
+
+bool IsErrorOfPlace(const absl::Status& error) {
+  return IsFaultOfFile(error) || IsMarkedAsPassing(error) ||
+         HasState(error, sqlstate::kInvalidParameter);
+}
 
 class BackupJob {
  public:
@@ -44,16 +77,30 @@ class BackupJob {
  private:
   // Deletes the files, unless some run may have written the manifest.
   Task<absl::Status> Discard(pb::Manifest head);
-  // Chooses the backup's times and its parent.
-  Task<absl::Status> Begin(bool continues);
+  // Fails if this node does not see the place. Another node then gets the job.
+  Task<absl::Status> FindPlace();
+  // Writes the backup. It begins again with a full one if the chain or the history fails it.
+  Task<absl::Status> Take();
+  // Chooses a new head, and saves it. The arguments are those of BackupOrder.
+  Task<absl::Status> Begin(bool must_be_full, int64_t since_min);
   Task<absl::Status> SaveHead(txn::Transaction* transaction);
   Task<absl::Status> Write();
   Task<absl::Status> Plan();
+  void PlanScope(const ScopeFollower& scope, const CatalogHistory& catalog);
   void PlanSpan(ObjectId id, bool has_base);
   Task<absl::Status> ReadSpans();
   void AddResult(const pb::Read& read, const pb::StepResult& result);
-  Task<absl::Status> Expire();
+  Task<absl::Status> CheckListed();
+  // Passes on the result of a look at the parent's chain, and notes if that is broken.
+  absl::Status JudgeChain(absl::Status found);
+  Task<absl::Status> Expire(const pb::Manifest* newest);
+  // The work after the manifest. A place that refuses it gives only warnings.
+  Task<absl::Status> TidyUp();
+  Task<absl::Status> WarnOfCatalog();
   Task<absl::Status> Record(txn::Transaction* transaction);
+  void Warn(const std::string& warning);
+  bool is_scheduled() const { return !run_.record().schedule.empty(); }
+  bool in_directory() const { return request_.place().url().starts_with('/'); }
 
   const JobBase& base_;
   JobRun& run_;
@@ -63,7 +110,11 @@ class BackupJob {
   // The job's checkpoint: a manifest without spans. It gets `catalog` once all files are written.
   pb::Manifest head_;
   pb::Manifest manifest_;
-  std::string remark_;
+  KnownPlace known_;
+  std::vector<pb::Summary> lost_;
+  bool chain_is_broken_ = false;
+  bool expiry_failed_ = false;
+  std::vector<std::string> warnings_;
   std::string result_;
 };
 
@@ -78,62 +129,97 @@ Task<absl::StatusOr<std::unique_ptr<BackupJob>>> BackupJob::Open(const JobBase* 
 }
 
 Task<absl::StatusOr<std::string>> BackupJob::Run() {
-  if (head_.name().empty()) CO_RETURN_IF_ERROR(co_await Begin(request_.incremental()));
-  absl::Status written = co_await Write();
-  if (absl::IsOutOfRange(written) && head_.since() < head_.as_of()) {
-    remark_ = "; it is a full one, because the changes since the last backup are no longer kept";
-    // Begin() is fenced, so a stale run does not delete what a later one has finished.
-    const pb::Manifest abandoned = head_;
-    CO_RETURN_IF_ERROR(co_await Begin(/*continues=*/false));
-    CO_RETURN_IF_ERROR(co_await Discard(abandoned));
-    written = co_await Write();
-  }
-  CO_RETURN_IF_ERROR(written);
-  CO_RETURN_IF_ERROR(co_await archive_.Delete(head_.name() + kUnfinishedFile));
-  if (request_.keep() > 0) CO_RETURN_IF_ERROR(co_await Expire());
+  warnings_.assign(head_.warnings().begin(), head_.warnings().end());
+  CO_ASSIGN_OR_RETURN(known_,
+                      co_await ReadKnownPlace(&base_.database->core().jobs(), request_.place()));
+  CO_RETURN_IF_ERROR(co_await FindPlace());
+  const absl::Status taken = co_await Take();
+  // The schedule's old backups may be what fills the place.
+  if (IsFaultOfFile(taken) && !head_.name().empty()) (co_await Expire(&head_)).IgnoreError();
+  CO_RETURN_IF_ERROR(taken);
+  CO_RETURN_IF_ERROR(co_await WarnOfCatalog());
+  CO_RETURN_IF_ERROR(co_await TidyUp());
   CO_RETURN_IF_ERROR((co_await gateway_.Run(std::bind_front(&BackupJob::Record, this))).status());
   base_.last_backup->Set(static_cast<double>(head_.as_of()) / 1e9);
   co_return result_;
 }
 
-Task<absl::Status> BackupJob::Begin(bool continues) {
-  const auto last = co_await ReadPredecessor(&archive_, base_.cluster, request_.scope());
-  // A damaged backup must not stand in the way of a full one.
-  const bool damaged = !last.ok() && (absl::IsDataLoss(last.status()) ||
-                                      HasState(last.status(), sqlstate::kUndefinedFile));
-  if (continues || !damaged) CO_RETURN_IF_ERROR(last.status());
-  CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await base_.schema->catalogs().ReadNewest());
-  const pb::Manifest* const before = continues && last->has_value() ? &**last : nullptr;
-  // An increment still saves the last changes of what has been dropped.
-  if (before == nullptr || before->spans().empty())
-    CO_RETURN_IF_ERROR(CheckScope(*now.catalog, request_.scope()));
-  const int64_t as_of =
-      std::max(now.through.nanoseconds(), before != nullptr ? before->as_of() + 1 : 0);
-  const bool full = before == nullptr || (request_.full_every() > 0 &&
-                                          as_of - before->chain_start() >= request_.full_every());
-  head_.Clear();
-  head_.set_name(NameOfBackup(Timestamp(as_of), full));
-  head_.set_parent(full ? "" : before->name());
-  head_.set_chain_start(full ? as_of : before->chain_start());
-  head_.set_cluster(base_.cluster);
-  head_.set_level(runtime::NumberOf(base_.world->level().get()));
-  *head_.mutable_scope() = request_.scope();
-  // A full backup also starts where the last chain ends, so that no time lies between them.
-  head_.set_since(before != nullptr ? before->as_of() : as_of);
-  head_.set_as_of(as_of);
+void BackupJob::Warn(const std::string& warning) {
+  if (std::ranges::count(warnings_, warning) > 0) return;
+  warnings_.push_back(warning);
+  base_.world->log().Write(
+      runtime::Severity::kWarning, "backup.warning",
+      {{"job", absl::StrCat(run_.id())}, {"place", known_.name}, {"why", warning}});
+}
+
+Task<absl::Status> BackupJob::FindPlace() {
+  CO_ASSIGN_OR_RETURN(bool sees, co_await SeesPlace(&archive_, &known_));
+  const bool was_used = !head_.parent().empty() || run_.progress().total > 0;
+  if (!known_.schedule && in_directory() && was_used) {
+    CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(&archive_));
+    sees = !names.empty();
+  }
+  if (sees) co_return absl::OkStatus();
+  base_.world->experiments().Probe("backup.place_not_seen");
+  const absl::Status unseen = SqlError(
+      sqlstate::kUndefinedFile,
+      absl::StrCat("node ", base_.world->node().value(), " does not see the backups in \"",
+                   known_.name, "\": mount the directory there",
+                   known_.schedule ? ", or create the schedule again if they are lost" : ""));
+  // One survey may be wrong, so even a lone node looks twice.
+  const Survey survey = co_await base_.survey();
+  const bool alone = survey.nodes == std::vector{base_.world->node()} && run_.record().run > 1;
+  const int64_t nodes = std::max<int64_t>(std::ssize(survey.nodes), 3);
+  if (alone || run_.record().run > kLooksPerNodeMax * nodes) co_return unseen;
+  // Without a random pause, this node could be the first to look for jobs every time.
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
+      base_.world->random().Uniform(runtime::Duration(0), kTurnOfNodes)));
+  co_return MarkAsPassing(unseen);
+}
+
+Task<absl::Status> BackupJob::Take() {
+  if (head_.name().empty()) CO_RETURN_IF_ERROR(co_await Begin(/*must_be_full=*/false, 0));
+  for (;;) {
+    const absl::Status written = co_await Write();
+    const bool lacks_history = absl::IsOutOfRange(written) && head_.since() < head_.as_of();
+    if (!std::exchange(chain_is_broken_, false) && !lacks_history) co_return written;
+    const pb::Manifest abandoned = head_;
+    if (!lacks_history) {
+      base_.world->experiments().Probe("backup.chain_broken");
+      Warn(absl::StrCat(kBrokenChain, written.message()));
+    } else if (!head_.parent().empty()) {
+      Warn("it is a full one, because the changes since the last backup are no longer kept");
+    } else {
+      Warn("the changes right after " + ExactText(Timestamp(head_.since())) +
+           " are no longer kept, so it starts later");
+    }
+    // Begin() is fenced, so a stale run does not delete what a later one has finished.
+    CO_RETURN_IF_ERROR(
+        co_await Begin(/*must_be_full=*/true, lacks_history ? head_.since() + 1 : 0));
+    const absl::Status discarded = co_await Discard(abandoned);
+    if (!IsErrorOfPlace(discarded)) CO_RETURN_IF_ERROR(discarded);
+  }
+}
+
+Task<absl::Status> BackupJob::Begin(bool must_be_full, int64_t since_min) {
+  const BackupOrder order{&request_, &known_, is_scheduled(), must_be_full, since_min};
+  CO_ASSIGN_OR_RETURN(Beginning beginning, co_await ChooseBeginning(&base_, &archive_, order));
+  for (const std::string& warning : beginning.warnings) Warn(warning);
+  head_ = std::move(beginning.head);
+  lost_ = std::move(beginning.lost);
+  if (FollowsObjects(head_)) head_.mutable_warnings()->Add(warnings_.begin(), warnings_.end());
   co_return (co_await gateway_.Run(std::bind_front(&BackupJob::SaveHead, this))).status();
 }
 
 Task<absl::Status> BackupJob::SaveHead(txn::Transaction* transaction) {
   CO_RETURN_IF_ERROR(co_await run_.PutCheckpoint(head_.SerializeAsString(), transaction));
+  CO_RETURN_IF_ERROR(co_await DeleteSummaries(&lost_, transaction));
   co_return PutHold({HoldOfJob(run_), "backup", Timestamp(head_.since())}, transaction);
 }
 
 Task<absl::Status> BackupJob::Write() {
   auto saved = co_await archive_.ReadManifest(head_.name() + kManifestFile);
-  const auto missing = [&saved] {
-    return !saved.ok() && HasState(saved.status(), sqlstate::kUndefinedFile);
-  };
+  const auto missing = [&saved] { return IsFaultOfFile(saved.status()); };
   if (missing()) saved = co_await archive_.ReadManifest(head_.name() + kUnfinishedFile);
   if (missing() || (saved.ok() && !saved->has_catalog())) {
     CO_RETURN_IF_ERROR(co_await Plan());
@@ -142,20 +228,48 @@ Task<absl::Status> BackupJob::Write() {
     base_.world->experiments().Probe("backup.backup_resumed");
   }
   CO_RETURN_IF_ERROR(co_await ReadSpans());
+  CO_RETURN_IF_ERROR(co_await CheckListed());
+  if (!head_.parent().empty())
+    CO_RETURN_IF_ERROR(
+        JudgeChain(co_await CheckChain(&archive_, head_.parent(), Reading::kSample)));
   *head_.mutable_catalog() = manifest_.catalog();
   CO_RETURN_IF_ERROR(co_await run_.SaveCheckpoint(head_.SerializeAsString()));
-  co_return co_await archive_.WriteManifest(head_.name() + kManifestFile, &manifest_);
+  CO_RETURN_IF_ERROR(co_await archive_.WriteManifest(head_.name() + kManifestFile, &manifest_));
+  co_return (co_await archive_.ReadManifest(head_.name() + kManifestFile)).status();
+}
+
+// A restore finds a backup only through the listings.
+Task<absl::Status> BackupJob::CheckListed() {
+  runtime::Backoff backoff(kFirstListingPause, runtime::Duration::max());
+  for (int tries = 1;; ++tries) {
+    CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(&archive_));
+    absl::Status listed = archive_.Refuse(sqlstate::kUndefinedFile, head_.name() + kUnfinishedFile,
+                                          "was written, but the store does not list its folder");
+    if (std::ranges::count(names, head_.name(), &BackupName::text) > 0)
+      listed = co_await CheckFiles(&archive_, &manifest_, Reading::kNone);
+    if (!HasState(listed, sqlstate::kUndefinedFile) || tries == kListingsMax) co_return listed;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
+  }
+}
+
+absl::Status BackupJob::JudgeChain(absl::Status found) {
+  chain_is_broken_ = IsFaultOfFile(found);
+  return found;
 }
 
 Task<absl::Status> BackupJob::Plan() {
   pb::Manifest parent;
   if (!head_.parent().empty()) {
-    CO_ASSIGN_OR_RETURN(parent, co_await archive_.ReadManifest(head_.parent() + kManifestFile));
+    auto read = co_await archive_.ReadManifest(head_.parent() + kManifestFile);
+    CO_RETURN_IF_ERROR(JudgeChain(read.status()));
+    parent = *std::move(read);
   }
+  ScopeFollower scope(head_);
   CO_ASSIGN_OR_RETURN(CatalogHistory catalog,
-                      co_await ReadCatalogHistory(&gateway_, base_.builtins, &head_));
+                      co_await ReadCatalogHistory(&gateway_, base_.builtins, &head_, &scope));
   manifest_ = head_;
   manifest_.clear_catalog();
+  if (!head_.reaches().empty()) PlanScope(scope, catalog);
   CO_RETURN_IF_ERROR(co_await archive_.EnsureKey(base_.cluster + head_.name()));
   CO_RETURN_IF_ERROR(co_await archive_.WriteManifest(head_.name() + kUnfinishedFile, &manifest_));
   manifest_.mutable_catalog()->set_folder(head_.name());
@@ -164,6 +278,24 @@ Task<absl::Status> BackupJob::Plan() {
   // BK-CHAIN: a span that is new to the chain may have older rows, such as those of a restore.
   for (const ObjectId id : catalog.spans) PlanSpan(id, FindSpan(parent, id.value()) == nullptr);
   co_return co_await archive_.WriteManifest(head_.name() + kUnfinishedFile, &manifest_);
+}
+
+void BackupJob::PlanScope(const ScopeFollower& scope, const CatalogHistory& catalog) {
+  manifest_.mutable_reaches()->Assign(catalog.reaches.begin(), catalog.reaches.end());
+  scope.SavePartitions(&manifest_);
+  manifest_.set_contents(DescribeParts(scope.Parts(*catalog.last)));
+  manifest_.clear_last_copies();
+  for (const std::string& name : scope.Names(*catalog.last, /*existing=*/false)) {
+    pb::LastCopy& copy = *manifest_.add_last_copies();
+    copy.set_name(name);
+    const auto earlier = std::ranges::find(head_.last_copies(), name, &pb::LastCopy::name);
+    if (catalog.names_seen.contains(name)) {
+      copy.set_first(NameOfBackup(Timestamp(head_.chain_start()), /*full=*/true));
+      copy.set_last(head_.name());
+    } else if (earlier != head_.last_copies().end()) {
+      copy = *earlier;
+    }
+  }
 }
 
 void BackupJob::PlanSpan(ObjectId id, bool has_base) {
@@ -219,24 +351,86 @@ void BackupJob::AddResult(const pb::Read& read, const pb::StepResult& result) {
   if (result.has_rest()) *manifest_.add_unread() = result.rest();
 }
 
-Task<absl::Status> BackupJob::Expire() {
+Task<absl::Status> BackupJob::Expire(const pb::Manifest* newest) {
+  if (request_.keep() == 0) co_return absl::OkStatus();
+  if (!FollowsObjects(head_)) {
+    // Nothing then records which backup has the last copy of a missing object.
+    CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await base_.schema->catalogs().Newest());
+    if (!CheckScope(*now.catalog, head_.scope()).ok()) co_return absl::OkStatus();
+  }
   const Timestamp kept = Timestamp(head_.as_of()) - runtime::Duration(request_.keep());
-  CO_ASSIGN_OR_RETURN(const std::string oldest, co_await ExpireBackups(&archive_, kept));
-  if (oldest.empty()) co_return absl::OkStatus();
-  co_return co_await ForgetSummaries(&gateway_, NameOfPlace(request_.place()), oldest);
+  CO_ASSIGN_OR_RETURN(const Expired expired, co_await FindExpired(&archive_, kept, newest));
+  if (expired.names.empty()) co_return expired.obstacle;
+  base_.world->experiments().Probe("backup.expired");
+  // The rows go first, so that isochron.backups never lists a deleted backup.
+  const std::set<std::string> names(expired.names.begin(), expired.names.end());
+  std::vector<pb::Summary> rows = known_.backups;
+  std::erase_if(rows, [&names](const pb::Summary& row) { return !names.contains(row.name()); });
+  const txn::Gateway::Body forget = std::bind_front(DeleteSummaries, &rows);
+  CO_RETURN_IF_ERROR((co_await gateway_.Run(forget)).status());
+  CO_RETURN_IF_ERROR(co_await archive_.EnsureKey(base_.cluster + head_.name()));
+  absl::Status failure = expired.obstacle;
+  for (const std::string& name : expired.names) {
+    absl::Status deleted = co_await EmptyBackup(&archive_, name);
+    if (deleted.ok()) deleted = co_await archive_.Delete(name + kUnfinishedFile);
+    // One file that cannot be deleted must not keep all older ones.
+    if (!IsFaultOfFile(deleted)) CO_RETURN_IF_ERROR(deleted);
+    failure.Update(deleted);
+  }
+  co_return failure;
+}
+
+Task<absl::Status> BackupJob::TidyUp() {
+  // Beside a manifest, this file means nothing.
+  const absl::Status unmarked = co_await archive_.Delete(head_.name() + kUnfinishedFile);
+  if (!IsErrorOfPlace(unmarked)) CO_RETURN_IF_ERROR(unmarked);
+  if (known_.schedule && in_directory()) {
+    // A rule that deletes old files then spares the mark.
+    const absl::Status marked = co_await MarkPlace(&archive_, known_.schedule->marked());
+    if (!marked.ok()) Warn(absl::StrCat("the place has no fresh mark: ", marked.message()));
+  }
+  const absl::Status expired = co_await Expire(&manifest_);
+  if (!IsErrorOfPlace(expired)) co_return expired;
+  expiry_failed_ = true;
+  Warn(absl::StrCat("old backups have not expired: ", expired.message()));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> BackupJob::WarnOfCatalog() {
+  for (const pb::LastCopy& copy : manifest_.last_copies()) {
+    Warn(absl::StrCat(MentionName(head_.scope(), copy.name()), " no longer exists",
+                      copy.last().empty() ? "" : ", so the backups up to ", copy.last(),
+                      copy.last().empty() ? "" : " keep its last copy"));
+  }
+  CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await base_.schema->catalogs().Newest());
+  const absl::Status found = CheckScope(*now.catalog, head_.scope());
+  if (!FollowsObjects(head_) && !found.ok())
+    Warn(absl::StrCat(found.message(), ", so later backups lack it and none expires"));
+  if (is_scheduled() && !Rights(*now.catalog, run_.spec().user).is_superuser()) {
+    Warn(absl::StrCat("role \"", run_.spec().user,
+                      "\" made this schedule and is no longer a superuser, but chose its place"));
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
   const Timestamp as_of(head_.as_of());
   pb::Summary summary = Summarize(manifest_, request_.place());
+  summary.set_place(known_.name);
   summary.set_finished(base_.schema->catalogs().truetime().Now().latest.nanoseconds());
+  if (FollowsObjects(head_)) {
+    summary.set_endpoint(known_.endpoint);
+    summary.set_warning(absl::StrJoin(warnings_, "; "));
+    summary.set_expiry_failed(expiry_failed_);
+  }
   result_ = absl::StrCat("wrote backup ", summary.name(), " of ", summary.scope(), " as of ",
                          ExactText(as_of), ": ", summary.rows(), " rows, ", summary.files(),
-                         " files, ", summary.bytes(), " bytes", remark_);
-  CO_RETURN_IF_ERROR(transaction->Put(SummaryKey(as_of), summary.SerializeAsString()));
+                         " files, ", summary.bytes(), " bytes");
+  for (const std::string& warning : warnings_) absl::StrAppend(&result_, kWarningInResult, warning);
+  CO_RETURN_IF_ERROR(transaction->Put(SummaryKey(summary), summary.SerializeAsString()));
   CO_RETURN_IF_ERROR(DeleteHold(HoldOfJob(run_), transaction));
-  if (request_.incremental())
-    CO_RETURN_IF_ERROR(PutHold({summary.place(), "backup", as_of}, transaction));
+  if (request_.incremental() || known_.held)
+    CO_RETURN_IF_ERROR(PutHold({known_.name, "backup", as_of}, transaction));
   CO_RETURN_IF_ERROR(AuditJob(base_, run_, result_, transaction));
   co_return co_await run_.Succeed(result_, transaction);
 }
@@ -250,19 +444,6 @@ Task<absl::Status> BackupJob::Discard(pb::Manifest head) {
 }
 
 }  // namespace
-
-Task<absl::StatusOr<std::optional<pb::Manifest>>> ReadPredecessor(Archive* archive,
-                                                                  std::string cluster,
-                                                                  pb::Scope scope) {
-  CO_ASSIGN_OR_RETURN(std::optional<pb::Manifest> last, co_await ReadNewest(archive));
-  if (!last || (last->cluster() == cluster && DescribeScope(last->scope()) == DescribeScope(scope)))
-    co_return last;
-  const std::string other = last->cluster() != cluster
-                                ? "another cluster"
-                                : "another scope (" + DescribeScope(last->scope()) + ")";
-  co_return archive->Refuse(sqlstate::kInvalidParameter, last->name() + kManifestFile,
-                            absl::StrCat("belongs to ", other, ": choose another place"));
-}
 
 Task<absl::StatusOr<std::string>> RunBackup(const JobBase* base, JobRun* run) {
   CO_ASSIGN_OR_RETURN(const auto job, co_await BackupJob::Open(base, run));

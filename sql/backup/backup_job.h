@@ -2,10 +2,10 @@
 //
 // It fixes its timestamp and its parent in the job's checkpoint, and holds history for them. Then
 // it reads the spans, and saves its progress in the file UNFINISHED, from which any node can go on.
+// It succeeds only if the backup is whole (BK-WHOLE), and takes a full one if the chain is not.
 #ifndef SQL_BACKUP_BACKUP_JOB_H_
 #define SQL_BACKUP_BACKUP_JOB_H_
 
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,14 +16,11 @@
 
 namespace sql::backup {
 
+// It precedes each warning at the end of the job's result.
+inline constexpr char kWarningInResult[] = "; warning: ";
+
 runtime::Task<absl::StatusOr<std::string>> RunBackup(const JobBase* base, JobRun* run);
 runtime::Task<absl::Status> CleanUpBackup(const JobBase* base, JobRun* run);
-
-// Returns the newest backup of the place, if it has one. Fails if that is of another cluster or
-// scope, because a time must name one state.
-runtime::Task<absl::StatusOr<std::optional<pb::Manifest>>> ReadPredecessor(Archive* archive,
-                                                                           std::string cluster,
-                                                                           pb::Scope scope);
 
 }  // namespace sql::backup
 

@@ -102,7 +102,8 @@ std::optional<std::string> RecordForBackup(const Object* object, const pb::Scope
 
 Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
                                                         const Builtins* builtins,
-                                                        const pb::Manifest* backup) {
+                                                        const pb::Manifest* backup,
+                                                        ScopeFollower* scope) {
   CO_ASSIGN_OR_RETURN(
       const ChangesByTime history,
       co_await ReadCatalogChanges(gateway, Timestamp(backup->since()), Timestamp(backup->as_of())));
@@ -112,7 +113,13 @@ Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
   for (const auto& commit : history) {
     CO_ASSIGN_OR_RETURN(objects, WithResolved(objects, commit.second));
     const Catalog catalog(0, objects);
-    for (const ObjectId id : SelectObjects(catalog, backup->scope())) {
+    if (scope->Advance(catalog) || result.reaches.empty())
+      result.reaches.emplace_back(scope->reach()).set_from(commit.first.nanoseconds());
+    result.names_seen.merge(scope->Names(catalog, /*existing=*/true));
+    std::set<ObjectId> selected;
+    for (const pb::Scope& part : scope->Parts(catalog))
+      selected.merge(SelectObjects(catalog, part));
+    for (const ObjectId id : selected) {
       kept.insert(id);
       // Large objects do not belong to tables.
       if (!backup->scope().tables().empty() && catalog.FindDatabase(id) != nullptr) continue;
@@ -120,6 +127,7 @@ Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
     }
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
   }
+  result.last = std::make_shared<const Catalog>(0, std::move(objects));
   for (const auto& [time, changes] : history) {
     for (const auto& [id, object] : changes) {
       if (id < IdOfRole(0) && !kept.contains(id)) continue;

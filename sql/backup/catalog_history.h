@@ -6,11 +6,13 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/backup/file_format.h"
+#include "sql/backup/reach.h"
 #include "sql/catalog/catalog.h"
 #include "txn/gateway/gateway.h"
 
@@ -19,12 +21,18 @@ namespace sql::backup {
 struct CatalogHistory {
   std::string versions;      // The content of the file.
   std::set<ObjectId> spans;  // Those of all objects that were in the scope at any time.
+  std::vector<pb::Reach> reaches;
+  // The names of the scope that meant an object at any time.
+  std::set<std::string> names_seen;
+  std::shared_ptr<const Catalog> last;  // The whole catalog at the backup's end.
 };
 
 // Leaves out the objects beyond the scope. Roles have their passwords only for the whole cluster.
+// It leads `scope` through all versions of the catalog.
 runtime::Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
                                                                  const Builtins* builtins,
-                                                                 const pb::Manifest* backup);
+                                                                 const pb::Manifest* backup,
+                                                                 ScopeFollower* scope);
 
 absl::StatusOr<std::shared_ptr<const Catalog>> CatalogAt(absl::string_view versions,
                                                          runtime::Timestamp at,

@@ -23,27 +23,23 @@ struct BackupName {
 };
 std::string NameOfBackup(runtime::Timestamp as_of, bool full);
 
+// Whether an error of the Archive is a lasting fault of one file: it is missing, damaged or cannot
+// be read. A store that does not answer is no such fault.
+bool IsFaultOfFile(const absl::Status& error);
+
 // Returns the folders that are named like backups, oldest first. Some may be unfinished.
 runtime::Task<absl::StatusOr<std::vector<BackupName>>> ListBackups(Archive* archive);
 // Returns nullopt for an unfinished backup. One that has lost its manifest is an error.
 runtime::Task<absl::StatusOr<std::optional<pb::Manifest>>> ReadIfFinished(Archive* archive,
                                                                           std::string name);
-// Returns nullopt if no backup is finished.
-runtime::Task<absl::StatusOr<std::optional<pb::Manifest>>> ReadNewest(Archive* archive);
-// Returns the backup that restores this time, or without one the newest.
-runtime::Task<absl::StatusOr<pb::Manifest>> FindBackup(Archive* archive,
-                                                       std::optional<runtime::Timestamp> as_of);
 // Returns a backup's manifest, in which each span also has the files that it needs of the
 // backup's ancestors.
 runtime::Task<absl::StatusOr<pb::Manifest>> ReadChain(Archive* archive, std::string name);
+// Fails unless `child` starts where `parent` ends, and finds there the spans that it continues.
+absl::Status CheckLink(const Archive& archive, const pb::Manifest& parent,
+                       const pb::Manifest& child);
 // Returns null if the backup lacks the span.
 const pb::Span* FindSpan(const pb::Manifest& manifest, uint64_t id);
-
-// Marks a backup as unfinished, and deletes its other files.
-runtime::Task<absl::Status> EmptyBackup(Archive* archive, std::string name);
-// Deletes the backups that no time from `kept` on needs. Returns the name of the oldest one that
-// stays, or "" if all do.
-runtime::Task<absl::StatusOr<std::string>> ExpireBackups(Archive* archive, runtime::Timestamp kept);
 
 }  // namespace sql::backup
 

@@ -17,9 +17,12 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/catalog_history.h"
 #include "sql/backup/chain.h"
+#include "sql/backup/inspection.h"
 #include "sql/backup/job_audit.h"
+#include "sql/backup/left_out.h"
 #include "sql/backup/new_ids.h"
 #include "sql/backup/pieces.h"
+#include "sql/backup/reach.h"
 #include "sql/backup/rebuild.h"
 #include "sql/backup/restore_plan.h"
 #include "sql/backup/selection.h"
@@ -42,23 +45,25 @@ using runtime::Timestamp;
 namespace {
 
 // Completes the request's scope from that of the backup, which has `catalog` at the time `at`.
-absl::Status ResolveScope(const pb::Scope& saved, const Catalog& catalog, Timestamp at,
-                          pb::RestoreRequest* request) {
+absl::Status ResolveScope(const pb::Manifest& saved, const Catalog& catalog, Timestamp at,
+                          pb::RestoreRequest* request, Notes* notes) {
   pb::Scope& scope = *request->mutable_scope();
-  if (scope.database().empty()) scope.set_database(saved.database());
-  if (scope.tables().empty()) *scope.mutable_tables() = saved.tables();
+  RETURN_IF_ERROR(CompleteScope(saved, catalog, at, &scope, notes));
   if (scope.database().empty() && !scope.tables().empty())
     scope.set_database(request->session_database());
-  if (!saved.database().empty() && scope.database() != saved.database())
-    return SqlError(sqlstate::kInvalidDatabase, "the backup has only " + DescribeScope(saved));
   if (scope.database().empty() && !request->into_database().empty())
     return SqlError(sqlstate::kInvalidParameter, "name the database to restore into another one");
   if (scope.tables().empty() && !request->into_schema().empty())
     return SqlError(sqlstate::kInvalidParameter, "name the tables to restore into another schema");
   absl::Status found = CheckScope(catalog, scope);
   if (found.ok()) return found;
-  return SqlError(ReportOf(found).sqlstate,
-                  absl::StrCat(found.message(), " in the backup as of ", ExactText(at)));
+  std::string message = absl::StrCat(found.message(), " in the backup as of ", ExactText(at));
+  for (const pb::LastCopy& copy : saved.last_copies()) {
+    if (copy.last().empty()) continue;
+    absl::StrAppend(&message, "; ", MentionName(saved.scope(), copy.name()),
+                    " existed last in the time up to backup ", copy.last());
+  }
+  return SqlError(ReportOf(found).sqlstate, message);
 }
 
 class RestoreJob {
@@ -70,6 +75,8 @@ class RestoreJob {
   Task<absl::Status> Open();
   Task<absl::StatusOr<std::string>> Verify();
   Task<absl::StatusOr<std::string>> Restore();
+  // Makes the next backup of the place find the damage that this job has met.
+  Task<void> Report(absl::Status error);
 
  private:
   Task<absl::Status> ReadDrops();
@@ -105,6 +112,7 @@ class RestoreJob {
   pb::Manifest chain_;
   std::shared_ptr<const Catalog> backup_;
   CatalogChanges dropped_;  // See Timeline.
+  Notes left_out_;          // Of the backup's scope.
   Renumbering ids_;
   bool resumes_rebuild_ = false;
   StaleTables rebuilt_;
@@ -142,13 +150,13 @@ Task<absl::StatusOr<std::string>> RestoreJob::Verify() {
   CO_RETURN_IF_ERROR(co_await Load(std::move(pieces)));
   for (const pb::File& file : chain_.earlier_files())
     CO_RETURN_IF_ERROR((co_await archive_.ReadData(&file)).status());
-  co_return absl::StrCat("verified backup ", chain_.name(), " of ", DescribeScope(chain_.scope()),
+  co_return absl::StrCat("verified backup ", chain_.name(), " of ", DescribeContents(chain_),
                          " as of ", ExactText(at()), ": all files are intact, and the checksum of ",
                          rows, " rows matches");
 }
 
 Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
-  CO_RETURN_IF_ERROR(ResolveScope(chain_.scope(), *backup_, at(), &request_));
+  CO_RETURN_IF_ERROR(ResolveScope(chain_, *backup_, at(), &request_, &left_out_));
   CO_RETURN_IF_ERROR(co_await ReadDrops());
   if (!state_.has_ids()) CO_RETURN_IF_ERROR(co_await Prepare());
   ids_ = Renumbering(state_.ids());
@@ -175,6 +183,11 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&gateway_, &base_.schema->catalogs(),
                                                    std::bind_front(&RestoreJob::Publish, this)));
   co_return result_;
+}
+
+Task<void> RestoreJob::Report(absl::Status error) {
+  if (IsFaultOfFile(error) && chain_.cluster() == base_.cluster)
+    co_await NoteDamage(&archive_, &chain_, std::move(error));
 }
 
 Task<absl::Status> RestoreJob::ReadDrops() {
@@ -397,6 +410,8 @@ void RestoreJob::DescribeResult(const RestorePlan& plan, const CatalogChanges& c
     notes.push_back(absl::StrCat("the large objects of database \"", database->name,
                                  "\" have the privileges of that time, except for missing roles"));
   }
+  NameLeftOut(*backup_, plan, request_.scope(), &notes);
+  notes.insert(notes.begin(), left_out_.begin(), left_out_.end());
   for (const std::string& note : notes) absl::StrAppend(&result_, "; ", note);
   if (!rebuilt_.tables.empty()) {
     const auto name = [&changes](std::string* text, const auto& table) {
@@ -435,8 +450,14 @@ Task<absl::StatusOr<std::string>> RunRestore(const JobBase* base, RestoreMode mo
   CO_ASSIGN_OR_RETURN(Archive archive,
                       Archive::Open(base->world, base->options->open_store, request.place()));
   RestoreJob job(base, run, request, std::move(archive));
-  CO_RETURN_IF_ERROR(co_await job.Open());
-  co_return co_await (mode == RestoreMode::kVerify ? job.Verify() : job.Restore());
+  absl::StatusOr<std::string> result;
+  if (const absl::Status opened = co_await job.Open(); opened.ok()) {
+    result = co_await (mode == RestoreMode::kVerify ? job.Verify() : job.Restore());
+  } else {
+    result = opened;
+  }
+  co_await job.Report(result.status());
+  co_return result;
 }
 
 Task<absl::Status> CleanUpRestore(const JobBase* base, JobRun* run) {

@@ -12,15 +12,6 @@
 namespace sql::backup {
 namespace {
 
-const Table* FindScopeTable(const Catalog& catalog, ObjectId database, const std::string& name) {
-  const absl::StatusOr<std::vector<std::string>> parts = SplitIdentifiers(name);
-  if (!parts.ok() || parts->empty() || parts->size() > 2) return nullptr;
-  const std::string schema = parts->size() == 2 ? parts->front() : "public";
-  const Object* const found =
-      catalog.objects().Find({NameSpace::kRelation, database, schema, parts->back()});
-  return found == nullptr || found->temporary() ? nullptr : found->As<Table>();
-}
-
 std::vector<ObjectId> BroughtBy(const Catalog& catalog, const Object& object) {
   if (object.As<Table>() == nullptr) return DependenciesOf(catalog, object);
   Table alone = *object.As<Table>();
@@ -59,6 +50,15 @@ std::set<ObjectId> SpansOf(const Catalog& catalog, const Object& object) {
   while (table != nullptr && table->interleave_in) table = catalog.FindTable(*table->interleave_in);
   if (table == nullptr || table->kind != Object::Kind::kStored) return {};
   return {object.id, table->id};
+}
+
+const Table* FindScopeTable(const Catalog& catalog, ObjectId database, const std::string& name) {
+  const absl::StatusOr<std::vector<std::string>> parts = SplitIdentifiers(name);
+  if (!parts.ok() || parts->empty() || parts->size() > 2) return nullptr;
+  const std::string schema = parts->size() == 2 ? parts->front() : "public";
+  const Object* const found =
+      catalog.objects().Find({NameSpace::kRelation, database, schema, parts->back()});
+  return found == nullptr || found->temporary() ? nullptr : found->As<Table>();
 }
 
 absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope) {

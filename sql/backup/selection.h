@@ -20,6 +20,9 @@ std::string DescribeScope(const pb::Scope& scope);
 // and its rows in that of its root.
 std::set<ObjectId> SpansOf(const Catalog& catalog, const Object& object);
 
+// Finds a table by its name in a scope, such as `orders` or `"Shop".orders`. It may return null.
+const Table* FindScopeTable(const Catalog& catalog, ObjectId database, const std::string& name);
+
 // Fails if the catalog lacks the scope's database or one of its tables.
 absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope);
 

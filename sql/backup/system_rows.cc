@@ -5,7 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/backup/archive.h"
-#include "sql/backup/selection.h"
+#include "sql/backup/reach.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/removals.h"
@@ -43,7 +43,7 @@ pb::Summary Summarize(const pb::Manifest& manifest, const pb::Place& place) {
   pb::Summary summary;
   summary.set_name(manifest.name());
   summary.set_place(NameOfPlace(place));
-  summary.set_scope(DescribeScope(manifest.scope()));
+  summary.set_scope(DescribeContents(manifest));
   if (manifest.since() < manifest.as_of()) summary.set_since(manifest.since());
   summary.set_as_of(manifest.as_of());
   summary.set_encrypted(!place.passphrase().empty());
@@ -59,8 +59,9 @@ pb::Summary Summarize(const pb::Manifest& manifest, const pb::Place& place) {
   return summary;
 }
 
-storage::Key SummaryKey(Timestamp as_of) {
-  return SystemKey(SystemRows::kBackups, static_cast<uint64_t>(as_of.nanoseconds()));
+storage::Key SummaryKey(const pb::Summary& summary) {
+  return SystemKey(SystemRows::kBackups, static_cast<uint64_t>(summary.as_of())) +
+         (summary.has_endpoint() ? summary.place() : "");
 }
 
 Task<absl::StatusOr<std::vector<pb::Summary>>> ReadSummaries(txn::Gateway* gateway) {
@@ -80,16 +81,6 @@ Task<absl::StatusOr<Timestamp>> ReadLastBackupTime(txn::Gateway* gateway) {
   CO_ASSIGN_OR_RETURN(const pb::Summary summary,
                       ParseMessage<pb::Summary>(page.rows.front().value));
   co_return Timestamp(summary.as_of());
-}
-
-Task<absl::Status> ForgetSummaries(txn::Gateway* gateway, std::string place, std::string oldest) {
-  CO_ASSIGN_OR_RETURN(const auto summaries, co_await ReadSummaries(gateway));
-  const std::unique_ptr<txn::Transaction> transaction = gateway->Begin();
-  for (const pb::Summary& summary : summaries) {
-    if (summary.place() != place || summary.name() >= oldest) continue;
-    CO_RETURN_IF_ERROR(transaction->Delete(SummaryKey(Timestamp(summary.as_of()))));
-  }
-  co_return (co_await transaction->Commit()).status();
 }
 
 absl::Status OpenFence(txn::Transaction* transaction, uint64_t job,

@@ -23,14 +23,12 @@
 namespace sql::backup {
 
 pb::Summary Summarize(const pb::Manifest& manifest, const pb::Place& place);
-storage::Key SummaryKey(runtime::Timestamp as_of);
+// Two places may have backups of the same time, so a summary with an endpoint has a longer key.
+storage::Key SummaryKey(const pb::Summary& summary);
 // Oldest first.
 runtime::Task<absl::StatusOr<std::vector<pb::Summary>>> ReadSummaries(txn::Gateway* gateway);
 // Returns the time of the newest backup, or 0.
 runtime::Task<absl::StatusOr<runtime::Timestamp>> ReadLastBackupTime(txn::Gateway* gateway);
-// Deletes the summaries of a place whose names sort before `oldest`.
-runtime::Task<absl::Status> ForgetSummaries(txn::Gateway* gateway, std::string place,
-                                            std::string oldest);
 
 // `loading` are the new objects that have spans of their own.
 absl::Status OpenFence(txn::Transaction* transaction, uint64_t job,

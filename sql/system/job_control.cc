@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/check/problems.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/run_statement.h"
 #include "sql/jobs/jobs.h"
@@ -35,20 +36,23 @@ Task<absl::Status> FillJobs(Frame* frame, ViewRows* rows) {
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> jobs,
                       co_await frame->session().database.jobs().List());
   for (const JobRecord& job : jobs) {
-    rows->Add({{"id", Number(job.id)},
-               {"kind", Text(job.spec.kind)},
-               {"description", Text(job.spec.description)},
-               {"user_name", Text(job.spec.user)},
-               {"state", Text(JobStateName(job.state))},
-               {"phase", TextOrNull(job.progress.phase)},
-               {"done", Number(job.progress.done)},
-               {"total", NumberUnlessZero(job.progress.total)},
-               {"node", NumberUnlessZero(job.node.value())},
-               {"runs", Number(job.run)},
-               {"created", TimestamptzValue(job.created)},
-               {"finished", TimestamptzValue(job.finished)},
-               {"schedule", TextOrNull(job.schedule)},
-               {"error", ErrorOfJob(job)}});
+    rows->Add(
+        {{"id", Number(job.id)},
+         {"kind", Text(job.spec.kind)},
+         {"description", Text(job.spec.description)},
+         {"user_name", Text(job.spec.user)},
+         {"state", Text(JobStateName(job.state))},
+         {"phase", TextOrNull(job.progress.phase)},
+         {"done", Number(job.progress.done)},
+         {"total", NumberUnlessZero(job.progress.total)},
+         {"node", NumberUnlessZero(job.node.value())},
+         {"runs", Number(job.run)},
+         {"created", TimestamptzValue(job.created)},
+         {"finished", TimestamptzValue(job.finished)},
+         {"schedule", TextOrNull(job.schedule)},
+         {"error", ErrorOfJob(job)},
+         // The result of a check has keys, which check_problems() shows to those who may see them.
+         {"result", job.spec.kind == check::kJobKind ? Datum() : TextOrNull(job.result)}});
   }
   co_return absl::OkStatus();
 }
@@ -132,11 +136,12 @@ constexpr SystemView kJobViews[] = {
      "jobs",
      "id int8, kind text, description text, user_name text, state text, phase text, done int8, "
      "total int8, node int8, runs int8, created timestamptz, finished timestamptz, schedule text, "
-     "error text",
+     "error text, result text",
      FillJobs,
      0,
      {},
-     runtime::Level::k2},
+     runtime::Level::k2,
+     {{1, runtime::Level::k3}}},
     {15034,
      "isochron",
      "schedules",

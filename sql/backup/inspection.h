@@ -1,0 +1,63 @@
+// Finds out which backups of a place can be restored (BK-WHOLE).
+//
+// A backup is whole if its manifest is intact, the store lists all its files, and its parent is
+// whole. Only a read shows damage within a file. Whoever finds it leaves a note beside the file,
+// and later inspections read that file again.
+#ifndef SQL_BACKUP_INSPECTION_H_
+#define SQL_BACKUP_INSPECTION_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/backup/chain.h"
+
+namespace sql::backup {
+
+// How many of the files a check reads, besides looking them up.
+enum class Reading { kNone, kSample, kAll };
+
+// Checks the files that a manifest lists. With the result of ReadChain(), that is the whole chain.
+runtime::Task<absl::Status> CheckFiles(Archive* archive, const pb::Manifest* manifest,
+                                       Reading reading);
+// Checks a backup and its ancestors.
+runtime::Task<absl::Status> CheckChain(Archive* archive, std::string name, Reading reading);
+// Leaves a note beside the manifest's file that `error` names, if it names one.
+runtime::Task<void> NoteDamage(Archive* archive, const pb::Manifest* manifest, absl::Status error);
+
+struct InspectedBackup {
+  bool whole() const { return finished && problem.ok(); }
+
+  BackupName name;
+  bool finished = true;
+  absl::Status problem = {};
+  std::optional<pb::Summary> summary = {};  // If its manifest can be read.
+};
+
+// Inspects all backups of the place. The result is oldest first.
+runtime::Task<absl::StatusOr<std::vector<InspectedBackup>>> InspectBackups(Archive* archive);
+
+// Returns the backup that restores this time, or without one the newest. Among several that cover
+// the time, it prefers one that is whole.
+runtime::Task<absl::StatusOr<pb::Manifest>> FindBackup(Archive* archive,
+                                                       std::optional<runtime::Timestamp> as_of);
+
+// The list of a place for its operator. Each row has the texts of these columns, and "" for null.
+enum ListedColumn : uint8_t {
+  kListedName,
+  kListedState,
+  kListedScope,
+  kListedSince,
+  kListedAsOf,
+  kListedBytes,
+  kListedProblem
+};
+runtime::Task<absl::StatusOr<std::vector<std::vector<std::string>>>> ListPlace(Archive* archive);
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_INSPECTION_H_

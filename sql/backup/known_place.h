@@ -1,0 +1,59 @@
+// KnownPlace: what the cluster's own rows say about a place, and how that compares with the place.
+//
+// Two stores may have the same bucket and path. The first one that the cluster uses has the name
+// from NameOfPlace(), and each further one also has its endpoint in its name.
+//
+// A directory that is not mounted looks like an empty one. So a schedule leaves a mark in its
+// place, and a node that sees neither the mark nor the last backup does not write (BK-PLACE).
+#ifndef SQL_BACKUP_KNOWN_PLACE_H_
+#define SQL_BACKUP_KNOWN_PLACE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/backup/chain.h"
+#include "sql/backup/reach.h"
+#include "sql/jobs/jobs.h"
+
+namespace sql::backup {
+
+struct KnownPlace {
+  std::string name;  // That of its schedule and its hold, and in isochron.backups.
+  std::string endpoint = {};
+  std::vector<pb::Summary> backups = {};  // Oldest first.
+  std::optional<pb::BackupRequest> schedule = {};
+  bool held = false;  // Whether history is held for its next backup.
+};
+runtime::Task<absl::StatusOr<KnownPlace>> ReadKnownPlace(Jobs* jobs, pb::Place place);
+
+// Writes the mark of a schedule, and deletes earlier ones if it may. The archive needs its key.
+runtime::Task<absl::Status> MarkPlace(Archive* archive, int64_t marked);
+// Whether this node sees the same place as the one that made the schedule, if there is one.
+runtime::Task<absl::StatusOr<bool>> SeesPlace(Archive* archive, const KnownPlace* known);
+
+// The newest backup of a place whose manifest can be read.
+struct Predecessor {
+  std::optional<pb::Manifest> manifest = {};
+  // Why no increment may follow it: a later backup is lost, or the cluster was recovered since.
+  std::string obstacle = {};
+  // The time of the newest finished backup, also if its manifest cannot be read.
+  runtime::Timestamp end = {};
+  bool lacks_known = false;  // The place lacks the folder of a backup that the cluster knows.
+};
+// Fails if the place belongs to another cluster, because a time must name one state.
+runtime::Task<absl::StatusOr<Predecessor>> ReadPredecessor(Archive* archive,
+                                                           const KnownPlace* known,
+                                                           std::string cluster);
+// Fails unless the request has the scope of `last`, by its names or by the objects that they mean.
+absl::Status CheckSameScope(const Archive& archive, const pb::Manifest& last,
+                            const pb::BackupRequest& request, const Catalog& now);
+
+}  // namespace sql::backup
+
+#endif  // SQL_BACKUP_KNOWN_PLACE_H_
