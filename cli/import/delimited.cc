@@ -139,10 +139,7 @@ absl::Status ReadHeader(const TableSample& sample, size_t index, TableBody* body
   if (!body->options.keep_rows && sample.IsUnits(index + 1)) {
     RecordReader units = body->start;
     while (units.line() < sample.rows()[index + 1].line) units.SkipLine();
-    body->skipped_lines.insert(units.line());
-    sheet->notes.push_back(absl::StrCat(
-        "Line ", units.line(),
-        " is skipped as the units of the columns (see --keep-rows): ", Excerpt(units.line_text())));
+    return body->Settle(units.line(), units.line_text(), "the units of the columns", &sheet->notes);
   }
   return absl::OkStatus();
 }

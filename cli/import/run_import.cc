@@ -42,6 +42,14 @@ void AppendCopyRow(const ImportPlan& plan, const SheetRow& row, std::string* out
   out->back() = '\n';
 }
 
+bool UserAgrees(const std::string& question) {
+  std::printf("%s [y/N] ", Printable(question).c_str());
+  std::fflush(stdout);
+  std::string answer;
+  std::getline(std::cin, answer);
+  return absl::StartsWithIgnoreCase(answer, "y");
+}
+
 class Import {
  public:
   Import(const ImportOptions* options, SqlClient* client)
@@ -56,20 +64,18 @@ class Import {
     names.reserve(existing_.size());
     for (const ImportColumn& column : existing_) names.push_back(SqlNameFor(column.name));
     const bool json = !options_.layout.separator && LooksLikeJson(file_->text());
+    const bool asks = !options_.yes && IsTerminal();
+    LayoutOptions layout = options_.layout;
+    if (asks)
+      layout.is_data = [](const std::string& doubt) { return !UserAgrees(doubt + "\nSkip it?"); };
     ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text(), options_.layout, names)
-                                  : ReadDelimited(file_->text(), options_.layout));
+                                  : ReadDelimited(file_->text(), layout));
     ASSIGN_OR_RETURN(plan_, PlanImport(sheet_, existing_, options_.choices));
     if (existing_.empty()) RETURN_IF_ERROR(NoteNamesThatNeedQuotes());
     std::fputs(Printable(Describe()).c_str(), stdout);
     std::fflush(stdout);
     if (options_.dry_run) return absl::OkStatus();
-    if (!options_.yes && IsTerminal()) {
-      std::printf("Import? [y/N] ");
-      std::string answer;
-      std::getline(std::cin, answer);
-      if (!absl::StartsWithIgnoreCase(answer, "y"))
-        return absl::CancelledError("nothing was imported");
-    }
+    if (asks && !UserAgrees("Import?")) return absl::CancelledError("nothing was imported");
     const Stopwatch watch;
     if (const absl::Status loaded = Load(); !loaded.ok()) return Explain(loaded);
     RETURN_IF_ERROR(client_.Ask("COMMIT").status());

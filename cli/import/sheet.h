@@ -76,6 +76,8 @@ struct LayoutOptions {
   bool keep_rows = false;  // Totals, units, comments and footnotes below the header are data.
   bool keep_spaces = false;
   bool short_rows = false;
+  // Asks the user whether a line is data. Without it, a line that may not be stops the import.
+  std::function<bool(const std::string& doubt)> is_data = {};
 };
 
 // `text` must outlive the result. Errors name the line, the cause and the flag that helps.

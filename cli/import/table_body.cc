@@ -57,7 +57,7 @@ class FootnoteFinder {
     const bool after_break = std::exchange(after_break_, false);
     // Breaks say nothing in a file that has one after most rows.
     if (IsFootnote(row, after_break && 2 * breaks_ < rows_)) {
-      lines_.push_back({row.line, text});
+      lines_.push_back({row.line, text, row.cells.size() >= width_ && width_ > 1});
       return true;
     }
     lines_.clear();
@@ -113,6 +113,15 @@ void NoteLines(const BodyLines& lines, absl::string_view predicate,
                                 lines[kQuotedMax].number, " to line ", lines.back().number, "."));
 }
 
+// Whether the row has only text in the typed columns, and stands where a header may: directly below
+// the first one and without a label, or after the file's first gap.
+bool MayBeHeader(const TableSample& sample, const SheetRow& row, size_t rows_before,
+                 bool after_gap) {
+  if (rows_before == 0 ? !row.cells[0].empty() : !after_gap || rows_before < 2) return false;
+  const TableSample::Likeness likeness = sample.LikenessOf(row);
+  return likeness.alike == 0 && likeness.unlike > 0 && row.cells.size() >= sample.width();
+}
+
 void NoteTrimmed(const RecordReader::Trimmed& trimmed, std::vector<std::string>* notes) {
   if (trimmed.count == 0) return;
   notes->push_back(
@@ -130,7 +139,10 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
   FootnoteFinder footnotes(&sample, width);
   BodyLines comments;
   BodyLines headers;
+  BodyLines other_headers;
+  size_t rows = 0;
   size_t empty_rows = 0;
+  size_t rows_before_gap = 0;
   RecordReader::Trimmed trimmed;
   for (SheetRow row; !reader.at_end();) {
     RETURN_IF_ERROR(reader.Read(&row));
@@ -138,27 +150,40 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
     RecordReader::Trimmed in_row = reader.TakeTrimmed();
     const bool may_skip = !options.keep_rows;
     if (row.filled() == 0) {
-      ++empty_rows;
+      if (empty_rows++ == 0) rows_before_gap = rows;
       footnotes.AddBreak();
     } else if (RepeatsHeader(*this, row)) {
       headers.push_back({row.line, text});
     } else if (may_skip && IsCommentRow(*this, sample, row)) {
-      comments.push_back({row.line, text});
+      comments.push_back({row.line, text, row.cells.size() == width});
     } else if (!skipped_lines.contains(row.line)) {
       if (trimmed.count == 0) trimmed.first = std::move(in_row.first);
       trimmed.count += in_row.count;
-      if (may_skip && !footnotes.Add(row, text) && totals.Add(row, text)) footnotes.AddBreak();
+      if (!may_skip || footnotes.Add(row, text)) continue;
+      if (!options.no_header && MayBeHeader(sample, row, rows, rows == rows_before_gap)) {
+        other_headers.push_back({row.line, text, /*doubtful=*/true});
+      } else if (++rows; totals.Add(row, text)) {
+        footnotes.AddBreak();
+      }
     }
   }
-  const auto skip = [&](const BodyLines& lines, absl::string_view predicate) {
-    for (const TotalFinder::Line& line : lines) skipped_lines.insert(line.number);
-    NoteLines(lines, predicate, notes);
+  absl::Status settled;
+  const auto skip = [&](BodyLines lines, absl::string_view what) {
+    for (const TotalFinder::Line& line : lines) {
+      if (!line.doubtful) skipped_lines.insert(line.number);
+      if (line.doubtful && settled.ok()) settled = Settle(line.number, line.text, what, notes);
+    }
+    std::erase_if(lines, [](const TotalFinder::Line& line) { return line.doubtful; });
+    NoteLines(lines, absl::StrCat("is skipped as ", what, " (see --keep-rows)"), notes);
   };
   const TotalFinder::Findings found = totals.Finish();
-  skip(headers, "is skipped, since it repeats the header");
-  skip(comments, "is skipped as a comment (see --keep-rows)");
-  skip(found.totals, "is skipped as a total of other rows (see --keep-rows)");
-  skip(footnotes.Finish(), "is skipped as a footnote (see --keep-rows)");
+  for (const TotalFinder::Line& line : headers) skipped_lines.insert(line.number);
+  NoteLines(headers, "is skipped, since it repeats the header", notes);
+  skip(other_headers, "another header");
+  skip(comments, "a comment");
+  skip(found.totals, "a total of other rows");
+  skip(footnotes.Finish(), "a footnote");
+  RETURN_IF_ERROR(settled);
   NoteLines(found.only_sum, "is imported, although it is the sum of other rows (see --skip-lines)",
             notes);
   NoteLines(found.only_word,
@@ -166,6 +191,19 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
   if (empty_rows > 0)
     notes->push_back(absl::StrCat("Empty rows that are skipped: ", empty_rows, "."));
   NoteTrimmed(trimmed, notes);
+  return absl::OkStatus();
+}
+
+absl::Status TableBody::Settle(size_t line, absl::string_view text, absl::string_view what,
+                               std::vector<std::string>* notes) {
+  const std::string doubt = absl::StrCat(line, " may be data or ", what, ": ", Excerpt(text));
+  if (!options.is_data) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "line ", doubt, "; import it with --keep-rows, or leave it out with --skip-lines ", line));
+  }
+  if (options.is_data("Line " + doubt)) return absl::OkStatus();
+  skipped_lines.insert(line);
+  notes->push_back(absl::StrCat("Line ", line, " is skipped as ", what, ": ", Excerpt(text)));
   return absl::OkStatus();
 }
 

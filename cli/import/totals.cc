@@ -146,6 +146,7 @@ bool TotalFinder::EndsGroup(const Candidate& row) {
 bool TotalFinder::Add(const SheetRow& row, absl::string_view text) {
   Candidate candidate = Examine(row, text);
   if (EndsGroup(candidate)) {
+    candidate.line.doubtful = !candidate.total_word && !candidate.mean_word;
     findings_.totals.push_back(candidate.line);
     last_.reset();
     return true;
@@ -180,7 +181,7 @@ bool TotalFinder::Add(const SheetRow& row, absl::string_view text) {
 
 TotalFinder::Findings TotalFinder::Finish() {
   if (last_ && last_match_.is_beyond_chance() && !last_->dated && !last_->mean_word) {
-    findings_.totals.push_back(last_->line);
+    findings_.totals.push_back({last_->line.number, last_->line.text, !last_->total_word});
   } else if (last_ && last_match_.is_exact() && !last_->mean_word) {
     findings_.only_sum.push_back(last_->line);
   } else if (last_ && last_->total_word && !last_->only_total_word) {

@@ -2,8 +2,8 @@
 //
 // A total has a number that is the sum of the rows above it, back to the start or to an earlier
 // total. Since 10, 20, 30 can be chance, it needs one more sign: a word such as "Total", a missing
-// label, or the last place in the table and too many digits for chance. A row with only the sum or
-// only the word is reported as a suspect, and stays.
+// label, or the last place in the table and too many digits for chance. Without the word it is
+// doubtful. Any other row with only the sum or only the word is reported as a suspect, and stays.
 #ifndef CLI_IMPORT_TOTALS_H_
 #define CLI_IMPORT_TOTALS_H_
 
@@ -28,6 +28,7 @@ class TotalFinder {
   struct Line {
     size_t number = 0;
     absl::string_view text = {};
+    bool doubtful = false;  // It may well be data, so the user must decide.
   };
   struct Findings {
     std::vector<Line> totals;

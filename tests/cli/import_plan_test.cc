@@ -92,6 +92,12 @@ void ExpectImports(const std::vector<FileCase>& cases, const ImportFlags& flags 
   }
 }
 
+// The user answers that each doubtful line is no data.
+ImportFlags SkippingInDoubt(LayoutOptions layout = {}) {
+  layout.is_data = [](const std::string&) { return false; };
+  return {.layout = std::move(layout)};
+}
+
 TEST(ImportValues, CodesStayText) {
   for (const char* values : {"10.200.130.140 / 10.200.130.141",
                              "172.116.254.100 / 8.120.120.120",
@@ -260,27 +266,32 @@ TEST(ImportIntoTable, WhatTheTypeRewritesIsShown) {
 TEST(ImportRows, TotalsAreFoundByArithmetic) {
   const std::string head = "shop;sold\nA;15\nB;27\n";
   const std::string two = "A|15 / B|27";
-  ExpectImports({
-      {head + "Total sold;42\n", two, "Line 4 is skipped as a total"},
-      {head + "Insgesamt;42\nAverage;21\n", two, "Line 5 is skipped as a total"},
-      {head + ";42\n", two, "Line 4 is skipped as a total"},
-      {head + "Sum;42\nC;8\nSum;8\nSum;50\n", two + " / C|8", "Line 4 is skipped as a total"},
-      {"shop;sold\nTotal;42\nA;15\nB;27\n", two, "Line 2 is skipped as a total"},
-      {head + "C;42\n", two + " / C|42", "Line 4 is imported, although it is the sum"},
-      {head + "Somme;57\n", two + " / Somme|57", "Line 4 is imported, since it is not the sum"},
-      {head + "Total Wine;9\nC;1\n", two + " / Total Wine|9 / C|1", ""},
-      {"id;name\n1;a\n2;b\n3;c\n", "1|a / 2|b / 3|c", ""},
-      {"id;name\n1;a\n2;b\n3;\n", "1|a / 2|b / 3|NULL", ""},
-      {"id;name\n1;a\n2;Sum 41\n3;Total Wine\n4;d\n", "1|a / 2|Sum 41 / 3|Total Wine / 4|d", ""},
-      {"x;y\n2;5\n4;6\n6;\n7;1\n", "2|5 / 4|6 / 6|NULL / 7|1", ""},
-      {"rating;stars\ngood;4\npoor;2\naverage;3\n", "good|4 / poor|2 / average|3", ""},
-      {"land;km\nA;1204\nB;877\nWorld;2081\n", "A|1204 / B|877", "Line 4 is skipped as a total"},
-      {"day;paid\n2024-01-01;1204\n2024-01-02;877\n2024-01-03;2081\n",
-       "2024-01-01|1204 / 2024-01-02|877 / 2024-01-03|2081", "Line 4 is imported, although"},
-      {"what;each;all\nA;2;1.000,50 €\nB;3;2,25 €\nSumme;2,5;1.002,75 €\n",
-       "A|2|1000.50 / B|3|2.25", "Line 4 is skipped as a total"},
-      {"who;share\nA;33.3\nB;33.3\nC;33.3\nTotal;100.0\n", "A|33.3 / B|33.3 / C|33.3", "Line 5"},
-  });
+  ExpectImports(
+      {
+          {head + "Total sold;42\n", two, "Line 4 is skipped as a total"},
+          {head + "Insgesamt;42\nAverage;21\n", two, "Line 5 is skipped as a total"},
+          {head + ";42\n", two, "Line 4 is skipped as a total"},
+          {head + "Sum;42\nC;8\nSum;8\nSum;50\n", two + " / C|8", "Line 4 is skipped as a total"},
+          {"shop;sold\nTotal;42\nA;15\nB;27\n", two, "Line 2 is skipped as a total"},
+          {head + "C;42\n", two + " / C|42", "Line 4 is imported, although it is the sum"},
+          {head + "Somme;57\n", two + " / Somme|57", "Line 4 is imported, since it is not the sum"},
+          {head + "Total Wine;9\nC;1\n", two + " / Total Wine|9 / C|1", ""},
+          {"id;name\n1;a\n2;b\n3;c\n", "1|a / 2|b / 3|c", ""},
+          {"id;name\n1;a\n2;b\n3;\n", "1|a / 2|b / 3|NULL", ""},
+          {"id;name\n1;a\n2;Sum 41\n3;Total Wine\n4;d\n", "1|a / 2|Sum 41 / 3|Total Wine / 4|d",
+           ""},
+          {"x;y\n2;5\n4;6\n6;\n7;1\n", "2|5 / 4|6 / 6|NULL / 7|1", ""},
+          {"rating;stars\ngood;4\npoor;2\naverage;3\n", "good|4 / poor|2 / average|3", ""},
+          {"land;km\nA;1204\nB;877\nWorld;2081\n", "A|1204 / B|877",
+           "Line 4 is skipped as a total"},
+          {"day;paid\n2024-01-01;1204\n2024-01-02;877\n2024-01-03;2081\n",
+           "2024-01-01|1204 / 2024-01-02|877 / 2024-01-03|2081", "Line 4 is imported, although"},
+          {"what;each;all\nA;2;1.000,50 €\nB;3;2,25 €\nSumme;2,5;1.002,75 €\n",
+           "A|2|1000.50 / B|3|2.25", "Line 4 is skipped as a total"},
+          {"who;share\nA;33.3\nB;33.3\nC;33.3\nTotal;100.0\n", "A|33.3 / B|33.3 / C|33.3",
+           "Line 5"},
+      },
+      SkippingInDoubt());
   ExpectImports({{head + "Total;42\n", two + " / Total|42", ""}}, {.layout = {.keep_rows = true}});
   ExpectImports({{head + "C\nD\n", two, ""}}, {.layout = {.skip_lines = {{4, 5}}}});
 }
@@ -294,8 +305,8 @@ TEST(ImportRows, FootnotesAndCommentsAreNotRows) {
       {head + "\nNote: sales, not orders\n", "A|15 / B|27", "Line 5 is skipped as a footnote"},
       {"# made by us, today\nshop,sold\nA,15\n# closed, for now\nB,27\n", "A|15 / B|27",
        "Line 4 is skipped as a comment", "shop text, sold bigint"}};
-  ExpectImports(footnotes);
-  ExpectImports(footnotes, {.layout = {.short_rows = true}});
+  ExpectImports(footnotes, SkippingInDoubt());
+  ExpectImports(footnotes, SkippingInDoubt({.short_rows = true}));
   ExpectImports({
       {head + "C\n", "error", "line 4 has 1 of 2 fields"},
       {head + "C,\n", "A|15 / B|27 / C|NULL", ""},
@@ -305,30 +316,54 @@ TEST(ImportRows, FootnotesAndCommentsAreNotRows) {
 }
 
 TEST(ImportRows, TheHeaderDiffersFromTheRowsBelow) {
-  ExpectImports({
-      {"make,,colour\nFiat,Uno,red\n", "Fiat|Uno|red", "", "make text, column_2 text, colour text"},
-      {",sold\nA,1\nB,2\n", "A|1 / B|2", "", "column_1 text, sold bigint"},
-      {"author\nPoe, Edgar\nHomer\nEliot, George\n", "Poe, Edgar / Homer / Eliot, George", ""},
-      {"price\n1,5\n2,25\n", "1.5 / 2.25", "becomes"},
-      {"Sales\nshop, sold\nA, 1\n", "A|1", "Line 1 is skipped", "shop text, sold bigint"},
-      {"Owner:;Kim\nYear:;2024\nwhat;paid\nrent;5\n", "rent|5", "Line 2 is skipped"},
-      {"Owner;Kim\nBranch;West\nDay;Paid\n2024-05-13;5\n", "2024-05-13|5", "Line 2 is skipped"},
-      {"Sales,,Cost,\nQ1,Q2,Q3,Q4\n5,6,7,9\n", "5|6|7|9", "Line 1 is skipped"},
-      {"Place,,Size\ncity,land,km\nUlm,DE,119\n", "Ulm|DE|119", "Line 1 is skipped"},
-      {"city,rank\n,-\nUlm,4\n", "Ulm|4", "Line 2 is skipped as the units"},
-      {"# x,y\n4,5\n", "4|5", "", "x bigint, y bigint"},
-      {"name,math,art\nKim,absent,ill\nLee,3,4\n", "Kim|absent|ill / Lee|3|4", "differs"},
-      {"city,2010,2020\nUlm,122,126\n", "Ulm|122|126", "", "city text, 2010 bigint, 2020 bigint"},
-      {"city,1/22/20,1/23/20\nUlm,4,9\n", "Ulm|4|9", ""},
-      {"day,wind,rain\n,m/s,mm\n2024-01-01,4,0\n", "2024-01-01|4|0",
-       "Line 2 is skipped as the units"},
-      {"part,mass\n,[kg]\nbolt,4\n", "bolt|4", "Line 2 is skipped as the units"},
-      {"Kim,1990,1995\nLee,1985,1999\n", "error", "--no-header"},
-      {"Kim,kim@example.org\nLee,lee@example.org\n", "error", "--no-header"},
-      {"Kim,true\nLee,false\n", "error", "--no-header"},
-      {"Kim,Ulm\nLee,Ulm\n", "Lee|Ulm", R"("Ulm" has the form of the values)"},
-      {"AB-12,bolt\nC-7,nut\n", "C-7|nut", R"("AB-12" has the form of the values)"},
-  });
+  ExpectImports(
+      {
+          {"make,,colour\nFiat,Uno,red\n", "Fiat|Uno|red", "",
+           "make text, column_2 text, colour text"},
+          {",sold\nA,1\nB,2\n", "A|1 / B|2", "", "column_1 text, sold bigint"},
+          {"author\nPoe, Edgar\nHomer\nEliot, George\n", "Poe, Edgar / Homer / Eliot, George", ""},
+          {"price\n1,5\n2,25\n", "1.5 / 2.25", "becomes"},
+          {"Sales\nshop, sold\nA, 1\n", "A|1", "Line 1 is skipped", "shop text, sold bigint"},
+          {"Owner:;Kim\nYear:;2024\nwhat;paid\nrent;5\n", "rent|5", "Line 2 is skipped"},
+          {"Owner;Kim\nBranch;West\nDay;Paid\n2024-05-13;5\n", "2024-05-13|5", "Line 2 is skipped"},
+          {"Sales,,Cost,\nQ1,Q2,Q3,Q4\n5,6,7,9\n", "5|6|7|9", "Line 1 is skipped"},
+          {"Place,,Size\ncity,land,km\nUlm,DE,119\n", "Ulm|DE|119", "Line 1 is skipped"},
+          {"city,rank\n,-\nUlm,4\n", "Ulm|4", "Line 2 is skipped as the units"},
+          {"# x,y\n4,5\n", "4|5", "", "x bigint, y bigint"},
+          {"name,math,art\nKim,absent,ill\nLee,3,4\n", "Kim|absent|ill / Lee|3|4", "differs"},
+          {"city,2010,2020\nUlm,122,126\n", "Ulm|122|126", "",
+           "city text, 2010 bigint, 2020 bigint"},
+          {"city,1/22/20,1/23/20\nUlm,4,9\n", "Ulm|4|9", ""},
+          {"day,wind,rain\n,m/s,mm\n2024-01-01,4,0\n", "2024-01-01|4|0",
+           "Line 2 is skipped as the units"},
+          {"part,mass\n,[kg]\nbolt,4\n", "bolt|4", "Line 2 is skipped as the units"},
+          {"Kim,1990,1995\nLee,1985,1999\n", "error", "--no-header"},
+          {"Kim,kim@example.org\nLee,lee@example.org\n", "error", "--no-header"},
+          {"Kim,true\nLee,false\n", "error", "--no-header"},
+          {"Kim,Ulm\nLee,Ulm\n", "Lee|Ulm", R"("Ulm" has the form of the values)"},
+          {"AB-12,bolt\nC-7,nut\n", "C-7|nut", R"("AB-12" has the form of the values)"},
+      },
+      SkippingInDoubt());
+}
+
+TEST(ImportRows, ARowWithAllItsFieldsIsNotDroppedOnAGuess) {
+  const std::vector<FileCase> doubtful = {
+      {"book,year\nEmma,1815\nUlysses,1922\nDune: Messiah,\n", "error", "--skip-lines 4"},
+      {"who,points\nA,130\nB,75\nC,60\nD,265\n", "error", "line 5 may be data or a total"},
+      {"who,points\nA,15\nB,27\n,42\n", "error", "line 4 may be data or a total"},
+      {"well,iron,tin\n,ND,ND\nB,2.1,3.0\nC,3.2,4.4\n", "error", "line 2 may be data or the units"},
+      {"tag,uses\n# one,many\nb,2\nc,3\n", "error", "line 2 may be data or a comment"},
+      {"no;town;votes;\n;;earlier;present\n;;counted;guessed\n1;A;5;6\n2;B;7;9\n", "error",
+       "may be data or another header"},
+      {"town,sales\nA,10\nB,25\n\ntown,costs\nA,4\nB,7\n", "error",
+       "line 5 may be data or another header"}};
+  ExpectImports(doubtful);
+  for (const FileCase& one : doubtful)
+    EXPECT_NE(ImportText(one.text, {.layout = {.keep_rows = true}}).rows, "error") << one.text;
+  const auto is_data = [](const std::string&) { return true; };
+  ExpectImports({{doubtful[1].text, "A|130 / B|75 / C|60 / D|265", ""}},
+                {.layout = {.is_data = is_data}});
+  ExpectImports({{"who,points\nA,15\nB,27\nTotal,42\nSource: us\n", "A|15 / B|27", "Line 5"}});
 }
 
 TEST(ImportRows, QuotesBetweenTabsMayBeText) {
