@@ -206,6 +206,7 @@ struct SqlClient::Connection {
   SqlTarget target;
   const SqlHearer* hearer = nullptr;  // The callbacks of the running statements.
   std::optional<ServerProgress> progress;
+  bool copied_out = false;  // The next result ends a COPY TO STDOUT.
 };
 
 SqlClient::SqlClient(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}
@@ -354,12 +355,16 @@ std::string QuotedText(const std::string& text) {
 
 absl::Status SqlClient::TakeAnswer(void* result, const SqlHearer& hearer) {
   const auto* const answer = static_cast<const PGresult*>(result);
+  const bool copied_out =
+      std::exchange(connection_->copied_out, PQresultStatus(answer) == PGRES_COPY_OUT);
   switch (PQresultStatus(answer)) {
     case PGRES_EMPTY_QUERY:
       return absl::OkStatus();
     case PGRES_COMMAND_OK:
       if (!hearer.answer) return absl::OkStatus();
-      hearer.answer({.table = std::nullopt, .tag = PQcmdStatus(static_cast<PGresult*>(result))});
+      hearer.answer({.table = std::nullopt,
+                     .tag = PQcmdStatus(static_cast<PGresult*>(result)),
+                     .follows_copied_rows = copied_out});
       return absl::OkStatus();
     case PGRES_TUPLES_OK:
       if (!hearer.answer) return absl::OkStatus();

@@ -20,7 +20,8 @@ namespace cli {
 // The result of one statement.
 struct SqlAnswer {
   std::optional<ResultTable> table;
-  std::string tag;  // The command tag, such as "INSERT 0 1".
+  std::string tag;                   // The command tag, such as "INSERT 0 1".
+  bool follows_copied_rows = false;  // The statement was COPY TO STDOUT.
 };
 
 using CopySender = std::function<absl::Status(const std::string& data)>;

@@ -30,7 +30,8 @@ constexpr char kRelationsFrom[] =
     "pg_class o JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ";
 constexpr char kRelationKind[] =
     "CASE relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' "
-    "WHEN 'i' THEN 'index' WHEN 'S' THEN 'sequence' ELSE 'composite type' END";
+    "WHEN 'i' THEN 'index' WHEN 'S' THEN 'sequence' WHEN 'p' THEN 'partitioned table' "
+    "WHEN 'I' THEN 'partitioned index' ELSE 'composite type' END";
 constexpr char kUserSchemas[] = "nspname NOT IN ('pg_catalog', 'information_schema', 'isochron')";
 
 const std::vector<Listing>& OtherListings() {
@@ -43,16 +44,35 @@ const std::vector<Listing>& OtherListings() {
        "shobj_description(oid, 'pg_database') AS description",
        "pg_database o WHERE true", "datname"},
       {"\\du",
-       R"(rolname AS "role", rolcanlogin AS "can log in", rolpassword IS NOT NULL AS "has a password")",
-       "shobj_description(oid, 'pg_authid') AS description", "pg_authid o WHERE true", "rolname"},
+       R"(rolname AS "role", rolcanlogin AS "can log in", rolpassword IS NOT NULL AS "has a password", )"
+       "concat_ws(', ', CASE WHEN rolsuper THEN 'Superuser' END, CASE WHEN NOT rolinherit THEN "
+       "'No inheritance' END, CASE WHEN rolcreaterole THEN 'Create role' END, CASE WHEN "
+       "rolcreatedb THEN 'Create DB' END, CASE WHEN rolreplication THEN 'Replication' END, CASE "
+       "WHEN rolbypassrls THEN 'Bypass RLS' END, CASE WHEN rolconnlimit >= 0 THEN rolconnlimit || "
+       "' connections' END, 'Password valid until ' || rolvaliduntil) AS attributes, ARRAY(SELECT "
+       "pg_get_userbyid(roleid) FROM pg_auth_members WHERE member = o.oid ORDER BY 1) AS "
+       "\"member of\"",
+       "shobj_description(oid, 'pg_authid') AS description", "pg_authid o WHERE true", "rolname",
+       "", "rolname !~ '^pg_'"},
+      {"\\dp",
+       "nspname AS schema, relname AS name, array_to_string(relacl, ', ') AS privileges, (SELECT "
+       "string_agg(attname || ': ' || array_to_string(attacl, ', '), '; ' ORDER BY attnum) FROM "
+       "pg_attribute WHERE attrelid = o.oid AND NOT attisdropped) AS \"column privileges\", "
+       "(SELECT "
+       "string_agg(polname, ', ' ORDER BY polname) FROM pg_policy WHERE polrelid = o.oid) AS "
+       "policies",
+       "pg_get_userbyid(relowner) AS owner",
+       kRelationsFrom + std::string("('r', 'p', 'v', 'm', 'S')"), "relname",
+       "pg_table_is_visible(o.oid)", kUserSchemas},
       {"\\df",
        "nspname AS schema, proname AS function, pg_get_function_arguments(o.oid) AS arguments, "
        "pg_get_function_result(o.oid) AS result",
-       "CASE prokind WHEN 'a' THEN 'aggregate' WHEN 'w' THEN 'window' ELSE 'function' END AS kind, "
+       "CASE prokind WHEN 'a' THEN 'aggregate' WHEN 'w' THEN 'window' WHEN 'p' THEN 'procedure' "
+       "ELSE 'function' END AS kind, "
        "CASE provolatile WHEN 'i' THEN 'immutable' WHEN 's' THEN 'stable' ELSE 'volatile' END AS "
        "volatility",
        "pg_proc o JOIN pg_namespace n ON n.oid = pronamespace WHERE true", "proname",
-       "pg_function_is_visible(o.oid)", "nspname NOT IN ('pg_catalog', 'information_schema')"},
+       "pg_function_is_visible(o.oid)", kUserSchemas},
       {"\\dT", "nspname AS schema, format_type(o.oid, NULL) AS type",
        "(SELECT string_agg(enumlabel, ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = "
        "o.oid) AS elements, obj_description(o.oid, 'pg_type') AS description",
@@ -79,10 +99,10 @@ struct RelationLetter {
   const char* kinds;
   const char* title;
 };
-constexpr RelationLetter kRelationLetters[] = {{'t', "'r'", "table"},
+constexpr RelationLetter kRelationLetters[] = {{'t', "'r', 'p'", "table"},
                                                {'v', "'v', 'm'", "view"},
                                                {'m', "'m'", "view"},
-                                               {'i', "'i'", "index"},
+                                               {'i', "'i', 'I'", "index"},
                                                {'s', "'S'", "sequence"}};
 
 // `letters` selects the kinds of relations, as in \dtv.
@@ -119,6 +139,7 @@ struct DescribeRequest {
       if (c != '+' && c != 'S') name.push_back(c);
     }
     if (name == "\\list") name = "\\l";
+    if (name == "\\z") name = "\\dp";
     if (name == "\\dg") name = "\\du";
   }
 
@@ -170,17 +191,42 @@ constexpr char kSequenceQuery[] =
     "maximum, seqincrement AS increment, seqcycle AS cycles, seqcache AS cache FROM pg_sequence "
     "WHERE seqrelid = $0";
 constexpr Section kSections[] = {
-    {"rmi", "Indexes",
+    {"p", "", "SELECT pg_get_partkeydef($0::oid) AS \"partition key\""},
+    {"p", "Partitions",
+     "SELECT inhrelid::regclass::text AS partition, pg_get_expr(relpartbound, oid) AS bound FROM "
+     "pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhparent = $0 ORDER BY 1"},
+    {"rp", "",
+     "SELECT inhparent::regclass AS \"partition of\", pg_get_expr(relpartbound, oid) AS bound FROM "
+     "pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhrelid = $0"},
+    {"rpmiI", "Indexes",
      "SELECT relname AS index, pg_get_indexdef(indexrelid) AS definition FROM pg_index JOIN "
      "pg_class c ON c.oid = indexrelid WHERE $0 IN (indrelid, indexrelid) ORDER BY 1"},
-    {"r", "Constraints",
+    {"rp", "Constraints",
      "SELECT conname AS constraint, pg_get_constraintdef(oid) AS definition FROM pg_constraint "
-     "WHERE contype IN ('c', 'f') AND conrelid = $0 ORDER BY 1"},
-    {"r", "Referenced by",
+     "WHERE contype IN ('c', 'f', 'x') AND conrelid = $0 ORDER BY 1"},
+    {"rp", "Referenced by",
      "SELECT conrelid::regclass::text AS table, conname AS constraint, pg_get_constraintdef(oid) "
      "AS definition FROM pg_constraint WHERE contype = 'f' AND confrelid = $0 ORDER BY 1, 2"},
+    {"rp", "",
+     "SELECT CASE WHEN NOT relrowsecurity THEN 'disabled' WHEN relforcerowsecurity THEN 'forced' "
+     "ELSE 'enabled' END AS \"row security\" FROM pg_class WHERE oid = $0 AND (relrowsecurity OR "
+     "oid IN (SELECT polrelid FROM pg_policy))"},
+    {"rp", "Policies",
+     "SELECT policyname AS policy, permissive AS kind, cmd AS command, roles, qual AS using, "
+     "with_check AS \"with check\" FROM pg_policies WHERE format('%I.%I', schemaname, tablename) = "
+     "(SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_class WHERE oid = $0) "
+     "ORDER BY 1"},
+    {"rpv", "Triggers",
+     "SELECT tgname AS trigger, pg_get_triggerdef(oid, true) AS definition, CASE tgenabled WHEN "
+     "'D' "
+     "THEN 'never' WHEN 'R' THEN 'on replicas' WHEN 'A' THEN 'always' ELSE 'on the origin' END AS "
+     "fires FROM pg_trigger WHERE tgrelid = $0 AND NOT tgisinternal ORDER BY 1"},
+    {"rp", "Publications",
+     "SELECT pubname AS publication, attnames AS columns, rowfilter AS where FROM "
+     "pg_publication_tables WHERE format('%I.%I', schemaname, tablename) = (SELECT format('%s.%I', "
+     "relnamespace::regnamespace, relname) FROM pg_class WHERE oid = $0) ORDER BY 1"},
     {"vm", "", "SELECT pg_get_viewdef($0::oid) AS definition", true},
-    {"rmi", "",
+    {"rpmiI", "",
      "SELECT pg_size_pretty(pg_table_size(oid)) AS size, array_to_string(reloptions, ', ') AS "
      "options, obj_description(oid, 'pg_class') AS description FROM pg_class WHERE oid = $0",
      true},
@@ -190,7 +236,7 @@ constexpr Section kSections[] = {
 absl::StatusOr<ResultTable> FindRelations(const std::string& pattern, const CatalogQuery& ask) {
   const std::string query = absl::StrCat("SELECT o.oid, relkind, format('%s \"%s.%s\"', ",
                                          kRelationKind, ", nspname, relname) FROM ", kRelationsFrom,
-                                         "('r', 'v', 'm', 'i', 'S', 'c') AND ");
+                                         "('r', 'p', 'v', 'm', 'i', 'I', 'S', 'c') AND ");
   ASSIGN_OR_RETURN(const std::string condition, ConditionOf(pattern, *RelationListing("t")));
   ASSIGN_OR_RETURN(ResultTable found, ask(query + condition + " ORDER BY nspname, relname"));
   if (!found.rows.empty()) return found;
@@ -277,6 +323,14 @@ absl::StatusOr<std::string> DefinitionOfView(const std::string& name, const Cata
                        kRelationsFrom, "('v') AND o.oid = ", QuotedText(name), "::regclass")));
   if (found.rows.empty()) return absl::InvalidArgumentError(name + " is not a view");
   return found.rows[0][0].value_or("");
+}
+
+absl::StatusOr<std::string> DefinitionOfRoutine(const std::string& name, const CatalogQuery& ask) {
+  ASSIGN_OR_RETURN(
+      const ResultTable found,
+      ask(absl::StrCat("SELECT pg_get_functiondef(", QuotedText(name),
+                       absl::StrContains(name, '(') ? "::regprocedure)" : "::regproc)")));
+  return std::string(absl::StripSuffix(found.rows.at(0).at(0).value_or(""), "\n"));
 }
 
 }  // namespace cli

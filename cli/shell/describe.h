@@ -34,6 +34,8 @@ absl::StatusOr<std::vector<Description>> DescribeObjects(absl::string_view comma
 
 // Returns the CREATE statement of the view with this SQL name.
 absl::StatusOr<std::string> DefinitionOfView(const std::string& name, const CatalogQuery& ask);
+// The same for a function or procedure. An overloaded name needs the types of its arguments.
+absl::StatusOr<std::string> DefinitionOfRoutine(const std::string& name, const CatalogQuery& ask);
 
 }  // namespace cli
 

@@ -33,7 +33,7 @@ namespace {
 // The commands of psql that this shell lacks, besides those that start with \d.
 constexpr absl::string_view kOnlyInPsql =
     " \\copyright \\crosstabview \\ef \\ev \\H \\html \\lo_export \\lo_import \\lo_list "
-    "\\lo_unlink \\s \\sf \\sf+ \\T \\z ";
+    "\\lo_unlink \\s \\sf+ \\T ";
 
 bool IsListed(absl::string_view names, absl::string_view name) {
   return absl::StrContains(absl::StrCat(" ", names, " "), absl::StrCat(" ", name, " "));
@@ -72,8 +72,9 @@ const std::vector<ShellCommands::Command>& ShellCommands::All() {
     {"\\di \\ds \\dn", "[PATTERN]", "list indexes, sequences, schemas", &C::Describe, 1},
     {"\\df \\dT \\dD", "[PATTERN]", "list functions, types, domains", &C::Describe, 1},
     {"\\l \\du \\dx", "[PATTERN]", "list databases, roles, extensions", &C::Describe, 1},
+    {"\\dp \\z", "[PATTERN]", "list the privileges of relations", &C::Describe, 1},
     {"\\dconfig", "[PATTERN]", "list changed settings, or those that match", &C::Describe, 1},
-    {"\\sv", "VIEW", "show a view's definition", &C::ShowView, 1},
+    {"\\sv \\sf", "NAME", "show the definition of a view, a function", &C::ShowDefinition, kAny},
     {"\\timeline", "", "show where the last transaction spent its time", &C::Timeline},
     {"\\shards", "", "show the shards, their keys and their replicas", &C::Shards},
     {"\\truetime", "", "show each node's clock interval", &C::TrueTime},
@@ -369,9 +370,10 @@ absl::Status ShellCommands::Describe() {
   return absl::OkStatus();
 }
 
-absl::Status ShellCommands::ShowView() {
+absl::Status ShellCommands::ShowDefinition() {
+  const auto find = name_ == "\\sf" ? DefinitionOfRoutine : DefinitionOfView;
   ASSIGN_OR_RETURN(const std::string definition,
-                   DefinitionOfView(Joined(), std::bind_front(&ShellSession::Ask, &session_)));
+                   find(Joined(), std::bind_front(&ShellSession::Ask, &session_)));
   return session_.Page(definition + "\n");
 }
 

@@ -53,7 +53,7 @@ class ShellCommands {
 
   // --- The catalog and the cluster ---
   absl::Status Describe();
-  absl::Status ShowView();
+  absl::Status ShowDefinition();
   absl::Status Shards();
   absl::Status Timeline();
   absl::Status TrueTime();

@@ -170,7 +170,11 @@ absl::Status ShellSession::Send(const std::string& statement, const Redirection&
                                 std::vector<SqlAnswer>* answers) {
   ProgressLine progress;
   SqlHearer hearer;
-  hearer.answer = [&](SqlAnswer answer) { answers->push_back(std::move(answer)); };
+  ShellOutput& rows = redirection.output != nullptr ? *redirection.output : output;
+  hearer.answer = [&](SqlAnswer answer) {
+    answer.follows_copied_rows &= !rows.redirected();
+    answers->push_back(std::move(answer));
+  };
   hearer.notice = [&](const std::string& text) {
     progress.Erase();
     std::fputs(Styled(Printable(text), "33", stderr).c_str(), stderr);
@@ -180,7 +184,7 @@ absl::Status ShellSession::Send(const std::string& statement, const Redirection&
   };
   hearer.copy_out = [&](const std::string& data) {
     progress.Erase();
-    (redirection.output != nullptr ? redirection.output : &output)->Write(data);
+    rows.Write(data);
   };
   hearer.waiting = [&] {
     const std::string state = progress.shown() ? client_->Progress() : "";
@@ -211,7 +215,8 @@ void ShellSession::NoteOutcome(const absl::Status& done, const std::string& tag)
 absl::Status ShellSession::PrintAnswer(SqlAnswer answer, const Redirection& redirection) {
   const PrintOptions& options = redirection.print != nullptr ? *redirection.print : print;
   if (!answer.table) {
-    if (!options.style.only_rows) Tell(answer.tag);
+    // Behind the rows of a COPY, the tag would pass for one more.
+    if (!options.style.only_rows && !answer.follows_copied_rows) Tell(answer.tag);
     return absl::OkStatus();
   }
   if (redirection.rows != nullptr) {

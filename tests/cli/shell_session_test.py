@@ -161,6 +161,37 @@ class Shell(unittest.TestCase):
                 self.assertRegex(output, shown)
                 self.assertNotIn("ERROR", output)
 
+    def test_describing_says_what_psql_says(self):
+        self.node.sql("""
+            CREATE TABLE m (a int PRIMARY KEY, b int) PARTITION BY RANGE (a);
+            CREATE TABLE low PARTITION OF m FOR VALUES FROM (1) TO (9);
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+            CREATE TRIGGER guard BEFORE INSERT ON m FOR EACH ROW EXECUTE FUNCTION keep();
+            CREATE ROLE staff; CREATE ROLE ada CREATEDB IN ROLE staff; GRANT SELECT ON m TO ada;
+            GRANT UPDATE (b) ON m TO staff; ALTER TABLE m ENABLE ROW LEVEL SECURITY;
+            CREATE POLICY own ON m USING (b > 3); CREATE PUBLICATION news FOR TABLE low""")
+        psql = ["psql", "-X", f"postgresql://isochron@{self.node.sql_address}"]
+        for command, facts in {
+            "\\d": ["partitioned table"], "\\di": ["m_pkey", "low_pkey"],
+            "\\d m": ["Partitioned table", "m_pkey", "RANGE (a)", "own", "b > 3", "guard"],
+            "\\d+ m": ["low", "FOR VALUES FROM (1) TO (9)"],
+            "\\d low": ["FOR VALUES FROM (1) TO (9)", "news"], "\\df": ["keep"],
+            "\\du": ["Superuser", "Create DB", "{staff}"], "\\sf keep": ["RETURN new"],
+            "\\dp m": ["ada=r/isochron", "staff=w/isochron", "own"],
+        }.items():
+            for client in psql, self.shell:
+                with self.subTest(command=command, client=client[0]):
+                    output = self.run_command(*client, "-c", command)
+                    self.assertEqual([], [fact for fact in facts if fact not in output], output)
+                    self.assertNotRegex(output, "ERROR|pg_monitor|finalize")
+
+    def test_an_export_has_no_false_row(self):
+        self.node.sql("INSERT INTO t VALUES ('a')")
+        for command, shown in [("COPY t TO STDOUT CSV", "a\n"), ("\\copy t TO STDOUT", "a\n"),
+                               ("COPY (SELECT WHERE false) TO STDOUT", ""),
+                               (f"\\copy t TO {self.folder}/rows", "COPY 1\n")]:
+            self.assertEqual(shown, self.run_command(*self.shell, "-c", command))
+
     def test_json_has_arrays_and_unique_keys(self):
         self.node.sql("CREATE TYPE mood AS ENUM ('ok'); CREATE DOMAIN d AS int")
         query = r"""
