@@ -73,6 +73,8 @@ class ShardRepairPlanner {
         std::max(applied_.timestamp, replica_.hard_state.vote.expiry) + kClockMargin;
     plan_.rows = applied_.range;
     plan_.changes[storage::StateKey(group_, txn::kShardMetaKey)] = txn::EncodeShardMeta(meta_);
+    // TX-JOURNAL: the store may have rows of lost entries, which no replay will list.
+    plan_.changes[storage::StateKey(group_, txn::kJournalHeadKey)] = std::nullopt;
     plan_.changes[storage::AppliedKey(group_)] = paxos::EncodeAppliedState(applied_);
     plan_.changes[storage::GroupKey(group_)] =
         storage::EncodeGroupRecord({stored.horizon, std::nullopt});

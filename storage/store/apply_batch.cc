@@ -55,6 +55,7 @@ void ApplyBatch::PutVersion(absl::string_view key, runtime::Timestamp timestamp,
   Seal(stored_key_, &sealed_);
   changes_->Put(stored_key_, sealed_);
   ++versions_;
+  versioned_keys_.Add(key);
   newest_ = std::max(newest_, timestamp);
 }
 
@@ -84,6 +85,7 @@ void ApplyBatch::Append(const ApplyBatch& other) {
   CHECK_EQ(epoch_, other.epoch_);
   changes_->Append(*other.changes_);
   versions_ += other.versions_;
+  versioned_keys_.Append(other.versioned_keys_);
   newest_ = std::max(newest_, other.newest_);
   dead_.insert(dead_.end(), other.dead_.begin(), other.dead_.end());
 }

@@ -27,6 +27,7 @@
 #include "runtime/strong_id.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "storage/store/key_list.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {
@@ -81,6 +82,8 @@ class ApplyBatch {
   size_t versions() const { return versions_; }
   // The highest timestamp of those versions.
   runtime::Timestamp newest() const { return newest_; }
+  // Their keys, as a KeyList.
+  const std::string& versioned_keys() const { return versioned_keys_.bytes(); }
   // The batch's size in memory and in LevelDB's log.
   size_t bytes() const { return changes_->ApproximateSize(); }
   // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
@@ -97,6 +100,7 @@ class ApplyBatch {
   bool has_rows_ = true;
   size_t versions_ = 0;
   runtime::Timestamp newest_ = runtime::Timestamp::Min();
+  KeyList versioned_keys_;
   std::vector<DeadRange> dead_;
   // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;

@@ -26,7 +26,12 @@ class VersionScan {
   absl::StatusOr<VersionPage> Run() {
     runtime::Timestamp first = query_.first_key_through;
     for (const KeyRange& range : query_.ranges) {
-      it_.Seek(DataKey(range.start, std::exchange(first, runtime::Timestamp::Max())));
+      const std::string start =
+          DataKey(range.start, std::exchange(first, runtime::Timestamp::Max()));
+      // The last range often ends at the first key of this one.
+      if (&range == &query_.ranges.front() || (it_.Valid() && stored_key() < start)) {
+        it_.Seek(start);
+      }
       RETURN_IF_ERROR(ReadUntil(StoredData(range).end));
       if (page_.rest) break;
     }
@@ -123,6 +128,12 @@ VersionQuery VersionQuery::Within(const std::vector<KeyRange>& keys) const {
     part.first_key_through = runtime::Timestamp::Max();
   }
   return part;
+}
+
+size_t VersionPage::bytes() const {
+  size_t sum = 0;
+  for (const KeyVersion& version : versions) sum += version.bytes();
+  return sum;
 }
 
 void VersionPage::ContinueAt(const VersionQuery& query, const Key& key) {

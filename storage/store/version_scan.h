@@ -48,6 +48,7 @@ struct VersionPage {
   // The query for the next page, or nullopt at the end. It may follow an empty page.
   std::optional<VersionQuery> rest = {};
 
+  size_t bytes() const;
   // Sets `rest` to the part of `query` from `key` on, without the versions on this page.
   void ContinueAt(const VersionQuery& query, const Key& key);
 };

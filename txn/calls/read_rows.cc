@@ -74,8 +74,7 @@ class RowReader {
   absl::Status Step(bool brief) {
     read_.view().set_brief(brief);
     if (left_.versions) {
-      ASSIGN_OR_RETURN(found_.history,
-                       storage::ScanVersions(&read_.view(), *left_.versions, read_.at()));
+      ASSIGN_OR_RETURN(found_.history, read_.ScanVersions(*left_.versions));
     }
     if (!left_.get.empty()) {
       ASSIGN_OR_RETURN(found_.cells, read_.Get(left_.get));

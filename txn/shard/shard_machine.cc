@@ -97,6 +97,10 @@ absl::StatusOr<ShardRead> ShardMachine::NewRead(std::vector<KeyRange> ranges, Ti
   return ShardRead(std::move(view), std::move(ranges), at);
 }
 
+bool ShardMachine::IsUnchanged(const std::vector<KeyRange>& ranges, Timestamp after) const {
+  return after >= journal_.bound() && after >= horizon() && CheckInShard(ranges).ok();
+}
+
 absl::StatusOr<ShardRead> ShardMachine::NewLockedRead(std::vector<KeyRange> ranges) const {
   RETURN_IF_ERROR(CheckInShard(ranges));
   ASSIGN_OR_RETURN(storage::View view, store_->NewView(group_));
@@ -153,6 +157,7 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot a
   births_.clear();
   takeovers_.clear();
   CO_RETURN_IF_ERROR(state_.Restore(store));
+  CO_RETURN_IF_ERROR(journal_.Restore(store, timestamp));
   store_ = store;
   applied_slot_ = applied;
   applied_ = timestamp;
@@ -160,7 +165,6 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot a
   recent_rows_.Clear();
   for (const auto& [id, prepared] : state_.prepared()) prepared_.Add(prepared);
   last_commit_ = timestamp;
-  recent_keys_.Restart(last_commit_);
   ShowDescriptor();
   co_return absl::OkStatus();
 }
@@ -203,9 +207,21 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
       birth->slot = one.slot;
       births_.push_back(*std::move(birth));
     }
-    if (const auto takeover = state_.TakeTakeover()) takeovers_.push_back(*takeover);
+    if (const auto takeover = state_.TakeTakeover()) {
+      takeovers_.push_back(*takeover);
+      // A merge is applied alone, so the published range still ends where the new keys begin.
+      journal_.AddAllFrom(descriptor_.range.end, one.timestamp);
+    }
   }
+  journal_.Add(*batch);
+  for (paxos::Birth& child : births_) journal_.HandOn(store_, &child);
   return absl::OkStatus();
+}
+
+void ShardMachine::Checkpoint(storage::ApplyBatch* batch) {
+  state_.Checkpoint(batch);
+  // Without a state, the batch is not written, and Restored() comes next.
+  if (store_ != nullptr) journal_.Checkpoint(store_, horizon(), batch);
 }
 
 void ShardMachine::Applied(storage::Slot slot, Timestamp timestamp) {
@@ -238,10 +254,7 @@ void ShardMachine::Show(const Parted& change) {
 
 void ShardMachine::Show(const Ended& change) {
   if (change.was_prepared) prepared_.Remove(change.id);
-  if (change.installing != nullptr) {
-    prepared_.Add(change.installing);
-    recent_keys_.Add(ExclusiveRanges(*change.installing), *change.outcome.committed);
-  }
+  if (change.installing != nullptr) prepared_.Add(change.installing);
   if (change.writes_lost) {
     world_.log().Write(runtime::Severity::kError, "txn.writes_lost",
                        {{"group", group_.value()}, {"transaction", ToText(change.id)}});
@@ -258,7 +271,6 @@ void ShardMachine::Show(const Installed& change) {
 }
 
 void ShardMachine::ShowRows(const Ended& change) {
-  recent_keys_.Add(*change.written, *change.outcome.committed);
   for (const Write& write : *change.written) {
     CHECK(!stops_on_damage_ || !prepared_.IsWritten(write.key))
         << "TX-LOCKS: " << change.id << " was committed with " << PrintKeys(PointRange(write.key))
@@ -283,7 +295,6 @@ void ShardMachine::ShowDescriptor() {
   recent_rows_.Clear();
   // The commit times of newly gained keys are unknown, so treat the keys as just written.
   last_commit_ = std::max(last_commit_, applied_);
-  recent_keys_.Restart(last_commit_);
   if (listener_ != nullptr) listener_->RangeChanged(descriptor_);
 }
 

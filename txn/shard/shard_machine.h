@@ -29,10 +29,10 @@
 #include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/kernel/prepared_table.h"
-#include "txn/kernel/recent_keys.h"
 #include "txn/kernel/recent_rows.h"
 #include "txn/shard/commands.h"
 #include "txn/shard/history_bound.h"
+#include "txn/shard/key_journal.h"
 #include "txn/shard/shard_read.h"
 #include "txn/shard/shard_state.h"
 
@@ -138,6 +138,8 @@ class ShardMachine final : public paxos::StateMachine {
   // OUT_OF_RANGE if the versions are no longer kept.
   absl::StatusOr<ShardRead> NewRead(std::vector<KeyRange> ranges, Timestamp at,
                                     Timestamp paxos_safe) const;
+  // Whether the ranges are in the shard, and no applied version of it is above `after`.
+  bool IsUnchanged(const std::vector<KeyRange>& ranges, Timestamp after) const;
   // Opens a read of the newest rows at the leader. The caller must have locked the ranges in this
   // ballot, which excludes other writers. The group must be current(), so that earlier writes are
   // visible. Fails with NotInShard() or NoState().
@@ -148,7 +150,7 @@ class ShardMachine final : public paxos::StateMachine {
 
   // The request statistics of this replica.
   LoadMeter& load() { return load_; }
-  RecentKeys& recent_keys() { return recent_keys_; }
+  KeyJournal& journal() { return journal_; }
 
   // --- paxos::StateMachine ---
 
@@ -160,7 +162,7 @@ class ShardMachine final : public paxos::StateMachine {
   runtime::Task<absl::Status> Apply(std::vector<paxos::Command> commands,
                                     storage::ApplyBatch* batch) override;
   bool NeedsCheckpoint() const override { return state_.NeedsCheckpoint(); }
-  void Checkpoint(storage::ApplyBatch* batch) override { state_.Checkpoint(batch); }
+  void Checkpoint(storage::ApplyBatch* batch) override;
   std::vector<paxos::Birth> TakeBirths() override { return std::exchange(births_, {}); }
   std::vector<paxos::Takeover> TakeTakeovers() override { return std::exchange(takeovers_, {}); }
   bool HasRowsOfOthers() const override;
@@ -212,7 +214,7 @@ class ShardMachine final : public paxos::StateMachine {
   Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
   std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.
   RecentRows recent_rows_;
-  RecentKeys recent_keys_;
+  KeyJournal journal_{group_};
   bool leading_ = false;
   LoadMeter load_;
   absl::Status trouble_;  // The last decoding error, kept so that it is logged only once.

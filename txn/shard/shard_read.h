@@ -18,8 +18,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "storage/store/version_scan.h"
 #include "storage/store/view.h"
 #include "txn/kernel/lock.h"
+#include "txn/shard/journal_reader.h"
 
 namespace txn {
 
@@ -46,6 +48,11 @@ class ShardRead {
   absl::StatusOr<std::vector<std::optional<storage::Cell>>> Get(const std::vector<Key>& keys);
   // Returns the rows of `range`, up to the limits. CHECKs that one of the read's ranges covers it.
   absl::StatusOr<storage::ScanResult> Scan(const KeyRange& range, const ScanOptions& options);
+  // Returns a page of the versions in the read's ranges. A journal spares it the unchanged keys.
+  absl::StatusOr<storage::VersionPage> ScanVersions(const storage::VersionQuery& query) {
+    return journal_.Scan(&view_, query, at_);
+  }
+  void UseJournal(JournalReader journal) { journal_ = std::move(journal); }
 
  private:
   bool Covers(const KeyRange& range) const;
@@ -53,6 +60,7 @@ class ShardRead {
   storage::View view_;
   std::vector<KeyRange> ranges_;
   Timestamp at_;
+  JournalReader journal_;
 };
 
 }  // namespace txn

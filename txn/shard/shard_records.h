@@ -9,6 +9,8 @@
 //   w | id       the groups that an outcome still has to reach
 //   x            empty: the fence before the parts
 //   x | id | n   a staged part
+//   y | bound    an entry of the journal of written keys
+//   z            the head of that journal
 //
 // The decoders validate bytes from a disk or another node, and return DATA_LOSS if malformed.
 // Format: docs/formats.md, "A shard".
@@ -29,6 +31,8 @@ inline constexpr absl::string_view kSplitLocksKey = "l";
 // LevelDB ends a scan only at a live key. Without this one, a scan of the records before it would
 // read through all the deleted parts that are not compacted yet.
 inline constexpr absl::string_view kPartsFenceKey = "x";
+inline constexpr absl::string_view kJournalPrefix = "y";
+inline constexpr absl::string_view kJournalHeadKey = "z";
 std::string OutcomeKey(const TransactionId& id);
 std::string PreparedKey(const TransactionId& id);
 std::string WaitingKey(const TransactionId& id);

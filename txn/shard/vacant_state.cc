@@ -5,7 +5,6 @@
 #include <string>
 
 #include "runtime/status_macros.h"
-#include "storage/key_encoding.h"
 #include "storage/store/stored_key.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
@@ -13,8 +12,9 @@
 namespace txn {
 
 absl::StatusOr<std::vector<KeyRange>> FindVacantState(storage::Salvage* store, GroupId group) {
-  // The fence itself carries no information, so it may be lost too.
-  const KeyRange parts = storage::StoredState(group, storage::PrefixRange(kPartsFenceKey));
+  // The fence itself carries no information, so it may be lost too. So may the journal's entries,
+  // which follow the parts: their reader notices a gap.
+  const KeyRange parts = storage::StoredState(group, {Key(kPartsFenceKey), Key(kJournalHeadKey)});
   std::vector<KeyRange> vacant = {parts};
   const auto cut_out = [&](const std::string& stored, absl::string_view value) -> absl::Status {
     ASSIGN_OR_RETURN(const Key key, storage::KeyOfStateKey(stored));
