@@ -23,15 +23,15 @@ std::optional<int> OtherHostOf(runtime::Network* network, uint64_t group, int ho
   return found == host ? std::nullopt : std::optional(found);
 }
 
+int HostToCall(runtime::Network* network, runtime::NodeId node, uint64_t group) {
+  const runtime::HostTable* const table = network->hosts();
+  return table == nullptr ? 0 : table->HostOf(node, group);
+}
+
 namespace internal {
 
 absl::Status RedirectTo(int host) {
   return absl::UnavailableError(absl::StrCat(kRedirectText, host));
-}
-
-int HostToCall(runtime::Network* network, runtime::NodeId node, uint64_t group) {
-  const runtime::HostTable* const table = network->hosts();
-  return table == nullptr ? 0 : table->HostOf(node, group);
 }
 
 bool LearnRedirect(runtime::Network* network, runtime::NodeId node, uint64_t group,

@@ -28,11 +28,12 @@ std::string MethodAtHost(const char* path, int host);
 
 // The host of this node that has the group, if that is not `host`.
 std::optional<int> OtherHostOf(runtime::Network* network, uint64_t group, int host);
+// The host of `node` that is believed to have the group.
+int HostToCall(runtime::Network* network, runtime::NodeId node, uint64_t group);
 
 namespace internal {
 
 absl::Status RedirectTo(int host);
-int HostToCall(runtime::Network* network, runtime::NodeId node, uint64_t group);
 // If `error` is a redirect, remembers its host and returns true.
 bool LearnRedirect(runtime::Network* network, runtime::NodeId node, uint64_t group,
                    const absl::Status& error);
@@ -53,7 +54,7 @@ runtime::Task<absl::StatusOr<Reply>> CallReplica(runtime::Network* network,
                                                  runtime::Duration timeout,
                                                  runtime::Lane lane = runtime::Lane::kOwn) {
   for (bool redirected = false;; redirected = true) {
-    const int host = internal::HostToCall(network, node, request.group());
+    const int host = HostToCall(network, node, request.group());
     const absl::StatusOr<std::string> bytes = co_await network->Call(
         node, MethodAtHost(method.path, host), request.SerializeAsString(), timeout, lane);
     if (bytes.ok()) co_return runtime::ParseReply(method, node, *bytes);

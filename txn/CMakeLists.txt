@@ -8,7 +8,7 @@ add_floor(
           gateway/timeline.cc gateway/write_buffer.cc kernel/key_times.cc kernel/load_meter.cc
           kernel/lock_conflict.cc kernel/lock_segments.cc kernel/lock_table.cc
           kernel/lock_table_views.cc kernel/outcomes.cc kernel/prepared_table.cc
-          kernel/recent_keys.cc kernel/stamp.cc
+          kernel/stamp.cc
           kernel/transaction_id.cc leader/coordinator.cc leader/coordinator_commit.cc
           leader/leader_locks.cc leader/merge_protocol.cc leader/outcome_log.cc
           leader/outcome_sender.cc leader/participant.cc leader/participant_keys.cc
@@ -25,6 +25,7 @@ add_floor(
           gateway/read_write_reads.cc shard/vacant_state.cc leader/deadlock_detector.cc
           leader/proposed_commits.cc gateway/contended_keys.cc leader/locked_read.cc
           gateway/attempts.cc kernel/range_set.cc kernel/read_set.cc
+          shard/journal_reader.cc shard/key_journal.cc gateway/range_reader.cc
   PROTOS txn.proto service.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor

@@ -49,6 +49,8 @@ inline constexpr runtime::Method<proto::OfferRequest, proto::OfferReply> kOffer{
     "/isochron.txn.Shard/Offer"};
 inline constexpr runtime::Method<proto::ReadRequest, proto::ReadReply> kRead{
     "/isochron.txn.Shard/Read"};
+inline constexpr runtime::Method<proto::ReadEachRequest, proto::ReadEachReply> kReadEach{
+    "/isochron.txn.Shard/ReadEach"};
 inline constexpr runtime::Method<proto::ConfirmLeaderRequest, proto::ConfirmLeaderReply>
     kConfirmLeader{"/isochron.txn.Shard/ConfirmLeader"};
 inline constexpr runtime::Method<proto::ReclaimRequest, proto::ReclaimReply> kReclaim{

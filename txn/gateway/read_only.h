@@ -74,6 +74,10 @@ class ReadOnly {
   // timestamp, from at most one shard (TX-CHANGES). The cluster must be at level 2.
   virtual runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) = 0;
+  // Returns such a page for each query, with one call to each node. The pages are small enough to
+  // fit in a few megabytes together, so some may make no progress.
+  virtual runtime::Task<absl::StatusOr<std::vector<storage::VersionPage>>> ScanVersionsAtOnce(
+      std::vector<storage::VersionQuery> queries) = 0;
 
  protected:
   ReadOnly() = default;

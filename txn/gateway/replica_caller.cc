@@ -1,14 +1,17 @@
 #include "txn/gateway/replica_caller.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "paxos/routing.h"
 #include "runtime/backoff.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
 #include "runtime/event.h"
+#include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -16,6 +19,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/second_try.h"
+#include "txn/gateway/first_error.h"
 #include "txn/leader/shard_server.h"
 #include "txn/shard/refusal.h"
 
@@ -91,6 +95,31 @@ Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event-
 Task<absl::StatusOr<ReplicaRows>> ReadLocally(ShardServer* local, ReplicaRead read) {
   ShardServer& server = local->ServerOf(read.group);
   return runtime::RunOn(server.loop(), server.reads().Read(std::move(read)));
+}
+
+using EachFound = std::vector<absl::StatusOr<ReplicaRows>>;
+
+Task<EachFound> ReadEachRemotely(runtime::Network* network, NodeId node,
+                                 const std::vector<ReplicaRead>* reads, Duration timeout) {
+  proto::ReadEachRequest request;
+  request.set_group(reads->front().group.value());
+  for (const ReplicaRead& read : *reads) *request.add_reads() = ToRequest(read);
+  absl::StatusOr<proto::ReadEachReply> reply =
+      co_await CallNode(network, kReadEach, node, std::move(request), timeout);
+  if (reply.ok() && reply->reads_size() != std::ssize(*reads)) {
+    reply = absl::DataLossError("a node answered other reads than were asked for");
+  }
+  if (!reply.ok()) co_return EachFound(reads->size(), reply.status());
+  EachFound found;
+  found.reserve(reads->size());
+  for (proto::ReadReply& one : *reply->mutable_reads()) {
+    if (one.has_refusal()) {
+      found.emplace_back(ToStatus(Decode(one.refusal())));
+    } else {
+      found.push_back(FromReply((*reads)[found.size()], std::move(one)));
+    }
+  }
+  co_return found;
 }
 
 }  // namespace
@@ -302,6 +331,65 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Ask(NodeId node, ReplicaRead re
   }
   CO_ASSIGN_OR_RETURN(proto::ReadReply reply, co_await std::move(call));
   co_return FromReply(read, std::move(reply));
+}
+
+Task<std::vector<std::optional<ReplicaRows>>> ReplicaCaller::AskByNode(
+    std::vector<ReplicaRead> reads) {
+  struct Call {
+    std::vector<ReplicaRead> reads;
+    std::vector<std::optional<ReplicaRows>*> found;
+  };
+  std::vector<std::optional<ReplicaRows>> found(reads.size());
+  std::vector<NodeId> asked(reads.size());
+  for (int round = 0; round < 2; ++round) {
+    std::map<std::pair<NodeId, int>, Call> calls;  // By node and host.
+    for (size_t i = 0; i < reads.size(); ++i) {
+      if (found[i]) continue;
+      const std::optional<ShardLocation> shard =
+          map_.Find(reads[i].wanted.versions->ranges.front().start);
+      if (!shard || shard->group != reads[i].group || shard->nodes.empty()) continue;
+      const Nearest::Candidate best = CandidatesFor(reads[i], *shard, /*all_wait=*/false).front();
+      if (std::exchange(asked[i], best.node) == best.node) continue;
+      const uint64_t group = shard->group.value();
+      const int host = best.node == world_.node() && local_ != nullptr
+                           ? paxos::OtherHostOf(&world_.network(), group, 0).value_or(0)
+                           : paxos::HostToCall(&world_.network(), best.node, group);
+      Call& call = calls[{best.node, host}];
+      call.reads.emplace_back(reads[i]).wait_max = best.wait;
+      call.found.push_back(&found[i]);
+    }
+    std::vector<Task<absl::Status>> tasks;
+    tasks.reserve(calls.size());
+    for (auto& [to, call] : calls) {
+      tasks.push_back(AskHost(to.first, std::move(call.reads), std::move(call.found)));
+    }
+    if (tasks.empty() || !(co_await AllOrFirstError(std::move(tasks))).ok()) break;
+  }
+  co_return found;
+}
+
+Task<absl::Status> ReplicaCaller::AskHost(NodeId node, std::vector<ReplicaRead> reads,
+                                          std::vector<std::optional<ReplicaRows>*> found) {
+  const MonotonicTime asked = Now();
+  EachFound answers;
+  if (node == world_.node() && local_ != nullptr) {
+    ShardServer& server = local_->ServerOf(reads.front().group);
+    answers = co_await runtime::RunOn(server.loop(), server.reads().ReadEach(reads));
+  } else {
+    world_.experiments().Probe("txn.shards_asked_by_node");
+    // Nobody hedges this call, so it ends when a single read would have been hedged.
+    const Duration timeout = kFirstWaitMax + options_.hedge_after * kProgramPatience +
+                             2 * world_.network().round_trip() +
+                             std::chrono::milliseconds(reads.size());
+    answers = co_await ReadEachRemotely(&world_.network(), node, &reads, timeout);
+  }
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
+  for (size_t i = 0; i < reads.size(); ++i) {
+    Learn(reads[i], node, asked, answers[i]);
+    if (answers[i].ok()) *found[i] = *std::move(answers[i]);
+  }
+  co_return absl::OkStatus();
 }
 
 void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime asked,

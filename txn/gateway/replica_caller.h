@@ -46,6 +46,9 @@ class ReplicaCaller {
   ReplicaCaller& operator=(const ReplicaCaller&) = delete;
 
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
+  // Reads the versions of many shards with one call to each host that has some, and a second one
+  // after a refusal that names another leader. Returns nullopt for a read without an answer.
+  runtime::Task<std::vector<std::optional<ReplicaRows>>> AskByNode(std::vector<ReplicaRead> reads);
   // Asks one replica once how far, up to `at`, it can serve `range` without a wait. Returns nullopt
   // if it does not say.
   runtime::Task<std::optional<runtime::Timestamp>> SafeTimeAt(runtime::NodeId node,
@@ -75,6 +78,9 @@ class ReplicaCaller {
                                                     MonotonicTime deadline,
                                                     runtime::Duration attempt_max);
   runtime::Task<void> Run(Race* race, Nearest::Candidate candidate, MonotonicTime deadline);
+  // Makes one call of AskByNode(), and sets `found` for the reads that succeed.
+  runtime::Task<absl::Status> AskHost(runtime::NodeId node, std::vector<ReplicaRead> reads,
+                                      std::vector<std::optional<ReplicaRows>*> found);
   void Learn(const ReplicaRead& read, runtime::NodeId node, MonotonicTime asked,
              const absl::StatusOr<ReplicaRows>& rows);
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
@@ -16,6 +18,44 @@ using runtime::Duration;
 using runtime::Task;
 using runtime::Timestamp;
 using storage::GroupId;
+
+namespace {
+
+// Shards that cannot be asked by node are asked singly, so many at a time.
+constexpr size_t kSingleVersionScansMax = 64;
+constexpr size_t kVersionPageBytesMin = 2 << 10;
+
+// Turns a page of the shard that ends at `shard_end` into a page of the whole query.
+storage::VersionPage AsPageOf(const storage::VersionQuery& query, storage::VersionPage page,
+                              const Key& shard_end) {
+  const Key next = page.rest ? page.rest->ranges.front().start : shard_end;
+  if (page.rest || !next.empty()) page.ContinueAt(query, next);
+  return page;
+}
+
+// The state of one ScanVersionsAtOnce().
+struct VersionScans {
+  std::vector<storage::VersionQuery> queries;
+  std::vector<storage::VersionPage> pages = {};
+  std::vector<size_t> open = {};  // The queries without a page.
+  size_t bytes = 0;               // Those of the pages that were read singly.
+};
+
+Task<absl::Status> ScanOpenQueries(ReadOnly* reads, VersionScans* scans) {
+  while (!scans->open.empty()) {
+    const size_t i = scans->open.back();
+    scans->open.pop_back();
+    if (scans->bytes > ReplicaReads::kReadEachBytes) {
+      scans->pages[i].rest = std::move(scans->queries[i]);
+      continue;
+    }
+    CO_ASSIGN_OR_RETURN(scans->pages[i], co_await reads->ScanVersions(scans->queries[i]));
+    scans->bytes += scans->pages[i].bytes();
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
 
 absl::StatusOr<ReplicaRead> SnapshotReads::ReadOf(GroupId group, const Key& key, bool alone) {
   ReplicaRead read{.group = group, .local_reads = core_.HasLocalReads(key)};
@@ -249,11 +289,52 @@ Task<absl::StatusOr<storage::VersionPage>> SnapshotReads::ScanVersions(
       continue;
     }
     if (!found.ok()) co_return ReadError(found.status());
-    storage::VersionPage page = std::move(found->found.history);
-    const Key next = page.rest ? page.rest->ranges.front().start : location->range.end;
-    if (page.rest || !next.empty()) page.ContinueAt(query, next);
-    co_return page;
+    co_return AsPageOf(query, std::move(found->found.history), location->range.end);
   }
+}
+
+Task<absl::StatusOr<std::vector<storage::VersionPage>>> SnapshotReads::ScanVersionsAtOnce(
+    std::vector<storage::VersionQuery> queries) {
+  const size_t count = queries.size();
+  VersionScans scans{.queries = std::move(queries)};
+  scans.pages.resize(count);
+  const bool by_node = count > 1 && core_.world().level().Allows(runtime::feature::kChangeScans);
+  const size_t bytes_max =
+      std::max(ReplicaReads::kReadEachBytes / std::max<size_t>(count, 1), kVersionPageBytesMin);
+  std::vector<ReplicaRead> reads;
+  std::vector<std::pair<size_t, Key>> asked;  // For each read, its query and its shard's end.
+  for (size_t i = 0; i < count; ++i) {
+    storage::VersionQuery& query = scans.queries[i];
+    if (query.ranges.empty()) continue;
+    query.bytes_max = std::min(query.bytes_max, bytes_max);
+    std::optional<ShardLocation> shard = core_.map().Find(query.ranges.front().start);
+    if (!timestamp_ && bound_.kind != ReadBound::Kind::kAt) {
+      CO_ASSIGN_OR_RETURN(scans.pages[i], co_await ScanVersions(query));  // It chooses one.
+    } else if (by_node && shard) {
+      CO_ASSIGN_OR_RETURN(reads.emplace_back(),
+                          ReadOf(shard->group, query.ranges.front().start, /*alone=*/false));
+      reads.back().wanted.versions = query.Within({shard->range});
+      asked.emplace_back(i, std::move(shard->range.end));
+    } else {
+      scans.open.push_back(i);
+    }
+  }
+  std::vector<std::optional<ReplicaRows>> found =
+      co_await core_.replicas().AskByNode(std::move(reads));
+  for (size_t k = 0; k < asked.size(); ++k) {
+    const auto& [i, shard_end] = asked[k];
+    if (found[k]) {
+      scans.pages[i] = AsPageOf(scans.queries[i], std::move(found[k]->found.history), shard_end);
+    } else {
+      scans.open.push_back(i);
+    }
+  }
+  std::vector<Task<absl::Status>> lanes;
+  while (lanes.size() < std::min(scans.open.size(), kSingleVersionScansMax)) {
+    lanes.push_back(ScanOpenQueries(this, &scans));
+  }
+  CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(lanes)));
+  co_return std::move(scans.pages);
 }
 
 std::optional<KeyRange> SnapshotReads::Unread(const ScanQuery& query, const Stretch& stretch) {

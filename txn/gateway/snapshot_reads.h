@@ -39,6 +39,8 @@ class SnapshotReads final : public ReadOnly {
   runtime::Task<absl::StatusOr<ScanPage>> ScanWith(ScanQuery query, RowProgramPtr program) override;
   runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) override;
+  runtime::Task<absl::StatusOr<std::vector<storage::VersionPage>>> ScanVersionsAtOnce(
+      std::vector<storage::VersionQuery> queries) override;
 
  private:
   using Rows = std::map<Key, std::optional<std::string>>;

@@ -9,6 +9,7 @@
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
 #include "truetime/truetime.h"
 #include "txn/leader/local_reads.h"
@@ -99,6 +100,31 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::Read(ReplicaRead read) {
   co_return ToStatus(refusal);
 }
 
+Task<std::vector<absl::StatusOr<ReplicaRows>>> ReplicaReads::ReadEach(
+    std::vector<ReplicaRead> reads) {
+  size_t bytes = 0;
+  std::vector<Task<absl::StatusOr<ReplicaRows>>> tasks;
+  tasks.reserve(reads.size());
+  for (ReplicaRead& read : reads) tasks.push_back(ReadWithin(std::move(read), &bytes));
+  co_return co_await runtime::WhenAll(std::move(tasks));
+}
+
+Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadWithin(ReplicaRead read, size_t* bytes) {
+  if (!read.wanted.versions || read.wanted.versions->ranges.empty()) {
+    co_return Refuse(Refusal::Kind::kInvalid, "only versions are read from several shards at once");
+  }
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await Read(read));
+  storage::VersionPage& page = rows.found.history;
+  const size_t own = page.bytes();
+  if (own > 0 && *bytes > kReadEachBytes) {
+    page = {.rest = std::move(read.wanted.versions)};
+    co_return rows;
+  }
+  *bytes += own;
+  if (own > kReadEachBytes) co_return Refuse(Refusal::Kind::kNotNow, "the page must travel alone");
+  co_return rows;
+}
+
 UnderWay ReplicaReads::UnderWayIn(const GroupPtr& group,
                                   const std::vector<KeyRange>& ranges) const {
   UnderWay most = UnderWay::kNothing;
@@ -174,14 +200,18 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
                         .why = "a large transaction is writing these rows",
                         .installing = true});
   }
-  CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, applied));
-  if (std::optional<storage::VersionQuery>& query = read.wanted.versions) {
-    CO_RETURN_IF_ERROR(rows.view().CheckHorizon(query->after));
-    query = query->Within(MachineOf(group).recent_keys().WrittenBetween(query->after, at));
-    if (query->ranges.empty()) query.reset();
+  const std::optional<storage::VersionQuery>& query = read.wanted.versions;
+  RowsFound found;
+  if (!query || safe < at || !MachineOf(group).IsUnchanged(ranges, query->after)) {
+    CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, applied));
+    if (query) {
+      const KeyJournal& journal = MachineOf(group).journal();
+      if (journal.NeedsStore(query->after)) world_.experiments().Probe("txn.stored_journal_read");
+      rows.UseJournal(journal.ReaderAfter(query->after));
+    }
+    CO_ASSIGN_OR_RETURN(
+        found, co_await ReadRows(&world_.blocking(), std::move(rows), std::move(read.wanted)));
   }
-  CO_ASSIGN_OR_RETURN(RowsFound found, co_await ReadRows(&world_.blocking(), std::move(rows),
-                                                         std::move(read.wanted)));
   // PX-STALL: the rows are certain to be the newest only if the lease still holds after the read.
   if (ballot) CO_RETURN_IF_ERROR(group->CheckLease(*ballot));
   co_return ReplicaRows{.timestamp = at, .found = std::move(found), .safe_time = safe};

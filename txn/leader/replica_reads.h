@@ -11,6 +11,7 @@
 #ifndef TXN_LEADER_REPLICA_READS_H_
 #define TXN_LEADER_REPLICA_READS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -80,10 +81,17 @@ class ReplicaReads {
   bool Has(storage::GroupId group) const;
   bool Leads(storage::GroupId group) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read);
+  // Reads the versions of several shards at once. When the pages together exceed kReadEachBytes,
+  // the others are empty and have their whole query as the rest. A page that alone exceeds it is
+  // refused.
+  static constexpr size_t kReadEachBytes = 2 << 20;
+  runtime::Task<std::vector<absl::StatusOr<ReplicaRows>>> ReadEach(std::vector<ReplicaRead> reads);
 
  private:
   using GroupPtr = std::shared_ptr<paxos::Group>;
 
+  // `bytes` counts the pages of one ReadEach().
+  runtime::Task<absl::StatusOr<ReplicaRows>> ReadWithin(ReplicaRead read, size_t* bytes);
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadIn(GroupPtr group, ReplicaRead read);
   // Chooses, at the leader, a read timestamp that sees all earlier commits.
   absl::StatusOr<runtime::Timestamp> ChooseNewest(const GroupPtr& group,

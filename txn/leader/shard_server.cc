@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "paxos/host.h"
+#include "runtime/cluster_level.h"
 #include "runtime/executor.h"
+#include "runtime/features.h"
 #include "runtime/rest.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -127,6 +129,9 @@ std::unique_ptr<paxos::StateMachine> ShardServer::Core::MakeMachine(GroupId grou
                                                                     ShardDescriptor founding) {
   auto machine = std::make_unique<ShardMachine>(&world_, &truetime_, group, std::move(founding),
                                                 options_.machine);
+  // UP-LEVEL: a replica of an earlier release would keep the journal without adding to it.
+  machine->journal().StoreIf(
+      [world = &world_] { return world->level().Allows(runtime::feature::kChangeScans); });
   auto shard = std::make_shared<Shard>(&context_, group);
   shard->SetMachine(machine.get());
   machine->SetListener(shard);
@@ -348,9 +353,8 @@ absl::StatusOr<RowProgramPtr> ReadProgram(const RowProgramReader& reader, absl::
   return reader(bytes);
 }
 
-Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
-                                                  const RowProgramReader* programs,
-                                                  proto::ReadRequest request) {
+absl::StatusOr<ReplicaRead> DecodeRead(const RowProgramReader& programs,
+                                       proto::ReadRequest request) {
   ReplicaRead read{.group = GroupId(request.group()),
                    .wait_max = runtime::Duration(request.wait_max())};
   if (request.has_at()) {
@@ -361,17 +365,46 @@ Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
   } else {
     read.at = ReplicaRead::At::kNewest;
   }
-  CO_ASSIGN_OR_RETURN(read.wanted, wire::TakeWanted(&request));
-  CO_ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(*programs, request.program()));
+  ASSIGN_OR_RETURN(read.wanted, wire::TakeWanted(&request));
+  ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(programs, request.program()));
   if (request.has_versions()) {
-    CO_ASSIGN_OR_RETURN(read.wanted.versions, wire::Decode(request.versions()));
+    ASSIGN_OR_RETURN(read.wanted.versions, wire::Decode(request.versions()));
   }
-  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
+  return read;
+}
+
+proto::ReadReply EncodeReadReply(ReplicaRows rows) {
   proto::ReadReply reply;
   reply.set_timestamp(rows.timestamp.nanoseconds());
   reply.set_safe_time(rows.safe_time.nanoseconds());
   reply.set_leader(rows.leader.value());
   wire::SetFound(std::move(rows.found), &reply);
+  return reply;
+}
+
+Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
+                                                  const RowProgramReader* programs,
+                                                  proto::ReadRequest request) {
+  CO_ASSIGN_OR_RETURN(ReplicaRead read, DecodeRead(*programs, std::move(request)));
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
+  co_return EncodeReadReply(std::move(rows));
+}
+
+Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
+                                                          proto::ReadEachRequest request) {
+  std::vector<ReplicaRead> each;
+  for (proto::ReadRequest& one : *request.mutable_reads()) {
+    CO_ASSIGN_OR_RETURN(each.emplace_back(), DecodeRead(nullptr, std::move(one)));
+  }
+  std::vector<absl::StatusOr<ReplicaRows>> found = co_await reads->ReadEach(std::move(each));
+  proto::ReadEachReply reply;
+  for (absl::StatusOr<ReplicaRows>& rows : found) {
+    if (rows.ok()) {
+      *reply.add_reads() = EncodeReadReply(*std::move(rows));
+    } else {
+      Encode(Translate(rows.status()), reply.add_reads()->mutable_refusal());
+    }
+  }
   co_return reply;
 }
 
@@ -407,6 +440,10 @@ void ShardServer::Core::ServeAll() {
   served_.push_back(paxos::ServeReplicas(
       &world_.network(), kFetch, host_number_,
       [this](NodeId, proto::FetchRequest request) { return AnswerFetch(std::move(request)); }));
+  served_.push_back(paxos::ServeReplicas(&world_.network(), kReadEach, host_number_,
+                                         [this](NodeId, proto::ReadEachRequest request) {
+                                           return AnswerReadEach(&reads_, std::move(request));
+                                         }));
 }
 
 Task<absl::StatusOr<proto::FetchReply>> ShardServer::Core::AnswerFetch(
