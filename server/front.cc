@@ -28,10 +28,7 @@ Task<sql::backup::Survey> SurveyForBackups(shardmaster::ShardMaster* master) {
   for (const auto& node : picture.nodes) {
     if (node.can_lead) survey.nodes.push_back(node.node);
   }
-  for (const auto& shard : picture.shards) {
-    survey.leaders[shard.group] = shard.leader;
-    survey.requests += shard.load.requests;
-  }
+  for (const auto& shard : picture.shards) survey.leaders[shard.group] = shard.leader;
   co_return survey;
 }
 

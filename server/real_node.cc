@@ -500,7 +500,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.gateway.scratch = &node->scratch_;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.backup.open_store = real::OpenObjectStore;
-  options.front.backup.cores = world->ReadProcessorTime().cores;
+  options.front.backup.processor_time = options.master.processor_time;
   options.front.audit = {.folder = node->options_.data + "/audit",
                          .make_folder = real::MakePrivateFolder,
                          .retention = std::chrono::days(node->options_.keep_audit)};

@@ -117,6 +117,7 @@ Task<absl::Status> ServerNode::Open() {
   options.self.zone = options.self.region.empty() ? absl::StrCat("zone ", machine.value() % 3)
                                                   : options.self.region;
   options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
+  options.front.backup.processor_time = options.master.processor_time;
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
                                          std::move(data), std::move(options));
   co_return co_await node_->Open();

@@ -26,6 +26,7 @@
 #include "sql/backup/known_place.h"
 #include "sql/backup/reach.h"
 #include "sql/backup/selection.h"
+#include "sql/backup/span_reads.h"
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/versioned_catalog.h"
@@ -277,6 +278,7 @@ Task<absl::Status> BackupJob::Plan() {
       co_await archive_.WriteData(std::move(catalog.versions), manifest_.mutable_catalog()));
   // BK-CHAIN: a span that is new to the chain may have older rows, such as those of a restore.
   for (const ObjectId id : catalog.spans) PlanSpan(id, FindSpan(parent, id.value()) == nullptr);
+  CO_RETURN_IF_ERROR(co_await PlanReads(&gateway_, &parent, &manifest_));
   co_return co_await archive_.WriteManifest(head_.name() + kUnfinishedFile, &manifest_);
 }
 
@@ -302,19 +304,6 @@ void BackupJob::PlanSpan(ObjectId id, bool has_base) {
   pb::Span& span = *manifest_.add_spans();
   span.set_id(id.value());
   span.set_has_base(has_base);
-  const auto add = [&](pb::Read::Kind kind, int64_t at) {
-    pb::Read read;
-    read.set_kind(kind);
-    read.set_span(id.value());
-    read.set_at(at);
-    read.set_after(head_.since());
-    for (pb::Read& part : ReadsByShard(gateway_.map(), read))
-      *manifest_.add_unread() = std::move(part);
-  };
-  if (has_base) add(pb::Read::ROWS, head_.since());
-  if (head_.since() == head_.as_of()) return;
-  add(pb::Read::VERSIONS, head_.as_of());
-  add(pb::Read::CHECKSUM, head_.as_of());
 }
 
 Task<absl::Status> BackupJob::ReadSpans() {

@@ -12,7 +12,6 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
-#include "sql/catalog/key_space.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql::backup {
@@ -25,22 +24,8 @@ namespace {
 constexpr runtime::Duration kSurveyEvery = std::chrono::seconds(3);
 constexpr runtime::Duration kStepTimeout = std::chrono::seconds(45);
 constexpr runtime::Duration kAvoidFor = std::chrono::minutes(2);
-// The cluster's own work and that of a backup stay below this rate.
-constexpr double kBusyRequests = 200;
 
 }  // namespace
-
-std::vector<pb::Read> ReadsByShard(const txn::ShardMap& map, pb::Read read) {
-  std::vector<pb::Read> reads;
-  for (storage::KeyRange rest = TableRange(ObjectId(read.span())); !rest.empty();
-       rest.start = read.end()) {
-    const std::optional<txn::ShardLocation> shard = map.Find(rest.start);
-    read.set_start(rest.start);
-    read.set_end(shard && !shard->range.Contains(rest) ? shard->range.end : rest.end);
-    reads.push_back(read);
-  }
-  return reads;
-}
 
 bool Dispatcher::Avoids(NodeId node) const {
   const auto found = avoided_until_.find(node);
@@ -84,13 +69,12 @@ Task<absl::StatusOr<std::vector<pb::StepResult>>> Dispatcher::Run(std::vector<pb
     survey_ = co_await base_.survey();
     next_survey_ = runtime::Now() + kSurveyEvery;
   }
-  const bool gently = gently_ && survey_.requests > kBusyRequests;
   std::map<NodeId, paxos::Permits> lanes;
   std::vector<Task<absl::StatusOr<pb::StepResult>>> tasks;
   for (pb::Step& step : steps) {
-    step.set_gently(gently);
+    step.set_gently(gently_);
     const NodeId node = Choose(step);
-    paxos::Permits& own = lanes.try_emplace(node, gently ? 1 : kStepsPerNode).first->second;
+    paxos::Permits& own = lanes.try_emplace(node, kStepsPerNode).first->second;
     tasks.push_back(RunAt(node, &own, std::move(step)));
   }
   std::vector<pb::StepResult> results;

@@ -37,12 +37,9 @@ struct JobBase {
   runtime::Network::Registration serving = {};  // The worker's.
 };
 
-// Returns `read` for each part of its span that lies in one shard.
-std::vector<pb::Read> ReadsByShard(const txn::ShardMap& map, pb::Read read);
-
 class Dispatcher {
  public:
-  // With `gently`, steps slow down while clients are at work.
+  // With `gently`, steps slow down while their node has no processor time to spare.
   Dispatcher(const JobBase* base, bool gently) : base_(*base), gently_(gently) {}
 
   // How many steps keep all nodes busy for a while.

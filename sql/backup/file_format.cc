@@ -114,6 +114,14 @@ void AddRow(absl::string_view key, absl::string_view value, pb::Checksum* checks
   checksum->set_sum(checksum->sum() + XXH3_64bits_withSeed(value.data(), value.size(), seed));
 }
 
+// The sums wrap around, so a part of a checksum may be negative.
+void RemoveRow(absl::string_view key, absl::string_view value, pb::Checksum* checksum) {
+  pb::Checksum row;
+  AddRow(key, value, &row);
+  checksum->set_rows(checksum->rows() - 1);
+  checksum->set_sum(checksum->sum() - row.sum());
+}
+
 void AddChecksum(const pb::Checksum& part, pb::Checksum* checksum) {
   checksum->set_rows(checksum->rows() + part.rows());
   checksum->set_sum(checksum->sum() + part.sum());

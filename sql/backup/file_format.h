@@ -38,6 +38,7 @@ absl::Status ForEachVersion(absl::string_view list,
                             absl::FunctionRef<void(const RowVersion&)> visit);
 
 void AddRow(absl::string_view key, absl::string_view value, pb::Checksum* checksum);
+void RemoveRow(absl::string_view key, absl::string_view value, pb::Checksum* checksum);
 void AddChecksum(const pb::Checksum& part, pb::Checksum* checksum);
 inline bool SameRows(const pb::Checksum& a, const pb::Checksum& b) {
   return a.rows() == b.rows() && a.sum() == b.sum();

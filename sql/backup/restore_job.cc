@@ -26,6 +26,7 @@
 #include "sql/backup/rebuild.h"
 #include "sql/backup/restore_plan.h"
 #include "sql/backup/selection.h"
+#include "sql/backup/span_reads.h"
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "runtime/blocking.h"
@@ -18,6 +20,7 @@
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/catalog_records.h"
 #include "storage/store/version_scan.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::backup {
 
@@ -28,8 +31,6 @@ namespace {
 
 // A reading step returns its rest after this time, well before its caller gives up.
 constexpr runtime::Duration kReadStepMax = std::chrono::seconds(8);
-// The share of the node's cores that a gentle step takes.
-constexpr double kBusyShare = 0.03;
 // A larger page would outlast GatewayOptions::hedge_after, so that other replicas read it too.
 constexpr size_t kPageRowsMax = 8192;
 constexpr size_t kPagesPerFile = 4;
@@ -49,41 +50,60 @@ struct ReadOutput {
   std::string plain;
 };
 
-// These two read the next page of the output's `rest`, and advance or clear it.
-Task<absl::Status> ReadRowPage(txn::ReadOnly* reads, size_t bytes, ReadOutput* output) {
+// These two take the next page of a reader, and advance or clear the output's `rest`.
+Task<absl::Status> TakePage(txn::RangeReader* rows, ReadOutput* output) {
   pb::Read& rest = *output->result.mutable_rest();
-  const txn::ScanQuery query{
-      .range = {rest.start(), rest.end()}, .rows_max = kPageRowsMax, .bytes_max = bytes};
-  CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-  for (const txn::ScannedRow& row : page.rows) {
+  CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows->Next());
+  for (const txn::ScannedRow& row : page) {
     AddRow(row.key, row.value, output->result.mutable_read());
     if (rest.kind() == pb::Read::ROWS) output->Add({row.key, Timestamp(rest.at()), row.value});
   }
-  if (page.rest) {
-    rest.set_start(page.rest->start);
+  if (const std::optional<txn::ScanQuery> next = rows->position()) {
+    rest.set_start(next->range.start);
   } else {
     output->result.clear_rest();
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ReadVersionPage(txn::ReadOnly* reads, size_t bytes, ReadOutput* output) {
+Task<absl::Status> TakePage(txn::VersionReader* versions, ReadOutput* output) {
   pb::Read& rest = *output->result.mutable_rest();
-  storage::VersionQuery query{.ranges = {{rest.start(), rest.end()}},
-                              .after = Timestamp(rest.after()),
-                              .rows_max = kPageRowsMax,
-                              .bytes_max = bytes};
-  if (rest.has_resume()) query.first_key_through = Timestamp(rest.resume());
-  CO_ASSIGN_OR_RETURN(const storage::VersionPage page, co_await reads->ScanVersions(query));
-  for (const storage::KeyVersion& version : page.versions)
+  CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions->Next());
+  for (const storage::KeyVersion& version : page) {
     output->Add({version.key, version.timestamp, version.value});
-  if (page.rest) {
-    rest.set_start(page.rest->ranges.front().start);
-    rest.set_resume(page.rest->first_key_through.nanoseconds());
+    if (rest.kind() != pb::Read::CHANGES) continue;
+    // BK-CHECKSUM: over a key's versions, only the last row and the one before the first remain.
+    if (version.value) AddRow(version.key, *version.value, output->result.mutable_read());
+    if (version.previous) RemoveRow(version.key, *version.previous, output->result.mutable_read());
+  }
+  if (const std::optional<storage::VersionQuery> next = versions->position()) {
+    rest.set_start(next->ranges.front().start);
+    rest.set_resume(next->first_key_through.nanoseconds());
   } else {
     output->result.clear_rest();
   }
   co_return absl::OkStatus();
+}
+
+std::variant<txn::RangeReader, txn::VersionReader> OpenReader(txn::ReadOnly* snapshot,
+                                                              const pb::Read& read,
+                                                              size_t page_bytes) {
+  const storage::KeyRange range{read.start(), read.end()};
+  if (read.kind() == pb::Read::ROWS || read.kind() == pb::Read::CHECKSUM) {
+    return txn::RangeReader(snapshot,
+                            {.range = range, .rows_max = kPageRowsMax, .bytes_max = page_bytes});
+  }
+  storage::VersionQuery query{.ranges = {range},
+                              .after = Timestamp(read.after()),
+                              .with_previous = read.kind() == pb::Read::CHANGES,
+                              .rows_max = kPageRowsMax,
+                              .bytes_max = page_bytes};
+  if (read.has_resume()) query.first_key_through = Timestamp(read.resume());
+  return txn::VersionReader(snapshot, std::move(query));
+}
+
+Task<runtime::ProcessorTime> ReadProcessorTimeOf(const BackupOptions* options) {
+  co_return options->processor_time();
 }
 
 // Sums up the merged rows, and returns those to write.
@@ -154,23 +174,25 @@ Task<absl::Status> Worker::Close() {
   co_return co_await runtime::Yield();
 }
 
-Task<absl::Status> Worker::Rest(const pb::Step* step, runtime::MonotonicTime began) const {
-  if (!step->gently()) co_return absl::OkStatus();
-  const auto rest = std::chrono::duration_cast<runtime::Duration>(
-      (runtime::Now() - began) * (1 / std::min(1.0, kBusyShare * options_.cores) - 1));
-  co_return co_await runtime::SleepFor(std::min(rest, kReadStepMax));
+Task<absl::Status> Worker::Rest(const pb::Step* step, runtime::MonotonicTime began) {
+  if (!step->gently() || options_.processor_time == nullptr) co_return absl::OkStatus();
+  const runtime::Duration work = runtime::Now() - began;
+  const runtime::ProcessorTime time =
+      co_await runtime::RunOn(&world_.loop(0), ReadProcessorTimeOf(&options_));
+  const runtime::Duration rest = pace_.RestAfter(work, time, runtime::Now());
+  co_return rest > runtime::Duration(0) ? co_await runtime::SleepFor(rest) : absl::OkStatus();
 }
 
 Task<absl::StatusOr<pb::StepResult>> Worker::Read(const pb::Step* step, Archive* archive) {
-  const auto read_page = step->read().kind() == pb::Read::VERSIONS ? ReadVersionPage : ReadRowPage;
   const auto reads = gateway_.BeginReadOnly(txn::ReadBound::At(Timestamp(step->read().at())));
   const runtime::MonotonicTime end = runtime::Now() + kReadStepMax;
   ReadOutput output;
   *output.result.mutable_rest() = step->read();
+  auto reader = OpenReader(reads.get(), step->read(), options_.file_bytes / kPagesPerFile);
+  const auto take_page = [&output](auto& one) { return TakePage(&one, &output); };
   do {
     const runtime::MonotonicTime began = runtime::Now();
-    CO_RETURN_IF_ERROR(
-        co_await read_page(reads.get(), options_.file_bytes / kPagesPerFile, &output));
+    CO_RETURN_IF_ERROR(co_await std::visit(take_page, reader));
     CO_RETURN_IF_ERROR(co_await Rest(step, began));
   } while (output.result.has_rest() && output.plain.size() < options_.file_bytes &&
            runtime::Now() < end);
