@@ -16,6 +16,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace cluster {
 
@@ -92,19 +93,18 @@ Task<absl::Status> Finalization::Raise(txn::Transaction* transaction) {
 Task<absl::Status> Finalization::LockMembers(txn::Transaction* transaction, const LevelRow* row) {
   Directory members;
   for (const uint32_t node : row->removed()) members.Remove(runtime::NodeId(node));
-  std::optional<storage::KeyRange> rest =
-      storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kNodes));
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                        co_await transaction->Scan({.range = *rest}, txn::LockMode::kShared));
-    for (const txn::ScannedRow& one : page.rows) {
+  txn::RangeReader nodes(
+      transaction, {.range = storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kNodes))},
+      txn::LockMode::kShared);
+  while (!nodes.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await nodes.Next());
+    for (const txn::ScannedRow& one : page) {
       wire::Node node;
       if (!node.ParseFromString(one.value)) {
         co_return absl::DataLossError("the row of a node cannot be read");
       }
       members.Merge(Decode(node));
     }
-    rest = std::move(page.rest);
   }
   directory_.Learn(members);
   co_return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace shardmaster {
 
@@ -83,14 +84,13 @@ Task<absl::Status> MasterRows::ChangeWishes(std::function<absl::Status(Wishes*)>
 Task<absl::StatusOr<std::vector<Operation>>> MasterRows::ReadOperations() {
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   std::vector<Operation> operations;
-  std::optional<storage::KeyRange> rest = OperationRange();
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan({.range = *rest}));
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads.get(), {.range = OperationRange()});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(Operation operation, Parse<Operation>(row.value));
       operations.push_back(std::move(operation));
     }
-    rest = std::move(page.rest);
   }
   co_return operations;
 }

@@ -19,6 +19,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace shardmaster {
 
@@ -41,12 +42,11 @@ constexpr size_t kToldMax = 256;
 Task<absl::Status> RecordOnce(txn::Transaction* transaction, GroupId used,
                               std::vector<cluster::ShardRecord>* shards) {
   const storage::Key prefix = sql::SystemPrefix(sql::SystemRows::kShards);
-  for (std::optional rest = storage::PrefixRange(prefix); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
-                        co_await transaction->Scan(query, txn::LockMode::kExclusive));
-    rest = page.rest;
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(transaction, {.range = storage::PrefixRange(prefix)},
+                        txn::LockMode::kExclusive);
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       wire::Shard stored;
       if (!stored.ParseFromString(row.value)) co_return absl::DataLossError("invalid shard record");
       // A row that only reserves the number of a split need not be a valid record.

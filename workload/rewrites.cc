@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/range_reader.h"
 
 namespace workload {
 
@@ -48,15 +49,14 @@ int64_t ParseEdition(absl::string_view text) {
 template <typename Reads, typename... Mode>
 Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadTable(Reads* reads, Mode... mode) {
   std::vector<txn::ScannedRow> rows;
-  for (std::optional<KeyRange> rest = KeyRange(); rest;) {
-    const txn::ScanQuery query{.range = *rest, .rows_max = 20'000};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query, mode...));
-    for (txn::ScannedRow& row : page.rows) {
+  txn::RangeReader reader(reads, {.range = {}, .rows_max = 20'000}, mode...);
+  while (!reader.done()) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
+    for (txn::ScannedRow& row : page) {
       if (row.key == kEditionKey || absl::StrContains(row.key, "/row")) {
         rows.push_back(std::move(row));
       }
     }
-    rest = std::move(page.rest);
   }
   co_return rows;
 }

@@ -11,6 +11,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/removals.h"
 #include "sql/session/database.h"
+#include "txn/gateway/range_reader.h"
 
 namespace simulation {
 
@@ -24,11 +25,10 @@ constexpr int kCleanUpSeconds = 120;
 Task<absl::Status> CheckKeysOf(const sql::Table* table, txn::Gateway* gateway) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
   const storage::Key anchors = sql::IndexPrefix(table->id, sql::kNoIndex) + "!";  // SC-REGION
-  for (std::optional rest = sql::TableRange(table->id); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    rest = page.rest;
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads.get(), {.range = sql::TableRange(table->id)});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       const auto owns = [&](const sql::Index& index) {
         return row.key.starts_with(sql::IndexPrefix(table->id, index.id));
       };

@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/kernel/stamp.h"
 
 namespace sql {
@@ -59,11 +60,10 @@ Task<absl::Status> ReadAuditRecords(txn::Gateway* gateway, Timestamp since, Time
   const std::vector<txn::KeyRange> ranges = {NewAuditRows(std::nullopt),
                                              FiledAuditRows(since, until)};
   for (const txn::KeyRange& range : ranges) {
-    for (std::optional rest = range; rest && !rest->empty();) {
-      const txn::ScanQuery query{.range = *rest};
-      CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan(query));
-      rest = std::move(page.rest);
-      for (const txn::ScannedRow& row : page.rows) {
+    txn::RangeReader rows(snapshot.get(), {.range = range});
+    while (!rows.done()) {
+      CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+      for (const txn::ScannedRow& row : page) {
         CO_ASSIGN_OR_RETURN(AuditRecord record, DecodeAuditRecord(row.value));
         if (record.time < since || record.time >= until) continue;
         CO_RETURN_IF_ERROR(visit(std::move(record)));

@@ -18,6 +18,7 @@
 #include "runtime/status_macros.h"
 #include "sql/audit/audit_rows.h"
 #include "sql/types/error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -36,16 +37,6 @@ constexpr Duration kAuditCloseMax = std::chrono::milliseconds(300);
 constexpr size_t kAuditBatchRows = 500;
 
 Task<absl::Status> AwaitAuditWork(runtime::Event* work) { co_return co_await work->Wait(); }
-
-// Reads a page of `rest`, and takes it off.
-Task<absl::StatusOr<std::vector<txn::ScannedRow>>> NextAuditRows(
-    txn::Gateway* gateway, std::optional<txn::KeyRange>* rest) {
-  const std::unique_ptr<txn::ReadOnly> snapshot = gateway->BeginReadOnly({});
-  const txn::ScanQuery query{.range = **rest, .rows_max = kAuditBatchRows};
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan(query));
-  *rest = std::move(page.rest);
-  co_return std::move(page.rows);
-}
 
 }  // namespace
 
@@ -241,10 +232,11 @@ Task<absl::Status> AuditTrail::FileNewRows(bool sweep) {
   CO_RETURN_IF_ERROR(co_await Commit(&unmoved_));
   const uint32_t self = world_.node().value();
   const Timestamp left_before = Now() - kAuditSweepEvery;
-  std::optional rest = NewAuditRows(sweep ? std::nullopt : std::optional(self));
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows,
-                        co_await NextAuditRows(&gateway_, &rest));
+  txn::RangeReader unfiled(txn::NewestPages(&gateway_),
+                           {.range = NewAuditRows(sweep ? std::nullopt : std::optional(self)),
+                            .rows_max = kAuditBatchRows});
+  while (!unfiled.done()) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await unfiled.Next());
     Batch batch;
     for (txn::ScannedRow& row : rows) {
       CO_ASSIGN_OR_RETURN(AuditRecord record, DecodeAuditRecord(row.value));
@@ -272,9 +264,11 @@ Task<absl::Status> AuditTrail::RemoveExpired() {
     world_.log().Write(runtime::Severity::kWarning, "audit.file_not_removed",
                        {{"why", removed.message()}});
   }
-  for (std::optional rest = FiledAuditRows(Timestamp::Min(), oldest); rest && !rest->empty();) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows,
-                        co_await NextAuditRows(&gateway_, &rest));
+  txn::RangeReader expired(
+      txn::NewestPages(&gateway_),
+      {.range = FiledAuditRows(Timestamp::Min(), oldest), .rows_max = kAuditBatchRows});
+  while (!expired.done()) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await expired.Next());
     Batch batch;
     for (txn::ScannedRow& row : rows) batch.deleted.push_back(std::move(row.key));
     CO_RETURN_IF_ERROR(co_await Commit(&batch));

@@ -17,6 +17,7 @@
 #include "sql/check/index_check.h"
 #include "sql/session/owner_session.h"
 #include "sql/types/error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::backup {
 
@@ -42,7 +43,8 @@ class TableRebuild {
  private:
   using Page = std::vector<txn::ScannedRow>;
 
-  Task<absl::StatusOr<Page>> ReadPage(const IndexCodec* codec, std::optional<txn::KeyRange>* rest);
+  // Reads the entries of one index, each page at a new snapshot.
+  txn::RangeReader Entries(const IndexCodec* codec);
   // These two return whether a rebuild would change nothing.
   Task<absl::StatusOr<bool>> Fits(OwnerSession* session);
   Task<absl::StatusOr<bool>> IndexFits(OwnerSession* session, const Index* index);
@@ -104,28 +106,22 @@ Task<absl::StatusOr<bool>> TableRebuild::IndexFits(OwnerSession* session, const 
   CO_RETURN_IF_ERROR(comparison.Bind());
   const IndexCodec codec(*context.after, table_, table_.primary());
   uint64_t right = 0;
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&codec, &rest));
+  for (txn::RangeReader reader = Entries(&codec); !reader.done();) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
     CO_ASSIGN_OR_RETURN(const uint64_t more, co_await comparison.FindEntries(&page));
     session->DropNotices();
     if (problems.count() > 0) co_return false;
     right += more;
   }
-  uint64_t stored = 0;
-  for (std::optional rest = comparison.codec().All(); rest;) {
-    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&comparison.codec(), &rest));
-    stored += page.size();
-  }
+  txn::RangeReader all_entries = Entries(&comparison.codec());
+  CO_ASSIGN_OR_RETURN(const uint64_t stored, co_await all_entries.Count());
   co_return stored == right;
 }
 
-Task<absl::StatusOr<TableRebuild::Page>> TableRebuild::ReadPage(
-    const IndexCodec* codec, std::optional<txn::KeyRange>* rest) {
-  const std::unique_ptr<txn::ReadOnly> snapshot = gateway_.BeginReadOnly({});
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan({.range = **rest}));
-  *rest = std::move(page.rest);
-  std::erase_if(page.rows, [codec](const txn::ScannedRow& row) { return !codec->Has(row.key); });
-  co_return std::move(page.rows);
+txn::RangeReader TableRebuild::Entries(const IndexCodec* codec) {
+  txn::RangeReader entries(txn::NewestPages(&gateway_), {.range = codec->All()});
+  entries.Keep([codec](const txn::ScannedRow& row) { return codec->Has(row.key); });
+  return entries;
 }
 
 Task<absl::StatusOr<bool>> TableRebuild::Regenerate(OwnerSession* session, bool writes) {
@@ -134,8 +130,8 @@ Task<absl::StatusOr<bool>> TableRebuild::Regenerate(OwnerSession* session, bool 
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job,
                       MakeTableJob({.table = table_.id, .rewrite = true}, context));
   const IndexCodec codec(*context.after, table_, table_.primary());
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&codec, &rest));
+  for (txn::RangeReader reader = Entries(&codec); !reader.done();) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
     std::vector<StoredRow> changed;
     for (const txn::ScannedRow& old : page) {
       CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await job->Add(nullptr, {old}));
@@ -155,8 +151,8 @@ Task<absl::StatusOr<bool>> TableRebuild::Regenerate(OwnerSession* session, bool 
 }
 
 Task<absl::Status> TableRebuild::Clear(const IndexCodec* index) {
-  for (std::optional rest = index->All(); rest;) {
-    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(index, &rest));
+  for (txn::RangeReader reader = Entries(index); !reader.done();) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
     CO_RETURN_IF_ERROR(
         (co_await gateway_.Run(std::bind_front(&TableRebuild::Delete, this, &page))).status());
   }
@@ -168,8 +164,8 @@ Task<absl::Status> TableRebuild::Fill(OwnerSession* session) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job,
                       MakeTableJob({.table = table_.id, .fill = stale_.indexes}, context));
   const IndexCodec codec(*context.after, table_, table_.primary());
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(Page page, co_await ReadPage(&codec, &rest));
+  for (txn::RangeReader reader = Entries(&codec); !reader.done();) {
+    CO_ASSIGN_OR_RETURN(Page page, co_await reader.Next());
     CO_ASSIGN_OR_RETURN(const RowJob::Entries entries, co_await job->Add(nullptr, std::move(page)));
     session->DropNotices();
     const txn::Gateway::Body store =
@@ -211,8 +207,8 @@ Task<absl::Status> TableRebuild::Validate(OwnerSession* session) {
   CO_RETURN_IF_ERROR(constraints.Bind(stale_.sound_constraints, &unchecked));
   for (const check::Problem& problem : unchecked) problems.Add(&table_, problem);
   const IndexCodec codec(*context.after, table_, table_.primary());
-  for (std::optional rest = codec.All(); rest && problems.count() == 0;) {
-    CO_ASSIGN_OR_RETURN(const Page page, co_await ReadPage(&codec, &rest));
+  for (txn::RangeReader reader = Entries(&codec); !reader.done() && problems.count() == 0;) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
     CO_ASSIGN_OR_RETURN(const std::vector<Row> rows,
                         TableRows(*context.after, table_).DecodeAll(page));
     CO_RETURN_IF_ERROR(co_await constraints.Test(&rows));

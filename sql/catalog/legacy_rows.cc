@@ -12,6 +12,7 @@
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -27,9 +28,9 @@ storage::Key LegacyRoleKey(std::string_view name) {
 }
 
 // One scan covers both kinds of row. No kind lies between them.
-txn::ScanQuery ScanOfLegacyRows() {
-  return {.range = {SystemPrefix(SystemRows::kRoles),
-                    storage::PrefixRange(SystemPrefix(SystemRows::kComments)).end}};
+txn::KeyRange RangeOfLegacyRows() {
+  return {SystemPrefix(SystemRows::kRoles),
+          storage::PrefixRange(SystemPrefix(SystemRows::kComments)).end};
 }
 
 storage::Key LegacyCommentKey(const Object& holder, const std::string& key) {
@@ -140,23 +141,19 @@ Task<absl::StatusOr<std::optional<LegacyRows>>> ReadLegacyRows(txn::ReadOnly* re
     if (const std::optional<std::string>& row = values.back()) rows[keys.back()] = *row;
     co_return rows;
   }
-  for (txn::ScanQuery query = ScanOfLegacyRows();;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-    for (txn::ScannedRow& row : page.rows) rows.emplace(std::move(row.key), std::move(row.value));
-    if (!page.rest) co_return rows;
-    query.range = *page.rest;
-  }
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> stored,
+                      co_await txn::ReadAllRows(reads, RangeOfLegacyRows()));
+  for (txn::ScannedRow& row : stored) rows.emplace(std::move(row.key), std::move(row.value));
+  co_return rows;
 }
 
 Task<absl::StatusOr<LegacyRows>> LockLegacyRows(txn::Transaction* transaction) {
   LegacyRows rows;
-  for (txn::ScanQuery query = ScanOfLegacyRows();;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                        co_await transaction->Scan(query, txn::LockMode::kShared));
-    for (txn::ScannedRow& row : page.rows) rows.emplace(std::move(row.key), std::move(row.value));
-    if (!page.rest) co_return rows;
-    query.range = *page.rest;
-  }
+  CO_ASSIGN_OR_RETURN(
+      std::vector<txn::ScannedRow> stored,
+      co_await txn::ReadAllRows(transaction, RangeOfLegacyRows(), txn::LockMode::kShared));
+  for (txn::ScannedRow& row : stored) rows.emplace(std::move(row.key), std::move(row.value));
+  co_return rows;
 }
 
 absl::Status WriteLegacyRows(txn::Transaction* transaction, const LegacyRows& before,

@@ -10,6 +10,7 @@
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -58,17 +59,17 @@ storage::Key RemovalKey(const RemovedIndex& removed) {
 Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gateway) {
   std::vector<RemovedIndex> removals;
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
-  txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kRemovals))};
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads.get(),
+                        {.range = storage::PrefixRange(SystemPrefix(SystemRows::kRemovals))});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(RemovedIndex removed, DecodeRemoved(row.value));
       CO_ASSIGN_OR_RETURN(const bool building, co_await IsBeingBuilt(reads.get(), &removed));
       if (!building) removals.push_back(std::move(removed));
     }
-    if (!page.rest) co_return removals;
-    query.range = *page.rest;
   }
+  co_return removals;
 }
 
 Task<absl::Status> FinishRemoval(txn::Gateway* gateway, RemovedIndex removed) {

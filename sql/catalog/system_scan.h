@@ -12,6 +12,7 @@
 #include "runtime/task.h"
 #include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/read_only.h"
 
 namespace sql {
@@ -20,15 +21,13 @@ namespace sql {
 template <typename T>
 runtime::Task<absl::StatusOr<std::vector<T>>> DecodeSystemRows(
     txn::ReadOnly* snapshot, SystemRows kind, absl::StatusOr<T> (*decode)(const std::string&)) {
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<txn::ScannedRow> rows,
+      co_await txn::ReadAllRows(snapshot, storage::PrefixRange(SystemPrefix(kind))));
   std::vector<T> all;
-  for (std::optional rest = storage::PrefixRange(SystemPrefix(kind)); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan(query));
-    rest = std::move(page.rest);
-    for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(T one, decode(row.value));
-      all.push_back(std::move(one));
-    }
+  for (const txn::ScannedRow& row : rows) {
+    CO_ASSIGN_OR_RETURN(T one, decode(row.value));
+    all.push_back(std::move(one));
   }
   co_return all;
 }

@@ -6,6 +6,7 @@
 #include "sql/plan/key_libraries.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::check {
 
@@ -57,10 +58,11 @@ Task<absl::StatusOr<std::vector<txn::ScannedRow>>> TableCheck::NextPage(const In
   txn::ScanQuery query{.range = codec->All()};
   if (!position_.next().empty()) query.range.start = position_.next();
   if (position_.stage() == pb::Position::SEARCH) query.rows_max = kEntriesPerSearch;
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await subject_.snapshot->Scan(query, RowLock::kPlain));
-  position_.set_next(page.rest ? page.rest->start : "");
-  std::erase_if(page.rows, [codec](const txn::ScannedRow& row) { return !codec->Has(row.key); });
-  co_return std::move(page.rows);
+  txn::RangeReader reader(subject_.snapshot, std::move(query), RowLock::kPlain);
+  reader.Keep([codec](const txn::ScannedRow& row) { return codec->Has(row.key); });
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
+  position_.set_next(reader.done() ? "" : reader.position()->range.start);
+  co_return page;
 }
 
 Task<absl::Status> TableCheck::CheckRows() {

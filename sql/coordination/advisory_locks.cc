@@ -20,6 +20,7 @@
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -163,13 +164,13 @@ Task<absl::StatusOr<AdvisoryQueues>> ReadQueues(txn::Gateway* gateway,
                                                 storage::Key prefix) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
   AdvisoryQueues queues;
-  for (std::optional<storage::KeyRange> rest = storage::PrefixRange(prefix); rest;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = *rest}));
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads.get(), {.range = storage::PrefixRange(prefix)});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(const AdvisoryKey key, DecodeAdvisoryKey(row.key));
       CO_ASSIGN_OR_RETURN(queues[key], DecodeAdvisoryQueue(row.value));
     }
-    rest = page.rest;
   }
   CO_RETURN_IF_ERROR(co_await HideExpired(reads.get(), gateway, truetime, &queues));
   co_return queues;

@@ -12,6 +12,7 @@
 #include "sql/types/error.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -127,13 +128,12 @@ Task<void> NotificationLog::Poll() {
 Task<absl::Status> NotificationLog::ReadNewEntries() {
   if (subscriptions_.empty()) co_return absl::OkStatus();
   const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  std::optional<txn::KeyRange> rest = storage::PrefixRange(LogCounterKey());
-  rest->start = LogEntryKey(delivered_ + 1);
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = *rest}));
-    rest = page.rest;
+  txn::RangeReader log(reads.get(), {.range = {LogEntryKey(delivered_ + 1),
+                                               storage::PrefixRange(LogCounterKey()).end}});
+  while (!log.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await log.Next());
     std::vector<NotificationEntry> entries;
-    for (const txn::ScannedRow& row : page.rows) {
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(NotificationEntry entry, DecodeLogEntry(row.value));
       if (entry.number > delivered_) entries.push_back(std::move(entry));
     }

@@ -8,7 +8,7 @@ add_floor(
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
-          scan/long_scan.cc scan/parallel_scan.cc scan/partition_reader.cc scan/posting_merge.cc
+          scan/long_scan.cc scan/partition_reader.cc scan/posting_merge.cc
           scan/pretest.cc
           scan/program_coding.cc scan/scan.cc scan/scan_hints.cc scan/scan_passes.cc
           scan/scan_program.cc scan/shard_sums.cc

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::flashback {
 
@@ -16,14 +17,11 @@ namespace {
 
 using ScannedRows = std::vector<txn::ScannedRow>;
 
-// Reads the next page of `rest`, and keeps the rows that belong to the codec's table.
-Task<absl::StatusOr<ScannedRows>> NextRows(RowAccess* from, const IndexCodec* codec,
-                                           std::optional<txn::KeyRange>* rest, RowLock lock) {
-  const txn::ScanQuery query{.range = **rest};
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await from->Scan(query, lock));
-  *rest = std::move(page.rest);
+// Reads the next page, and keeps the rows that belong to the codec's table.
+Task<absl::StatusOr<ScannedRows>> NextRows(txn::RangeReader* reader, const IndexCodec* codec) {
+  CO_ASSIGN_OR_RETURN(ScannedRows page, co_await reader->Next());
   ScannedRows rows;
-  for (txn::ScannedRow& row : page.rows) {
+  for (txn::ScannedRow& row : page) {
     CO_ASSIGN_OR_RETURN(const std::optional<Row> own, codec->Decode(row.key, row.value, {}));
     if (own) rows.push_back(std::move(row));
   }
@@ -52,9 +50,9 @@ Task<absl::Status> DeleteNewerRows(const Table* table, RowJobContext context, Ro
   context.source.reset();
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<RowJob> job, MakeTableJob(work, context));
   const IndexCodec codec(*context.after, *table, table->primary());
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(ScannedRows rows,
-                        co_await NextRows(present, &codec, &rest, RowLock::kExclusive));
+  txn::RangeReader reader(present, {.range = codec.All()}, RowLock::kExclusive);
+  while (!reader.done()) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows, co_await NextRows(&reader, &codec));
     if (past != nullptr) CO_RETURN_IF_ERROR(co_await KeepDifferent(past, &rows));
     CO_ASSIGN_OR_RETURN(std::vector<txn::Key> keys,
                         co_await job->Retract(present, std::move(rows)));
@@ -80,9 +78,9 @@ Task<absl::Status> CheckForeignKey(const Table* table, const ForeignKey* key,
                                    const RowJobContext* context, RowAccess* present) {
   const std::unique_ptr<RowJob> job = MakeForeignKeyJob(table, key, /*detached=*/"", *context);
   const IndexCodec codec(*context->after, *table, table->primary());
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(ScannedRows rows,
-                        co_await NextRows(present, &codec, &rest, RowLock::kShared));
+  txn::RangeReader reader(present, {.range = codec.All()}, RowLock::kShared);
+  while (!reader.done()) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows, co_await NextRows(&reader, &codec));
     CO_RETURN_IF_ERROR((co_await job->Add(present, std::move(rows))).status());
   }
   co_return absl::OkStatus();
@@ -103,8 +101,9 @@ Task<absl::StatusOr<int64_t>> RewindRows(TableId table, RowJobContext context, R
                       MakeTableJob(CheckedRewrite(target), context));
   const IndexCodec codec(*context.before, old, old.primary());
   int64_t count = 0;
-  for (std::optional rest = codec.All(); rest;) {
-    CO_ASSIGN_OR_RETURN(ScannedRows rows, co_await NextRows(past, &codec, &rest, RowLock::kShared));
+  txn::RangeReader reader(past, {.range = codec.All()}, RowLock::kShared);
+  while (!reader.done()) {
+    CO_ASSIGN_OR_RETURN(ScannedRows rows, co_await NextRows(&reader, &codec));
     count += std::ssize(rows);
     if (same_keys) CO_RETURN_IF_ERROR(co_await KeepDifferent(present, &rows));
     CO_ASSIGN_OR_RETURN(const RowJob::Entries entries, co_await job->Add(past, std::move(rows)));

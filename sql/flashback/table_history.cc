@@ -12,6 +12,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/rows/row_codec.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::flashback {
 
@@ -61,13 +62,11 @@ class EventFinder {
     if (after >= through) co_return absl::OkStatus();
     const std::unique_ptr<txn::ReadOnly> reads =
         node_.gateway().BeginReadOnly(txn::ReadBound::At(through));
-    std::optional query =
-        storage::VersionQuery{.ranges = {range}, .after = after, .with_previous = true};
-    while (query) {
-      CO_ASSIGN_OR_RETURN(storage::VersionPage page,
-                          co_await reads->ScanVersions(*std::move(query)));
-      for (const storage::KeyVersion& version : page.versions) CO_RETURN_IF_ERROR(visit(version));
-      query = std::move(page.rest);
+    txn::VersionReader versions(reads.get(),
+                                {.ranges = {range}, .after = after, .with_previous = true});
+    while (!versions.done()) {
+      CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+      for (const storage::KeyVersion& version : page) CO_RETURN_IF_ERROR(visit(version));
     }
     co_return absl::OkStatus();
   }

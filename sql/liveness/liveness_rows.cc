@@ -12,6 +12,7 @@
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -106,11 +107,11 @@ Task<absl::StatusOr<bool>> PutLivenessRecord(uint64_t incarnation, runtime::Node
 
 Task<absl::Status> DeleteOldLivenessRecords(txn::Gateway* gateway, Timestamp now) {
   const std::unique_ptr<txn::ReadOnly> snapshot = gateway->BeginReadOnly(txn::ReadBound::Strong());
-  for (std::optional rest = storage::PrefixRange(SystemPrefix(SystemRows::kLiveness)); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await snapshot->Scan(query));
-    rest = page.rest;
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(snapshot.get(),
+                        {.range = storage::PrefixRange(SystemPrefix(SystemRows::kLiveness))});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(const Timestamp renewed, DecodeRenewal(row.value));
       if (renewed + kLeaseLengthMax >= now) continue;
       const txn::Gateway::Body remove = std::bind_front(DeleteUnlessRenewed, &row);

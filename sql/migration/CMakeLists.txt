@@ -2,7 +2,7 @@ add_floor(
   sql/migration
   SOURCES build.cc build_keys.cc claims.cc commits.cc foreign_key_job.cc migration.cc
           online_builds.cc removal_worker.cc row_job.cc schema_service.cc table_job.cc
-          transaction_catalog.cc sorted_entries.cc table_pages.cc expiry_schedules.cc
+          transaction_catalog.cc sorted_entries.cc expiry_schedules.cc
           library_watch.cc stored_keys.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/liveness sql/jobs

@@ -10,8 +10,8 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
 #include "sql/migration/sorted_entries.h"
-#include "sql/migration/table_pages.h"
 #include "txn/gateway/first_error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -26,6 +26,11 @@ constexpr size_t kSmallStepBytes = 256 << 10;
 constexpr size_t kParallelSteps = 2;
 // Beyond this backlog, even entries that are in order go to the sorter, which can spill.
 constexpr size_t kBacklogBytesMax = 16 << 20;
+
+Task<absl::Status> ReadNextRows(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows) {
+  CO_ASSIGN_OR_RETURN(*rows, co_await table->Next());
+  co_return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -65,11 +70,11 @@ Task<absl::Status> Build::Copy(AttachedJob* listed) {
   const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kPageEntries);
   txn::ScanQuery query{.range = job_->range(), .rows_max = kPageEntries / indexes};
   query.bytes_max /= indexes;
-  TablePages table(snapshot_.get(), gateway_.map(), std::move(query));
-  std::vector<txn::ScanPage> pages;
+  txn::RangeReader table = txn::ReadShardsAtOnce(snapshot_.get(), gateway_.map(), query);
+  std::vector<txn::ScannedRow> rows;
   progress.Enter(IndexProgress::Phase::kScanning, 0);
   CO_RETURN_IF_ERROR(
-      co_await Load(std::bind_front(&Build::ScanMore, this, &table, &pages, &sorted)));
+      co_await Load(std::bind_front(&Build::ScanMore, this, &table, &rows, &sorted)));
   progress.Enter(IndexProgress::Phase::kSorting, 0);
   CO_RETURN_IF_ERROR(sorted.Finish());
   progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
@@ -86,32 +91,30 @@ Task<absl::Status> Build::ReportProgress() {
   return listed_->Proceed();
 }
 
-// The next pages are read while the previous ones are processed.
-Task<absl::Status> Build::ScanMore(TablePages* table, std::vector<txn::ScanPage>* pages,
+// The next rows are read while the previous ones are processed.
+Task<absl::Status> Build::ScanMore(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows,
                                    SortedEntries* sorted, Backlog* backlog) {
   backlog->complete = table->done();
   std::vector<Task<absl::Status>> tasks;
-  if (!table->done()) tasks.push_back(table->Read(pages));
-  tasks.push_back(Derive(std::exchange(*pages, {}), sorted, backlog));
+  if (!table->done()) tasks.push_back(ReadNextRows(table, rows));
+  tasks.push_back(Derive(std::exchange(*rows, {}), sorted, backlog));
   co_return co_await txn::AllOrFirstError(std::move(tasks));
 }
 
-Task<absl::Status> Build::Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted,
+Task<absl::Status> Build::Derive(std::vector<txn::ScannedRow> rows, SortedEntries* sorted,
                                  Backlog* backlog) {
   SnapshotRows source(snapshot_.get());
   const Workspace* const workspace = job_->context().memory.workspace;
   const size_t backlog_max = workspace == nullptr
                                  ? kBacklogBytesMax
                                  : std::min(kBacklogBytesMax, workspace->bytes_max() / 4);
-  for (txn::ScanPage& page : pages) {
-    job_->context().progress->done += std::ssize(page.rows);
-    for (size_t next = 0; next < page.rows.size();) {
-      CO_ASSIGN_OR_RETURN(RowJob::Entries entries,
-                          co_await AddSomeRows(job_.get(), &source, &page.rows, &next));
-      CO_ASSIGN_OR_RETURN(RowJob::Entries in_order,
-                          sorted->Add(std::move(entries), backlog->bytes < backlog_max));
-      backlog->Add(std::move(in_order));
-    }
+  job_->context().progress->done += std::ssize(rows);
+  for (size_t next = 0; next < rows.size();) {
+    CO_ASSIGN_OR_RETURN(RowJob::Entries entries,
+                        co_await AddSomeRows(job_.get(), &source, &rows, &next));
+    CO_ASSIGN_OR_RETURN(RowJob::Entries in_order,
+                        sorted->Add(std::move(entries), backlog->bytes < backlog_max));
+    backlog->Add(std::move(in_order));
   }
   co_return absl::OkStatus();
 }
@@ -204,12 +207,11 @@ Task<absl::Status> Build::CatchUp(std::shared_ptr<txn::ReadOnly> later, RowAcces
 
 Task<absl::Status> Build::Replay(TableId root, Pass pass, txn::ReadOnly* later) {
   txn::Key previous;
-  for (std::optional<txn::KeyRange> rest = ChangeLogRange(root, claim_); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await later->Scan(query));
-    rest = std::move(page.rest);
+  txn::RangeReader log(later, {.range = ChangeLogRange(root, claim_)});
+  while (!log.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await log.Next());
     std::vector<txn::Key> keys;
-    for (const txn::ScannedRow& logged : page.rows) {
+    for (const txn::ScannedRow& logged : page) {
       CO_ASSIGN_OR_RETURN(txn::Key key, ChangedRow(logged.key));
       if (key != std::exchange(previous, key)) keys.push_back(std::move(key));
     }

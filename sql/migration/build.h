@@ -17,11 +17,11 @@
 #include "sql/jobs/attached_job.h"
 #include "sql/migration/row_job.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
 class SortedEntries;
-class TablePages;
 
 class Build {
  public:
@@ -52,9 +52,9 @@ class Build {
   // Takes the entries of the next few steps.
   runtime::Task<absl::Status> CutSteps(const Supply* supply, Backlog* backlog,
                                        std::vector<RowJob::Entries>* steps);
-  runtime::Task<absl::Status> ScanMore(TablePages* table, std::vector<txn::ScanPage>* pages,
+  runtime::Task<absl::Status> ScanMore(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows,
                                        SortedEntries* sorted, Backlog* backlog);
-  runtime::Task<absl::Status> Derive(std::vector<txn::ScanPage> pages, SortedEntries* sorted,
+  runtime::Task<absl::Status> Derive(std::vector<txn::ScannedRow> rows, SortedEntries* sorted,
                                      Backlog* backlog);
   static runtime::Task<absl::Status> TakeSorted(SortedEntries* sorted, Backlog* backlog);
   // One step: a transaction that deletes some keys and stores some entries.

@@ -11,6 +11,7 @@
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -59,11 +60,11 @@ Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* 
 
 Task<absl::Status> DeleteExpiredClaims(txn::Gateway* gateway, truetime::TrueTime* truetime) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
-  for (std::optional rest = storage::PrefixRange(SystemPrefix(SystemRows::kClaims)); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    rest = page.rest;
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads.get(),
+                        {.range = storage::PrefixRange(SystemPrefix(SystemRows::kClaims))});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(const bool expired, co_await HasExpired(gateway, truetime, row.value));
       if (!expired) continue;
       CO_RETURN_IF_ERROR((co_await gateway->Run(std::bind_front(DeleteUnchanged, &row))).status());

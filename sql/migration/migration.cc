@@ -19,6 +19,7 @@
 #include "sql/migration/sorted_entries.h"
 #include "sql/migration/table_shards.h"
 #include "sql/types/internal_error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -299,27 +300,22 @@ Task<absl::StatusOr<bool>> Migration::SuitsOnlineBuild(const RowJob* job, size_t
   const TableId root = RootOf(*catalog_.current(), *job->inputs().front()).id;
   if (job->SharesRange() && (Rewrites(*job) || catalog_.Use(root).read)) co_return false;
   const std::unique_ptr<txn::ReadOnly> snapshot = service_.gateway().BeginReadOnly({});
-  txn::ScanQuery query{.range = job->range(), .rows_max = online_rows};
-  while (query.rows_max > 0) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await snapshot->Scan(query));
-    query.rows_max -= page.rows.size();
-    if (!page.rest) break;
-    query.range = *page.rest;
-  }
-  co_return query.rows_max == 0;
+  txn::RangeReader rows(snapshot.get(), {.range = job->range(), .rows_max = online_rows});
+  rows.Limit(online_rows);
+  CO_ASSIGN_OR_RETURN(const size_t count, co_await rows.Count());
+  co_return count == online_rows;
 }
 
 Task<absl::Status> Migration::RunInTransaction(RowJob* job) {
   IndexProgress& progress = *job->context().progress;
   progress.Enter(IndexProgress::Phase::kScanning, 0);
-  for (std::optional<txn::KeyRange> rest = job->range(); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await rows_.Scan(query, RowLock::kShared));
-    rest = std::move(page.rest);
-    progress.done += std::ssize(page.rows);
-    for (size_t next = 0; next < page.rows.size();) {
+  txn::RangeReader reader(&rows_, {.range = job->range()}, RowLock::kShared);
+  while (!reader.done()) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
+    progress.done += std::ssize(page);
+    for (size_t next = 0; next < page.size();) {
       CO_ASSIGN_OR_RETURN(const RowJob::Entries entries,
-                          co_await AddSomeRows(job, &rows_, &page.rows, &next));
+                          co_await AddSomeRows(job, &rows_, &page, &next));
       CO_RETURN_IF_ERROR(co_await job->Store(&rows_, &entries));
     }
   }

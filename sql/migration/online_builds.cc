@@ -12,6 +12,7 @@
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -24,8 +25,9 @@ namespace {
 constexpr size_t kLastRoundRows = 500;
 constexpr int kRoundsMax = 10;
 
-Task<absl::Status> DeletePage(const txn::ScanPage* page, txn::Transaction* transaction) {
-  for (const txn::ScannedRow& row : page->rows) CO_RETURN_IF_ERROR(transaction->Delete(row.key));
+Task<absl::Status> DeletePage(const std::vector<txn::ScannedRow>* page,
+                              txn::Transaction* transaction) {
+  for (const txn::ScannedRow& row : *page) CO_RETURN_IF_ERROR(transaction->Delete(row.key));
   co_return absl::OkStatus();
 }
 
@@ -187,23 +189,19 @@ Task<absl::Status> OnlineBuilds::Complete() {
 }
 
 Task<absl::Status> OnlineBuilds::LockLog(TableId root) {
-  for (std::optional<txn::KeyRange> rest = ChangeLogRange(root, claim_); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await rows_.Scan(query, RowLock::kShared));
-    rest = std::move(page.rest);
-  }
+  CO_RETURN_IF_ERROR(
+      co_await txn::LockAllRows(&rows_, ChangeLogRange(root, claim_), RowLock::kShared));
   locked_logs_.insert(root);
   co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<size_t>> OnlineBuilds::TrimLog(TableId root, txn::ReadOnly* replayed) {
   size_t trimmed = 0;
-  for (std::optional<txn::KeyRange> rest = ChangeLogRange(root, claim_); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await replayed->Scan(query));
-    rest = page.rest;
-    trimmed += page.rows.size();
-    if (page.rows.empty()) continue;
+  txn::RangeReader log(replayed, {.range = ChangeLogRange(root, claim_)});
+  while (!log.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await log.Next());
+    trimmed += page.size();
+    if (page.empty()) continue;
     CO_RETURN_IF_ERROR(
         co_await RunExactlyOnce(&service_.gateway(), std::bind_front(DeletePage, &page)));
   }

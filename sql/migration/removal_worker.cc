@@ -17,6 +17,7 @@
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -54,16 +55,16 @@ Task<absl::StatusOr<std::vector<txn::Key>>> FindDoomedKeys(txn::Gateway* gateway
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
   std::vector<txn::Key> keys;
   size_t bytes = 0;
+  txn::RangeReader reader(reads.get(), {.range = **rest});
   do {
-    const txn::ScanQuery query{.range = **rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-    *rest = std::move(page.rest);
-    for (txn::ScannedRow& row : page.rows) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
+    for (txn::ScannedRow& row : page) {
       if (only != nullptr && !only->Decode(row.key, row.value, {}).value_or(std::nullopt)) continue;
       bytes += txn::WriteBuffer::kWriteOverhead + row.key.size();
       keys.push_back(std::move(row.key));
     }
-  } while (*rest && stages && bytes <= options.write_bytes_max);
+  } while (!reader.done() && stages && bytes <= options.write_bytes_max);
+  *rest = reader.done() ? std::nullopt : std::optional(reader.position()->range);
   co_return keys;
 }
 

@@ -11,6 +11,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -116,13 +117,12 @@ Task<absl::Status> SortedEntries::CheckAgainstWritten(const RowJob::Entries* ent
   }
   if (unique.empty()) co_return absl::OkStatus();
   const std::unique_ptr<txn::ReadOnly> written = gateway_.BeginReadOnly(txn::ReadBound::Strong());
-  std::optional<txn::KeyRange> rest =
-      txn::KeyRange{KeysLike(*unique.front()).start, KeysLike(*unique.back()).end};
-  for (auto next = unique.begin(); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await written->Scan(query));
-    rest = std::move(page.rest);
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(written.get(),
+                        {.range = {KeysLike(*unique.front()).start, KeysLike(*unique.back()).end}});
+  auto next = unique.begin();
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       for (; next != unique.end() && UniquePart(**next) <= row.key; ++next) {
         if (absl::StartsWith(row.key, UniquePart(**next))) co_return job_.Duplicate(**next);
       }

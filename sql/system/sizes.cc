@@ -15,6 +15,7 @@
 #include "sql/frame/frame.h"
 #include "sql/rows/row_codec.h"
 #include "sql/system/system_tables.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -24,13 +25,14 @@ Task<absl::StatusOr<RangeSize>> SizeOfRange(txn::ReadOnly* reads, RowCounter* co
                                             txn::KeyRange range) {
   constexpr uint64_t kSampleBytes = 256 << 10;
   uint64_t rows = 0, bytes = 0;
-  while (bytes < kSampleBytes || counter == nullptr) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan({.range = range}));
-    rows += page.rows.size();
-    for (const txn::ScannedRow& row : page.rows) bytes += row.key.size() + row.value.size();
-    if (!page.rest) co_return RangeSize{rows, bytes};
-    range = *page.rest;
+  txn::RangeReader reader(reads, {.range = std::move(range)});
+  while (!reader.done() && (bytes < kSampleBytes || counter == nullptr)) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await reader.Next());
+    rows += page.size();
+    for (const txn::ScannedRow& row : page) bytes += row.key.size() + row.value.size();
   }
+  if (reader.done()) co_return RangeSize{rows, bytes};
+  range = reader.position()->range;
   CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> rest, co_await counter->Count({range}));
   co_return RangeSize{rows + rest.front(), bytes + rest.front() * bytes / rows};
 }

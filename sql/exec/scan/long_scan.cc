@@ -1,11 +1,12 @@
 #include "sql/exec/scan/long_scan.h"
 
+#include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/exec/scan/parallel_scan.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
@@ -25,18 +26,14 @@ class LongScanCursor final : public Cursor {
         codec_(*context->catalog, *plan->table, *plan->index),
         decoder_(&codec_, plan->columns),
         shards_filter_(packing.has_filter),
-        pages_(context->rows, std::move(ranges),
-               {.program = std::move(packing.program),
-                .lock = plan->lock,
-                .order = plan->backward ? Order::kBackward : Order::kForward,
-                .first_page_rows = 4 * kBatchRows,
-                .figures = context->running}) {}
+        pages_(ReadInParallel(*plan, std::move(ranges), std::move(packing.program),
+                              /*in_order=*/true, *context)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
     while (batch.empty()) {
       if (!has_entry()) {
-        CO_ASSIGN_OR_RETURN(page_, co_await pages_.Next());
+        CO_ASSIGN_OR_RETURN(page_, co_await pages_.NextFilled());
         next_ = 0;
         if (page_.empty()) break;
       }
@@ -46,8 +43,6 @@ class LongScanCursor final : public Cursor {
   }
 
  private:
-  using Order = ParallelScan::Order;
-
   bool has_entry() const { return !pack_.at_end() || next_ < page_.size(); }
 
   PackedEntry TakeEntry() {
@@ -81,13 +76,41 @@ class LongScanCursor final : public Cursor {
   const IndexCodec codec_;
   const RowDecoder decoder_;
   const bool shards_filter_;
-  ParallelScan pages_;
+  txn::RangeReader pages_;
   std::vector<txn::ScannedRow> page_;
   size_t next_ = 0;
   storage::Decoder pack_{""};  // The unread entries of the row before `next_`.
 };
 
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, RowLock lock,
+                                                              txn::RowProgramPtr program,
+                                                              StepFigures* figures,
+                                                              std::vector<txn::ScanQuery> queries) {
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
+                      co_await rows->ScanEach(std::move(queries), lock, std::move(program)));
+  for (txn::ScanPage& page : pages) TakeTallies(&page.rows, figures);
+  co_return pages;
+}
+
 }  // namespace
+
+txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
+                                txn::RowProgramPtr program, bool in_order,
+                                const ExecutionContext& context) {
+  constexpr size_t kLaterPageRows = 16 << 10;
+  const bool backward = in_order && plan.backward;
+  if (backward) std::ranges::reverse(ranges);
+  std::vector<txn::ScanQuery> queries;
+  for (txn::KeyRange& range : context.rows->CutAtShards(std::move(ranges))) {
+    queries.push_back({std::move(range), backward, (in_order ? 4 : 1) * kBatchRows});
+  }
+  if (backward) std::ranges::reverse(queries);
+  return {std::move(queries),
+          {.read = std::bind_front(ScanAndTally, context.rows, plan.lock, std::move(program),
+                                   context.running),
+           .in_order = in_order,
+           .later_rows = kLaterPageRows}};
+}
 
 CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, ScanHints hints,
                        ExecutionContext* context) {

@@ -7,6 +7,8 @@
 
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/step.h"
+#include "txn/calls/row_program.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -14,6 +16,12 @@ namespace sql {
 // cover the plan's columns, and `plan` and `context` must outlive the cursor.
 CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, ScanHints hints,
                        ExecutionContext* context);
+
+// Runs a program over the ranges, several pages at a time, from a small first page on. `ranges` are
+// disjoint. They are in the plan's order if `in_order`, and else ascend.
+txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
+                                txn::RowProgramPtr program, bool in_order,
+                                const ExecutionContext& context);
 
 }  // namespace sql
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/scan/long_scan.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
@@ -32,18 +33,17 @@ Task<absl::StatusOr<std::vector<Row>>> ShardSums::Next() {
     std::vector<txn::KeyRange> ranges;
     CO_RETURN_IF_ERROR(spans_.AddRanges(On(&context_, nullptr), &ranges));
     Unite(&ranges);
-    pages_.emplace(context_.rows, std::move(ranges),
-                   ParallelScan::Options{.program = program_,
-                                         .lock = scan_.lock,
-                                         .first_page_rows = kBatchRows,
-                                         .figures = context_.running});
+    pages_ = ReadInParallel(scan_, std::move(ranges), program_, /*in_order=*/false, context_);
   }
-  CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await pages_->Next());
+  if (next_ == output_.size()) {
+    CO_ASSIGN_OR_RETURN(output_, co_await pages_->NextFilled());
+    next_ = 0;
+  }
   if (StepFigures* const scan = context_.running) scan->rows = scan->read - scan->removed;
+  constexpr size_t kSumsMax = 16 << 10;
   std::vector<Row> sums;
-  sums.reserve(page.size());
-  for (const txn::ScannedRow& row : page) {
-    CO_ASSIGN_OR_RETURN(sums.emplace_back(), ReadSums(row.value));
+  while (next_ < output_.size() && sums.size() < kSumsMax) {
+    CO_ASSIGN_OR_RETURN(sums.emplace_back(), ReadSums(output_[next_++].value));
   }
   co_return sums;
 }

@@ -10,10 +10,10 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/key_spans.h"
-#include "sql/exec/scan/parallel_scan.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
 #include "txn/calls/row_program.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -34,7 +34,9 @@ class ShardSums {
   ExecutionContext& context_;
   const IndexCodec codec_;
   const KeySpans spans_;
-  std::optional<ParallelScan> pages_;
+  std::optional<txn::RangeReader> pages_;
+  std::vector<txn::ScannedRow> output_;
+  size_t next_ = 0;  // In `output_`.
 };
 
 }  // namespace sql

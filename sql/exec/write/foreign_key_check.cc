@@ -19,6 +19,7 @@
 #include "sql/plan/write/reference_planner.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -179,14 +180,9 @@ Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* ta
   const IndexCodec codec(*context.catalog, *table, *index);
   Batch duplicated;
   for (Row& key : keys) {
-    size_t entries = 0;
-    for (std::optional<txn::KeyRange> rest = codec.WithPrefix(key); rest && entries < 2;) {
-      txn::ScanQuery query{.range = *rest, .rows_max = 2};
-      CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                          co_await context.rows->Scan(std::move(query), RowLock::kShared));
-      entries += page.rows.size();
-      rest = std::move(page.rest);
-    }
+    txn::RangeReader reader(context.rows, {.range = codec.WithPrefix(key)}, RowLock::kShared);
+    reader.Limit(2);
+    CO_ASSIGN_OR_RETURN(const size_t entries, co_await reader.Count());
     if (entries > 1) duplicated.push_back(std::move(key));
   }
   co_return duplicated;

@@ -12,6 +12,7 @@
 #include "sql/rows/column_coding.h"
 #include "sql/types/value_coding.h"
 #include "storage/coding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -181,12 +182,12 @@ Task<absl::StatusOr<StatisticsByTable>> LoadStatistics(txn::Gateway* gateway, tx
 Task<absl::Status> SweepStatistics(txn::Gateway* gateway, std::shared_ptr<const Catalog> catalog,
                                    runtime::Timestamp before) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
-  std::optional<txn::KeyRange> rest =
-      txn::KeyRange{StampKey(TableId(0)), StatisticsKey(TableId(0))};
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan({.range = *rest}));
+  txn::RangeReader stamps(reads.get(),
+                          {.range = {StampKey(TableId(0)), StatisticsKey(TableId(0))}});
+  while (!stamps.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await stamps.Next());
     StatisticsByTable gone;
-    for (const txn::ScannedRow& row : page.rows) {
+    for (const txn::ScannedRow& row : page) {
       uint64_t id = 0;
       for (const char byte : row.key.substr(row.key.size() - 4))
         id = id << 8 | static_cast<uint8_t>(byte);
@@ -195,7 +196,6 @@ Task<absl::Status> SweepStatistics(txn::Gateway* gateway, std::shared_ptr<const 
         gone[TableId(id)] = nullptr;
     }
     CO_RETURN_IF_ERROR(co_await StoreStatistics(gateway, std::move(gone)));
-    rest = std::move(page.rest);
   }
   co_return absl::OkStatus();
 }

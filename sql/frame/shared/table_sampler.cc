@@ -18,6 +18,7 @@
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
 #include "storage/coding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -79,6 +80,15 @@ class MergedSample {
   std::vector<std::pair<uint64_t, std::string>> rows_;
 };
 
+Task<absl::StatusOr<txn::ScanPage>> SamplePage(std::unique_ptr<txn::ReadOnly> reads,
+                                               txn::ScanQuery query, txn::RowProgramPtr program,
+                                               bool at_shards) {
+  if (at_shards) co_return co_await reads->ScanWith(std::move(query), std::move(program));
+  CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(std::move(query)));
+  page.rows = program->Run(page.rows);
+  co_return page;
+}
+
 }  // namespace
 
 Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
@@ -92,17 +102,16 @@ Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
       expressions.insert(expressions.end(), index.expressions.begin(), index.expressions.end());
   }
   MergedSample sample(SampleSizeFor(*table));
-  std::optional<txn::KeyRange> rest = IndexCodec(*catalog, *table, table->primary()).All();
-  while (rest) {
-    const txn::RowProgramPtr program =
-        ScanProgram::MakeSampling(*catalog, *table, sample.hash_max());
-    const txn::ScanQuery query{.range = *rest, .rows_max = kSampledPageRows};
-    const std::unique_ptr<txn::ReadOnly> reads = snapshot();
-    const bool at_shards = world->level().Allows(runtime::feature::kScanOutputs);
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await (at_shards ? reads->ScanWith(query, program)
-                                                                : reads->Scan(query)));
-    sample.Add(at_shards ? std::move(page.rows) : program->Run(page.rows));
-    rest = std::move(page.rest);
+  const auto read_page = [&](txn::ScanQuery query) {
+    return SamplePage(snapshot(), std::move(query),
+                      ScanProgram::MakeSampling(*catalog, *table, sample.hash_max()),
+                      world->level().Allows(runtime::feature::kScanOutputs));
+  };
+  txn::RangeReader pages(read_page, {.range = IndexCodec(*catalog, *table, table->primary()).All(),
+                                     .rows_max = kSampledPageRows});
+  while (!pages.done()) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await pages.Next());
+    sample.Add(std::move(page));
   }
   const auto summarize = [&] {
     return Guarded([&] { return sample.Finish(*table, expressions); });

@@ -13,6 +13,7 @@
 #include "sql/types/value_limit.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/kernel/stamp.h"
 
 namespace sql {
@@ -79,16 +80,17 @@ absl::Status LargeObject::CheckOffset(int64_t offset) {
 
 Task<absl::Status> LargeObject::List(RowAccess* rows, TableId database,
                                      std::function<void(const Object&)> visit) {
-  for (std::optional rest = storage::PrefixRange(IndexPrefix(database, kObjectHeaders)); rest;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage found,
-                        co_await rows->Scan({.range = *rest}, RowLock::kShared));
-    for (const txn::ScannedRow& row : found.rows) {
+  txn::RangeReader headers(rows,
+                           {.range = storage::PrefixRange(IndexPrefix(database, kObjectHeaders))},
+                           RowLock::kShared);
+  while (!headers.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> found, co_await headers.Next());
+    for (const txn::ScannedRow& row : found) {
       CO_ASSIGN_OR_RETURN(const int64_t oid, NumberInObjectKey(row.key, 0));
       CO_ASSIGN_OR_RETURN(const Header header, DecodeHeader(row.value));
       CO_ASSIGN_OR_RETURN(const Object head, LargeObject(rows, database, oid).HeadIn(header));
       visit(head);
     }
-    rest = found.rest;
   }
   co_return absl::OkStatus();
 }
@@ -132,11 +134,11 @@ Task<absl::StatusOr<std::string>> LargeObject::Read(int64_t offset, int64_t leng
   if (end <= offset) co_return std::string();
   CO_RETURN_IF_ERROR(CheckValueBytes(static_cast<size_t>(end - offset)));
   std::string bytes(static_cast<size_t>(end - offset), '\0');
-  for (std::optional rest = txn::KeyRange{PageKey(offset), storage::KeyAfter(PageKey(end - 1))};
-       rest;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage found,
-                        co_await rows_.Scan({.range = *rest}, RowLock::kShared));
-    for (const txn::ScannedRow& page : found.rows) {
+  txn::RangeReader pages(&rows_, {.range = {PageKey(offset), storage::KeyAfter(PageKey(end - 1))}},
+                         RowLock::kShared);
+  while (!pages.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> found, co_await pages.Next());
+    for (const txn::ScannedRow& page : found) {
       CO_ASSIGN_OR_RETURN(const int64_t number, NumberInObjectKey(page.key, 1));
       const int64_t start = number * kObjectPageBytes;
       const int64_t from = std::max(start, offset);
@@ -145,7 +147,6 @@ Task<absl::StatusOr<std::string>> LargeObject::Read(int64_t offset, int64_t leng
         std::copy_n(page.value.begin() + (from - start), to - from,
                     bytes.begin() + (from - offset));
     }
-    rest = found.rest;
   }
   co_return bytes;
 }
@@ -180,14 +181,14 @@ Task<absl::Status> LargeObject::Resize(int64_t size) const {
   CO_RETURN_IF_ERROR(CheckOffset(size));
   const txn::Key last = PageKey(size);
   const auto kept = static_cast<size_t>(size % kObjectPageBytes);
-  for (std::optional rest = txn::KeyRange{last, storage::KeyAfter(PageKey(kBytesMax))}; rest;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage found,
-                        co_await rows_.Scan({.range = *rest}, RowLock::kExclusive));
-    for (const txn::ScannedRow& page : found.rows) {
+  txn::RangeReader pages(&rows_, {.range = {last, storage::KeyAfter(PageKey(kBytesMax))}},
+                         RowLock::kExclusive);
+  while (!pages.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> found, co_await pages.Next());
+    for (const txn::ScannedRow& page : found) {
       CO_RETURN_IF_ERROR(page.key == last && kept > 0 ? rows_.Put(last, page.value.substr(0, kept))
                                                       : rows_.Delete(page.key));
     }
-    rest = found.rest;
   }
   co_return PutHeader({size, header.head});
 }

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
-#include "sql/exec/scan/parallel_scan.h"
 #include "tests/sql/exec/statement_runner.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 namespace {
@@ -89,7 +89,7 @@ TEST(GuessedPageEnds, AscendInsideTheRange) {
     const txn::Key previous = draw();
     txn::KeyRange rest{draw(), draw()};
     if (previous >= rest.start) continue;
-    for (const txn::Key& end : GuessPageEnds(previous, rest, 7)) {
+    for (const txn::Key& end : txn::GuessPageEnds(previous, rest, 7)) {
       ASSERT_TRUE(end > rest.start && rest.Contains(end));
       rest.start = end;
       ++guesses;

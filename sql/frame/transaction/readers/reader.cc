@@ -7,6 +7,7 @@
 #include "sql/catalog/key_space.h"
 #include "storage/store/version_scan.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -46,18 +47,17 @@ runtime::Task<absl::StatusOr<bool>> HaveRowsChanged(SchemaService* schema,
   const runtime::Timestamp now = std::max(since, schema->catalogs().truetime().Now().latest);
   const std::unique_ptr<txn::ReadOnly> newest =
       schema->gateway().BeginReadOnly(txn::ReadBound::At(now));
-  std::optional<storage::VersionQuery> rest = storage::VersionQuery{.ranges = std::move(ranges),
-                                                                    .after = since,
-                                                                    .with_previous = true,
-                                                                    .rows_max = kVersionsPerPage};
+  txn::VersionReader versions(newest.get(), {.ranges = std::move(ranges),
+                                             .after = since,
+                                             .with_previous = true,
+                                             .rows_max = kVersionsPerPage});
   // A mark deletes a key that has no row.
   const auto changes_row = [](const storage::KeyVersion& version) {
     return version.value.has_value() || version.previous.has_value();
   };
-  while (rest.has_value()) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await newest->ScanVersions(*rest));
-    if (std::ranges::any_of(page.versions, changes_row)) co_return true;
-    rest = std::move(page.rest);
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    if (std::ranges::any_of(page, changes_row)) co_return true;
   }
   co_return false;
 }
