@@ -14,6 +14,7 @@
 #include "runtime/real/objects/object_stores.h"
 #include "runtime/real/process/resource_use.h"
 #include "runtime/real/sockets/connection_limit.h"
+#include "runtime/real/sockets/dial.h"
 #include "runtime/real/sockets/listen_address.h"
 #include "runtime/real/sockets/socket_address.h"
 #include "runtime/real/threads/container_limits.h"
@@ -499,6 +500,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
+  options.front.database.dial = std::bind_front(real::Dial, &world->blocking());
   options.front.backup.open_store = real::OpenObjectStore;
   options.front.backup.processor_time = options.master.processor_time;
   options.front.audit = {.folder = node->options_.data + "/audit",

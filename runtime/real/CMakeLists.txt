@@ -18,6 +18,7 @@ add_floor(
           threads/socket_watch.cc
           tls/credentials.cc tls/join_secret.cc tls/keyring.cc tls/secret.cc tls/tls_errors.cc
           tls/tls_files.cc tls/tls_session.cc
+          sockets/dial.cc
   PROTOS peer.proto
   FLOORS runtime
   PACKAGES absl::btree absl::flat_hash_map absl::synchronization gRPC::grpc gRPC::grpc++

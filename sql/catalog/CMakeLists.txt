@@ -42,6 +42,7 @@ add_floor(
     index_records.cc
     cluster_privileges.cc
     snapshot_rights.cc
+    subscription.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

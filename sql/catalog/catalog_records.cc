@@ -17,6 +17,7 @@
 #include "sql/catalog/rights_records.h"
 #include "sql/catalog/routine_records.h"
 #include "sql/catalog/search_records.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/text_search.h"
 #include "sql/catalog/trigger_records.h"
 #include "sql/types/format.h"
@@ -231,6 +232,8 @@ void EncodeRecord(const Object& object, proto::Table* out) {
     EncodeSearchObject(object, out->mutable_text_search());
   } else if (const auto* const publication = object.As<Publication>()) {
     EncodePublication(*publication, out->mutable_publication());
+  } else if (const auto* const subscription = object.As<Subscription>()) {
+    EncodeSubscription(*subscription, out->mutable_subscription());
   } else if (const auto* const role = object.As<Role>()) {
     EncodeRole(*role, out->mutable_role());
   }
@@ -450,7 +453,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kPublication));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kSubscription));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -527,6 +530,8 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
     DecodeSearchObject(in.text_search(), object.get());
   } else if (auto* const publication = object->As<Publication>()) {
     DecodePublication(in.publication(), publication);
+  } else if (auto* const subscription = object->As<Subscription>()) {
+    DecodeSubscription(in.subscription(), subscription);
   } else if (auto* const role = object->As<Role>()) {
     DecodeRole(in.role(), role);
   }

@@ -55,6 +55,7 @@ enum class SystemRows : uint8_t {
   kStatistics = 15,      // The statistics of tables, for the planner.
   kSlots = 40,           // One row per replication slot.
   kLearnedLocks = 45,    // One row: the kinds of SELECT that lock for update.
+  kSubscriptions = 55,   // The position and the tables of each subscription.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.
   kShardWishes = 18,     // One row: the operators' requests to the shard master.

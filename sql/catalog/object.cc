@@ -4,6 +4,7 @@
 
 #include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/subscription.h"
 #include "sql/catalog/table.h"
 #include "sql/catalog/text_search.h"
 #include "sql/types/collation.h"
@@ -23,6 +24,8 @@ std::shared_ptr<Object> CopyOrMakeOfKind(Object::Kind kind, const Object* whole)
       return CopyOrMake<SchemaDefinition>(whole);
     case Object::Kind::kExtension:
       return CopyOrMake<ExtensionDefinition>(whole);
+    case Object::Kind::kSubscription:
+      return CopyOrMake<Subscription>(whole);
     case Object::Kind::kPublication:
       return CopyOrMake<Publication>(whole);
     case Object::Kind::kCollation:

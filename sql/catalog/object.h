@@ -77,8 +77,9 @@ struct Object {
     kCollation,
     kSearchDictionary,  // These two are in text_search.h.
     kSearchConfiguration,
-    kLargeObject,  // Only a head. It is stored with the object's bytes, and not in the catalog.
-    kPublication,  // In publication.h.
+    kLargeObject,   // Only a head. It is stored with the object's bytes, and not in the catalog.
+    kPublication,   // In publication.h.
+    kSubscription,  // In subscription.h.
   };
 
   ObjectId id;

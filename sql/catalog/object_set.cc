@@ -44,6 +44,8 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
       return visit({NameSpace::kSchema, object.database, "", object.name});
     case Object::Kind::kExtension:
       return visit({NameSpace::kExtension, object.database, "", object.name});
+    case Object::Kind::kSubscription:
+      return visit({NameSpace::kSubscription, object.database, "", object.name});
     case Object::Kind::kPublication:
       return visit({NameSpace::kPublication, object.database, "", object.name});
     case Object::Kind::kCollation:

@@ -37,6 +37,7 @@ enum class NameSpace : uint8_t {
   kSearchDictionary,
   kSearchConfiguration,
   kPublication,
+  kSubscription,
 };
 
 struct ObjectName {

@@ -70,6 +70,8 @@ ObjectClass ListingOf(const Object& object) {
       return ObjectClass::kExtension;
     case Object::Kind::kPublication:
       return ObjectClass::kPublication;
+    case Object::Kind::kSubscription:
+      return ObjectClass::kSubscription;
     case Object::Kind::kCollation:
       return ObjectClass::kCollation;
     case Object::Kind::kDatabase:

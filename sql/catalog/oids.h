@@ -68,6 +68,7 @@ enum class ObjectClass : uint16_t {
   kSearchConfiguration = 3602,
   kSearchTemplate = 3764,
   kPolicy = 3256,
+  kSubscription = 6100,
   kPublication = 6104,
 };
 

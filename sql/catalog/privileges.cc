@@ -66,6 +66,8 @@ std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
       return {AclKind::kColumn, "extension"};
     case Object::Kind::kPublication:
       return {AclKind::kColumn, "publication"};
+    case Object::Kind::kSubscription:
+      return {AclKind::kColumn, "subscription"};
     case Object::Kind::kCollation:
       return {AclKind::kColumn, "collation"};
     case Object::Kind::kSearchDictionary:

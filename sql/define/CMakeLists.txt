@@ -50,5 +50,6 @@ add_floor(
     search_objects.cc
     rebuilds.cc
     audited_tables.cc
+    subscriptions.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

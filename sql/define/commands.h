@@ -44,6 +44,7 @@ absl::Status Apply(const syntax::GrantPrivileges& written, Editor* editor);
 absl::Status Apply(const syntax::GrantRoles& written, Editor* editor);
 absl::Status Apply(const syntax::ChangePolicy& written, Editor* editor);
 absl::Status Apply(const syntax::ChangePublication& written, Editor* editor);
+absl::Status Apply(const syntax::ChangeSubscription& written, Editor* editor);
 absl::Status Apply(const syntax::ChangeOwned& written, Editor* editor);
 absl::Status Apply(const syntax::AlterLargeObject& written, Editor* editor);
 absl::Status Apply(const syntax::Comment& written, Editor* editor);

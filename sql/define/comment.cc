@@ -39,6 +39,8 @@ syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
       return syntax::ObjectKind::kExtension;
     case Kind::kPublication:
       return syntax::ObjectKind::kPublication;
+    case Kind::kSubscription:
+      return syntax::ObjectKind::kSubscription;
     case Kind::kCollation:
       return syntax::ObjectKind::kCollation;
     case Kind::kDatabase:

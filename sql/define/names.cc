@@ -11,6 +11,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/subscription.h"
 #include "sql/define/collations.h"
 #include "sql/define/errors.h"
 #include "sql/expression/functions/identifier.h"
@@ -80,6 +81,8 @@ ObjectKind KindOf(const Object& object) {
       return ObjectKind::kExtension;
     case Table::Kind::kPublication:
       return ObjectKind::kPublication;
+    case Table::Kind::kSubscription:
+      return ObjectKind::kSubscription;
     case Table::Kind::kCollation:
       return ObjectKind::kCollation;
     case Table::Kind::kDatabase:
@@ -101,7 +104,7 @@ std::string OfRelation(const char* part, const std::string& name, const Table& t
 bool IsInSchema(ObjectKind kind) {
   return kind != ObjectKind::kSchema && kind != ObjectKind::kDatabase &&
          kind != ObjectKind::kExtension && kind != ObjectKind::kCollation &&
-         kind != ObjectKind::kPublication;
+         kind != ObjectKind::kPublication && kind != ObjectKind::kSubscription;
 }
 
 absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKind kind,
@@ -115,6 +118,10 @@ absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKin
   }
   if (kind == ObjectKind::kPublication) {
     return Existing(FindPublication(catalog, name), sqlstate::kUndefinedObject, "publication",
+                    name);
+  }
+  if (kind == ObjectKind::kSubscription) {
+    return Existing(FindSubscription(catalog, name), sqlstate::kUndefinedObject, "subscription",
                     name);
   }
   return Existing(catalog.FindExtension(name), sqlstate::kUndefinedObject, "extension", name);

@@ -21,6 +21,7 @@
 #include "sql/define/names.h"
 #include "sql/define/publications.h"
 #include "sql/define/roles.h"
+#include "sql/define/subscriptions.h"
 
 namespace sql::define {
 namespace {
@@ -180,6 +181,10 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
     if (object->kind == Object::Kind::kPublication) {
       object->name = rename->to;
       return CheckPublicationNameFree(*editor, object->name);
+    }
+    if (object->kind == Object::Kind::kSubscription) {
+      object->name = rename->to;
+      return CheckSubscriptionNameFree(*editor, object->name);
     }
     if (object->kind == Object::Kind::kCollation) {
       object->name = rename->to;

@@ -13,6 +13,7 @@
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
 #include "sql/define/publications.h"
+#include "sql/define/subscriptions.h"
 
 namespace sql::define {
 namespace {
@@ -116,6 +117,7 @@ absl::Status RequireMembership(const Editor& editor, const Role& role) {
 absl::Status CheckNewOwner(const Editor& editor, const Object& object, const Role& owner) {
   const Catalog& catalog = editor.catalog();
   const Rights rights = editor.rights();
+  if (object.kind == Object::Kind::kSubscription) return CheckSubscriptionOwner(object, owner);
   if (rights.is_superuser() || OwnerOf(catalog, object) == owner.id) return absl::OkStatus();
   RETURN_IF_ERROR(RequireMembership(editor, owner));
   if (const auto* const publication = object.As<Publication>()) {
@@ -203,7 +205,8 @@ absl::Status Apply(const syntax::ChangeOwned& written, Editor* editor) {
         if (!owned || role == heir->id) continue;
         RETURN_IF_ERROR(CheckNewOwner(*editor, *object, *heir));
         GiveTo(catalog, heir->id, editor->Edit<Object>(object->id));
-      } else if (owned && object->kind != Object::Kind::kDatabase) {
+      } else if (owned && object->kind != Object::Kind::kDatabase &&
+                 object->kind != Object::Kind::kSubscription) {
         dropped.push_back({Part::Kind::kObject, object->id});
       } else if (std::ranges::count(RolesNamedBy(*object), role) > 0) {
         RETURN_IF_ERROR(Forget(role, editor->Edit<Object>(object->id), catalog));

@@ -41,6 +41,7 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       trigger_(parent->trigger()),
       trigger_depth_(parent->trigger_depth_),
       suppresses_triggers_(parent->suppresses_triggers_),
+      suppresses_statement_triggers_(parent->suppresses_statement_triggers_),
       restricted_(parent->restricted_),
       contained_(parent->contained_),
       own_(parent->own_) {}

@@ -114,6 +114,8 @@ class Frame final : public SessionFacts {
   void ForgetTrigger() { trigger_ = nullptr; }
   // No trigger fires for this frame and those that start above it.
   void SuppressTriggers() { suppresses_triggers_ = true; }
+  // The same only for statement triggers, and not for the statements that a trigger runs.
+  void SuppressStatementTriggers() { suppresses_statement_triggers_ = true; }
 
   // Makes the owner of `object` the current user of this frame and of those that start above it, as
   // for SECURITY DEFINER. The frame must have a catalog.
@@ -161,6 +163,8 @@ class Frame final : public SessionFacts {
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadView(
       const ViewRequest* request) const override;
   bool Fires(const Trigger& trigger) const override {
+    if (suppresses_statement_triggers_ && trigger_depth_ == 0 && !trigger.for_each_row)
+      return false;
     return !suppresses_triggers_ && trigger.IsEnabled(settings().effects().replica);
   }
   runtime::Task<absl::StatusOr<Datum>> Fire(const TriggerCall* call) const override;
@@ -209,6 +213,7 @@ class Frame final : public SessionFacts {
   const TriggerCall* trigger_ = nullptr;
   int trigger_depth_ = 0;
   bool suppresses_triggers_ = false;
+  bool suppresses_statement_triggers_ = false;
   bool restricted_ = false;
   bool contained_ = false;  // A Containment of this frame or of one below it restores the settings.
   std::shared_ptr<OwnSettings> own_;  // Set with `restricted_`.

@@ -57,6 +57,15 @@ absl::Status DropScheduleIn(const std::string& name, txn::Transaction* transacti
   return transaction->Delete(JobScheduleKey(name));
 }
 
+Task<absl::Status> StartJobIn(JobRecord* job, txn::Transaction* transaction) {
+  return InsertJob(job, transaction);
+}
+
+Task<absl::Status> CancelJobIn(JobId id, txn::Transaction* transaction) {
+  bool steered = false;
+  co_return co_await TrySteer(id, JobState::kCancelling, &steered, transaction);
+}
+
 const char* JobStateName(JobState state) {
   constexpr const char* kNames[] = {"running",   "paused",    "cancelling", "failing",
                                     "succeeded", "cancelled", "failed"};

@@ -99,6 +99,11 @@ runtime::Task<absl::Status> SetScheduleIn(JobSchedule schedule, bool keeps_time,
                                           txn::Transaction* transaction);
 absl::Status DropScheduleIn(const std::string& name, txn::Transaction* transaction);
 
+// These two start and cancel a job as part of the caller's transaction. The first gives `job` its
+// id. The second ignores a job that has ended. Call Jobs::Wake() after the commit.
+runtime::Task<absl::Status> StartJobIn(JobRecord* job, txn::Transaction* transaction);
+runtime::Task<absl::Status> CancelJobIn(JobId id, txn::Transaction* transaction);
+
 class Jobs {
  public:
   // `wake` tells this node's runner that there is work.
@@ -129,6 +134,7 @@ class Jobs {
   runtime::Task<absl::Status> DropSchedule(std::string name);
   runtime::Task<absl::StatusOr<std::vector<JobSchedule>>> Schedules();
 
+  void Wake() const { wake_(); }
   runtime::World& world() { return world_; }
   txn::Gateway& gateway() { return gateway_; }
   truetime::TrueTime& truetime() { return truetime_; }

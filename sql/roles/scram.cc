@@ -56,6 +56,16 @@ absl::Status Malformed(absl::string_view what) {
                    .detail = std::string(what)});
 }
 
+std::string SaltedPassword(absl::string_view password, absl::string_view salt, int iterations) {
+  std::array<unsigned char, kKeyBytes> salted;
+  const std::string prepared = SaslPrep(password);
+  CHECK_EQ(PKCS5_PBKDF2_HMAC(prepared.data(), static_cast<int>(prepared.size()), Unsigned(salt),
+                             static_cast<int>(salt.size()), iterations, EVP_sha256(),
+                             static_cast<int>(salted.size()), salted.data()),
+           1);
+  return std::string(salted.begin(), salted.end());
+}
+
 }  // namespace
 
 std::string Sha256(absl::string_view text) {
@@ -94,14 +104,16 @@ std::string FormatScramVerifier(const ScramVerifier& verifier) {
       absl::Base64Escape(verifier.stored_key), ":", absl::Base64Escape(verifier.server_key));
 }
 
+ScramProof ProveScramPassword(absl::string_view password, absl::string_view salt, int iterations,
+                              absl::string_view messages) {
+  const std::string key = SaltedPassword(password, salt, iterations);
+  const std::string client_key = HmacSha256(key, "Client Key");
+  return {.proof = Xor(client_key, HmacSha256(Sha256(client_key), messages)),
+          .server_signature = HmacSha256(HmacSha256(key, "Server Key"), messages)};
+}
+
 ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt, int iterations) {
-  std::array<unsigned char, kKeyBytes> salted;
-  const std::string prepared = SaslPrep(password);
-  CHECK_EQ(PKCS5_PBKDF2_HMAC(prepared.data(), static_cast<int>(prepared.size()), Unsigned(salt),
-                             static_cast<int>(salt.size()), iterations, EVP_sha256(),
-                             static_cast<int>(salted.size()), salted.data()),
-           1);
-  const std::string key(salted.begin(), salted.end());
+  const std::string key = SaltedPassword(password, salt, iterations);
   return {.iterations = iterations,
           .salt = std::move(salt),
           .stored_key = Sha256(HmacSha256(key, "Client Key")),

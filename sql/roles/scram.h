@@ -31,6 +31,15 @@ std::string FormatScramVerifier(const ScramVerifier& verifier);
 ScramVerifier MakeScramVerifier(absl::string_view password, std::string salt,
                                 int iterations = kScramIterations);
 
+// For the client's side: the proof for the server, and the signature that the server must answer
+// with. `messages` is the AuthMessage of RFC 5802. It takes as long as MakeScramVerifier().
+struct ScramProof {
+  std::string proof;
+  std::string server_signature;
+};
+ScramProof ProveScramPassword(absl::string_view password, absl::string_view salt, int iterations,
+                              absl::string_view messages);
+
 std::string Sha256(absl::string_view text);
 std::string HmacSha256(absl::string_view key, absl::string_view text);
 

@@ -33,5 +33,6 @@ add_floor(
     keywords.cc
     convert_search.cc
     secret_text.cc
+    convert_subscription.cc
   FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -269,6 +269,7 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
                                                Conversion* conversion) {
   if (ConcernsStatistics(node)) return ToMaintenance(node, conversion);
   if (ConcernsTextSearch(node)) return ToSearchStatement(node, conversion);
+  if (IsSubscriptionStatement(node)) return ToSubscriptionStatement(node, conversion);
   if (IsTriggerStatement(node)) return ToTriggerStatement(node, conversion);
   if (node.node_case == PG_QUERY__NODE__NODE_DEFINE_STMT &&
       node.define_stmt->kind == PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION)
@@ -309,6 +310,8 @@ absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_v
       return ObjectKind::kExtension;
     case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
       return ObjectKind::kPublication;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION:
+      return ObjectKind::kSubscription;
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
       return ObjectKind::kCollation;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
@@ -343,8 +346,8 @@ std::vector<RoleName> ToRoleNames(PgNodes roles) {
 
 const char* NameOf(ObjectKind kind) {
   static constexpr const char* kNames[] = {
-      "table", "index",  "view",      "schema",   "sequence",  "materialized view",
-      "type",  "domain", "extension", "database", "collation", "publication"};
+      "table",  "index",     "view",     "schema",    "sequence",    "materialized view", "type",
+      "domain", "extension", "database", "collation", "publication", "subscription"};
   return kNames[static_cast<size_t>(kind)];
 }
 

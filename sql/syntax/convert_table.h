@@ -30,6 +30,9 @@ absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& 
                                               absl::string_view text, Conversion* conversion);
 absl::StatusOr<CreateTableAs> ToSelectInto(PgQuery__SelectStmt* written, absl::string_view text,
                                            Conversion* conversion);
+bool IsSubscriptionStatement(const PgQuery__Node& node);
+absl::StatusOr<Statement::Node> ToSubscriptionStatement(const PgQuery__Node& node,
+                                                        Conversion* conversion);
 absl::StatusOr<ChangePublication> ToChangePublication(const PgQuery__Node& node,
                                                       Conversion* conversion);
 bool IsTriggerStatement(const PgQuery__Node& node);

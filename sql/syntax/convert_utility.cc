@@ -75,6 +75,8 @@ absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string
       return Comment::Kind::kDomain;
     case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
       return Comment::Kind::kPublication;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION:
+      return Comment::Kind::kSubscription;
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
       return Comment::Kind::kCollation;
     case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:

@@ -286,6 +286,36 @@ struct ChangePublication {
   std::optional<bool> via_root = {};
 };
 
+// CREATE, ALTER and DROP SUBSCRIPTION. RENAME and OWNER are an AlterTable.
+struct ChangeSubscription {
+  enum class Kind : uint8_t {
+    kCreate,
+    kAlter,  // CONNECTION, ENABLE, DISABLE, SET (...), SKIP or REFRESH.
+    kSetPublications,
+    kAddPublications,
+    kDropPublications,
+    kDrop,
+  };
+  Kind kind = Kind::kCreate;
+  std::string name;
+  bool if_exists = false;
+  std::vector<std::string> publications = {};
+
+  // What the statement sets.
+  std::optional<std::string> connection = {};
+  std::optional<std::string> slot = {};  // Empty for NONE.
+  std::optional<bool> enabled = {};
+  std::optional<bool> binary = {};
+  std::optional<bool> disable_on_error = {};
+  std::optional<std::string> synchronous_commit = {};
+  std::optional<uint64_t> skip = {};  // 0 for NONE.
+
+  // What it does at the publisher.
+  bool creates_slot = false;
+  bool refreshes = false;  // It asks for the published tables.
+  bool copies = true;      // The new ones among them get a first copy.
+};
+
 // ALTER of a table or any other kind of object. The kinds share most of their actions.
 struct AlterTable {
   struct AddColumn {
@@ -484,6 +514,7 @@ struct Comment {
     kExtension,
     kCollation,
     kPublication,
+    kSubscription,
   };
   Kind kind = Kind::kTable;
   Name relation = {};     // The relation or type.
@@ -499,7 +530,7 @@ struct SchemaCommand {
                    CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
                    RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
                    CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine, SearchCommand,
-                   ChangePublication, AlterLargeObject, Reindex>;
+                   ChangePublication, ChangeSubscription, AlterLargeObject, Reindex>;
   Node node;
 };
 

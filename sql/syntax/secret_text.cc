@@ -23,6 +23,23 @@ bool StartsWithConstant(absl::string_view text) {
       [text](const char* start) { return absl::StartsWithIgnoreCase(text, start); });
 }
 
+// Returns the end of the keyword CONNECTION of a subscription, or else that of the text.
+size_t BytesBeforeConnectionString(absl::string_view text) {
+  constexpr absl::string_view kConnection = "connection";
+  bool names_subscription = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (absl::ascii_tolower(text[i]) != (names_subscription ? 'c' : 's')) continue;
+    const absl::string_view rest = text.substr(i);
+    if (!names_subscription) {
+      names_subscription = absl::StartsWithIgnoreCase(rest, "subscription");
+    } else if (absl::StartsWithIgnoreCase(rest, kConnection) &&
+               StartsWithConstant(rest.substr(kConnection.size()))) {
+      return i + kConnection.size();
+    }
+  }
+  return text.size();
+}
+
 }  // namespace
 
 bool IsSecretSetting(absl::string_view name) {
@@ -36,6 +53,7 @@ std::string ValueUnlessSecret(absl::string_view name, absl::string_view value) {
 
 size_t BytesBeforeSecret(absl::string_view text) {
   constexpr absl::string_view kPassword = "password";
+  text = text.substr(0, BytesBeforeConnectionString(text));
   bool names_backup = false;
   for (size_t i = 0; i < text.size(); ++i) {
     const char first = absl::ascii_tolower(text[i]);
@@ -63,6 +81,7 @@ std::string WithoutSecrets(absl::string_view text) {
 
 std::string WithoutSecretSettings(absl::string_view text) {
   if (BytesBeforeSecret(text) == text.size()) return std::string(text);
+  if (BytesBeforeConnectionString(text) < text.size()) return WithoutSecrets(text);
   const std::string bare =
       absl::AsciiStrToLower(absl::StrReplaceAll(text, {{"\"", ""}, {" ", ""}}));
   const bool names_one = std::ranges::any_of(

@@ -1,8 +1,8 @@
 // Keeps secrets out of the texts that views, logs and errors show.
 //
-// The secrets are the passwords of roles, and the settings backup.passphrase,
-// backup.secret_access_key and backup.session_token. A text need not be valid SQL, and may be the
-// start of a longer one.
+// The secrets are the passwords of roles, the connection strings of subscriptions, and the settings
+// backup.passphrase, backup.secret_access_key and backup.session_token. A text need not be valid
+// SQL, and may be the start of a longer one.
 #ifndef SQL_SYNTAX_SECRET_TEXT_H_
 #define SQL_SYNTAX_SECRET_TEXT_H_
 
@@ -21,11 +21,12 @@ bool IsSecretSetting(absl::string_view name);
 std::string ValueUnlessSecret(absl::string_view name, absl::string_view value);
 
 // Returns the length of the start of `text` that holds no secret. It ends with the keyword PASSWORD
-// or the name of a secret setting. In doubt it is too short.
+// or CONNECTION, or with the name of a secret setting. In doubt it is too short.
 size_t BytesBeforeSecret(absl::string_view text);
 // Returns that start. " ..." follows if it is not the whole text.
 std::string WithoutSecrets(absl::string_view text);
-// The same only for a text that names a secret setting. It is for texts that programs rely on.
+// The same only for a text that names a secret setting or a subscription. It is for texts that
+// programs rely on.
 std::string WithoutSecretSettings(absl::string_view text);
 
 }  // namespace sql::syntax

@@ -253,6 +253,7 @@ enum class ObjectKind : uint8_t {
   kDatabase,
   kCollation,
   kPublication,
+  kSubscription,
 };
 
 struct SchemaCommand;  // Defined in schema_statement.h.

@@ -69,6 +69,15 @@ absl::Status DemandCertificate(SSL_CTX* context, const TlsFiles& files) {
   return absl::OkStatus();
 }
 
+absl::Status TrustAuthorities(SSL_CTX* context, const std::string& file) {
+  const int loaded = file == runtime::kSystemAuthorities
+                         ? SSL_CTX_set_default_verify_paths(context)
+                         : SSL_CTX_load_verify_file(context, file.c_str());
+  if (loaded != 1) return Refused("the CA file");
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 TlsContext::TlsContext(const SSL_METHOD* method) : context_(SSL_CTX_new(method)) {
@@ -106,6 +115,19 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::ForCallingNode(
   return context;
 }
 
+absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::ForDialing(
+    const runtime::DialTls& tls) {
+  std::shared_ptr<TlsContext> context(new TlsContext(TLS_client_method()));
+  SSL_CTX* const own = context->context_.get();
+  context->checks_name_ = tls.checks_name;
+  if (!tls.certificate_file.empty()) {
+    ASSIGN_OR_RETURN(const TlsFiles files, ReadOwnCertificate(tls.certificate_file, tls.key_file));
+    RETURN_IF_ERROR(UseCertificate(own, files));
+  }
+  if (!tls.authorities_file.empty()) RETURN_IF_ERROR(TrustAuthorities(own, tls.authorities_file));
+  return context;
+}
+
 TlsSession::TlsSession(const TlsContext& context)
     : ssl_(SSL_new(context.context_.get())),
       received_(BIO_new(BIO_s_mem())),
@@ -118,9 +140,12 @@ TlsSession::TlsSession(const TlsContext& context)
 TlsSession::TlsSession(const TlsContext& context, const std::string& name) : TlsSession(context) {
   SSL_set_connect_state(ssl_.get());
   X509_VERIFY_PARAM* const demanded = SSL_get0_param(ssl_.get());
-  if (X509_VERIFY_PARAM_set1_ip_asc(demanded, name.c_str()) == 1) return;
+  if (X509_VERIFY_PARAM_set1_ip_asc(demanded, name.c_str()) == 1) {
+    if (!context.checks_name_) X509_VERIFY_PARAM_set1_ip(demanded, nullptr, 0);
+    return;
+  }
   ERR_clear_error();
-  CHECK_EQ(SSL_set1_host(ssl_.get(), name.c_str()), 1);
+  if (context.checks_name_) CHECK_EQ(SSL_set1_host(ssl_.get(), name.c_str()), 1);
   // Send SNI, by which a server with several certificates selects one.
   SSL_set_tlsext_host_name(ssl_.get(), name.c_str());
 }
@@ -183,7 +208,8 @@ absl::Status TlsSession::Write(absl::string_view bytes) {
 }
 
 std::string TlsSession::CertificateHash() const {
-  X509* const certificate = SSL_get_certificate(ssl_.get());
+  X509* const certificate = SSL_is_server(ssl_.get()) == 1 ? SSL_get_certificate(ssl_.get())
+                                                           : SSL_get0_peer_certificate(ssl_.get());
   int algorithm = NID_undef;
   if (certificate == nullptr ||
       X509_get_signature_info(certificate, &algorithm, nullptr, nullptr, nullptr) != 1) {

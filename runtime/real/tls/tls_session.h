@@ -17,13 +17,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "runtime/dialer.h"
 #include "runtime/real/tls/tls_files.h"
 
 namespace real {
 
 class TlsContext {
  public:
-  // All three factories return FAILED_PRECONDITION if OpenSSL rejects the files.
+  // All factories return FAILED_PRECONDITION if OpenSSL rejects the files.
   //
   // For a server without client certificates. `files` comes from ReadOwnCertificate().
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForServer(const TlsFiles& files);
@@ -31,6 +32,8 @@ class TlsContext {
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForCalledNode(const TlsOptions& options,
                                                                          const TlsFiles& files);
   static absl::StatusOr<std::shared_ptr<const TlsContext>> ForCallingNode(const TlsFiles& files);
+  // For a client of a server outside the cluster. It reads the files, so it blocks.
+  static absl::StatusOr<std::shared_ptr<const TlsContext>> ForDialing(const runtime::DialTls& tls);
 
  private:
   friend class TlsSession;
@@ -41,6 +44,7 @@ class TlsContext {
   explicit TlsContext(const SSL_METHOD* method);
 
   std::unique_ptr<SSL_CTX, Free> context_;
+  bool checks_name_ = true;
 };
 
 class TlsSession {
@@ -64,7 +68,7 @@ class TlsSession {
   // Queues close_notify, so that the peer knows that the stream was not truncated.
   void Close();
 
-  // The hash of our certificate, as ByteStream::ChannelBinding() describes it.
+  // The hash of the server's certificate, as ByteStream::ChannelBinding() describes it.
   std::string CertificateHash() const;
 
  private:

@@ -352,7 +352,7 @@ Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
        {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
         ObjectClass::kExtension, ObjectClass::kSearchDictionary, ObjectClass::kSearchConfiguration,
         ObjectClass::kFunction, ObjectClass::kTrigger, ObjectClass::kCollation,
-        ObjectClass::kPublication}) {
+        ObjectClass::kPublication, ObjectClass::kSubscription}) {
     Datum comment = CommentOf(in, kind, oid);
     if (!comment.is_null()) return comment;
   }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/dialer.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/history/history_options.h"
@@ -72,6 +73,8 @@ struct DatabaseOptions {
   bool enforce_rights = false;
   // The node's part of the audit trail. If it is null, nothing is recorded.
   AuditTrail* audit = nullptr;
+  // Connects subscriptions to their publishers. If it is null, none can be reached.
+  runtime::Dialer dial = nullptr;
 };
 
 }  // namespace sql

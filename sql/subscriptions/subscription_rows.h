@@ -1,0 +1,88 @@
+// The system rows of a subscription (docs/formats.md): its progress, its tables, and the counts of
+// a copy that is under way. They change with the rows that they describe (SUB-ONCE, SUB-COPY).
+//
+// A transaction locks the progress before the row of the job.
+#ifndef SQL_SUBSCRIPTIONS_SUBSCRIPTION_ROWS_H_
+#define SQL_SUBSCRIPTIONS_SUBSCRIPTION_ROWS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/catalog/object.h"
+#include "sql/jobs/jobs.h"
+#include "txn/gateway/read_only.h"
+#include "txn/gateway/transaction.h"
+
+namespace sql::subscriptions {
+
+// A position in the publisher's stream.
+using Lsn = uint64_t;
+
+// The arguments of such a job are the subscription's id, in decimal digits.
+inline constexpr char kSubscriptionJob[] = "subscription";
+
+struct Progress {
+  JobId job = 0;     // 0 while the subscription is disabled.
+  Lsn position = 0;  // All transactions that commit below it are applied, and no others.
+  Lsn skip = 0;      // The commit of ALTER SUBSCRIPTION ... SKIP.
+  // The publisher's commits up to this time are applied. Before the first, the time of CREATE.
+  runtime::Timestamp current_as_of = runtime::Timestamp(0);
+  // When the publisher sent its last message, and when that arrived. 0 before the first.
+  runtime::Timestamp sent = runtime::Timestamp(0);
+  runtime::Timestamp heard = runtime::Timestamp(0);
+  int32_t process_id = 0;  // That of the job's session.
+  std::string error = {};  // What holds it up, with the remedy. Empty if nothing does.
+};
+
+struct SubscribedTable {
+  // The letters of pg_subscription_rel.srsubstate. They are stored.
+  enum class State : uint8_t { kWaiting = 'i', kCopying = 'd', kCopied = 's' };
+
+  TableId id;
+  State state = State::kWaiting;
+  Lsn copied_at = 0;    // The copy has all transactions that commit below it.
+  uint64_t copies = 0;  // How many have begun. Only the latest may write.
+};
+using SubscribedTables = std::map<TableId, SubscribedTable>;
+
+// A subscription without a row has the initial progress.
+runtime::Task<absl::StatusOr<Progress>> ReadProgress(ObjectId subscription,
+                                                     txn::ReadOnly* snapshot);
+runtime::Task<absl::StatusOr<Progress>> LockProgress(ObjectId subscription,
+                                                     txn::Transaction* transaction);
+absl::Status PutProgress(ObjectId subscription, const Progress& progress,
+                         txn::Transaction* transaction);
+
+// These may list tables that were dropped.
+runtime::Task<absl::StatusOr<SubscribedTables>> ReadTables(ObjectId subscription,
+                                                           txn::ReadOnly* snapshot);
+runtime::Task<absl::StatusOr<SubscribedTables>> LockTables(ObjectId subscription,
+                                                           txn::Transaction* transaction);
+// Fails with UNAVAILABLE if the table is not subscribed.
+runtime::Task<absl::StatusOr<SubscribedTable>> LockSubscribedTable(ObjectId subscription,
+                                                                   TableId table,
+                                                                   txn::LockMode mode,
+                                                                   txn::Transaction* transaction);
+absl::Status PutTable(ObjectId subscription, const SubscribedTable& table,
+                      txn::Transaction* transaction);
+absl::Status DeleteTable(ObjectId subscription, TableId table, txn::Transaction* transaction);
+absl::Status DeleteProgress(ObjectId subscription, txn::Transaction* transaction);
+
+// Each writer of a table's copy counts its rows, so that the writers share no row.
+inline constexpr size_t kCopyWritersMax = 4;
+absl::Status PutCopiedRows(ObjectId subscription, TableId table, size_t writer, int64_t rows,
+                           txn::Transaction* transaction);
+// Deletes the counts, and returns their sum.
+runtime::Task<absl::StatusOr<int64_t>> TakeCopiedRows(ObjectId subscription, TableId table,
+                                                      txn::Transaction* transaction);
+
+}  // namespace sql::subscriptions
+
+#endif  // SQL_SUBSCRIPTIONS_SUBSCRIPTION_ROWS_H_
