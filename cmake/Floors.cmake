@@ -9,8 +9,8 @@ set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
-    sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
-    sql/system sql/session sql/wire
+    sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
+    sql/system sql/session sql/subscriptions/apply sql/wire
     sql/backup sql/flashback
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)

@@ -41,5 +41,5 @@ add_floor(
     set_show.cc
     transaction_control.cc
     schema/reindex.cc
-  FLOORS sql/frame
+  FLOORS sql/frame sql/subscriptions
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -24,6 +24,8 @@
 #include "sql/commands/set_show.h"
 #include "sql/commands/transaction_control.h"
 #include "sql/frame/identity.h"
+#include "sql/subscriptions/statements.h"
+#include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -117,6 +119,11 @@ class CommandTable {
   }
 
   Command operator()(const syntax::SchemaChange& change) const {
+    if (std::holds_alternative<syntax::ChangeSubscription>(change.command->node)) {
+      const BlockStep::Work change_catalog = std::bind_front(&RunSchemaChange, portals_);
+      return {.run = std::bind_front(&subscriptions::RunSubscriptionStatement, change_catalog),
+              .writes = change.tag};
+    }
     return {.run = std::bind_front(&RunSchemaChange, portals_),
             .describe = &DescribeSchemaChange,
             .writes = change.tag,

@@ -264,6 +264,7 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
 
 absl::Status DropDatabase(const Object& database, Editor* editor) {
   RETURN_IF_ERROR(CheckDatabaseUnused(*editor, database, "drop"));
+  RETURN_IF_ERROR(CheckNoSubscriptions(*editor, database));
   for (const Object* object : editor->original().objects().Listed()) {
     if (object->database == database.id) editor->Remove(object->id);
   }

@@ -44,8 +44,6 @@ struct ConnectionString {
 
 // Returns a connection string for views: with "<hidden>" in place of its password.
 std::string WithoutPassword(absl::string_view text);
-// Returns a connection string that has no password.
-std::string DropPassword(absl::string_view text);
 
 }  // namespace sql::subscriptions
 

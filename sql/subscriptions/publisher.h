@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -32,8 +33,14 @@ struct PublisherAddress {
   runtime::World* world;
   runtime::Dialer dial;
   ConnectionString target;
-  size_t first_host = 0;  // The hosts are tried in turn from this one on, modulo their number.
+  size_t first_host = 0;    // The hosts are tried in turn from this one on, modulo their number.
+  bool replication = true;  // Without it, the connection takes only SQL.
 };
+
+// `user` and `application_name` stand in if the connection string has none.
+absl::StatusOr<PublisherAddress> AddressOf(runtime::World* world, runtime::Dialer dial,
+                                           absl::string_view connection, const std::string& user,
+                                           const std::string& application_name);
 
 class Publisher {
  public:

@@ -8,14 +8,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/catalog/object.h"
+#include "sql/catalog/subscription.h"
 #include "sql/jobs/jobs.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
@@ -38,6 +37,7 @@ struct Progress {
   runtime::Timestamp sent = runtime::Timestamp(0);
   runtime::Timestamp heard = runtime::Timestamp(0);
   int32_t process_id = 0;  // That of the job's session.
+  Lsn conflict = 0;        // The commit of the transaction that could not be applied, if any.
   std::string error = {};  // What holds it up, with the remedy. Empty if nothing does.
 };
 
@@ -59,6 +59,11 @@ runtime::Task<absl::StatusOr<Progress>> LockProgress(ObjectId subscription,
                                                      txn::Transaction* transaction);
 absl::Status PutProgress(ObjectId subscription, const Progress& progress,
                          txn::Transaction* transaction);
+
+// Cancels the job that `progress` names, and starts another if the subscription is enabled. The
+// caller stores `progress`, and calls Jobs::Wake() after the commit.
+runtime::Task<absl::Status> ReplaceJob(const Subscription* subscription, Progress* progress,
+                                       Jobs* jobs, txn::Transaction* transaction);
 
 // These may list tables that were dropped.
 runtime::Task<absl::StatusOr<SubscribedTables>> ReadTables(ObjectId subscription,

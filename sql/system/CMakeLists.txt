@@ -21,7 +21,9 @@ add_floor(
     search_functions.cc
     check_functions.cc
     audit_views.cc
+    subscription_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
+         sql/subscriptions
          sql/migration
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

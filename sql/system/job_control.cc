@@ -11,6 +11,7 @@
 #include "sql/frame/run_statement.h"
 #include "sql/jobs/jobs.h"
 #include "sql/migration/expiry_schedules.h"
+#include "sql/subscriptions/subscription_rows.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/system/schema_job.h"
@@ -78,13 +79,27 @@ Task<absl::StatusOr<Datum>> SteerJob(const Function*, Row arguments, Frame* fram
   co_return VoidValue();
 }
 
+Task<absl::StatusOr<Datum>> CancelJob(const Function*, Row arguments, Frame* frame) {
+  Jobs& jobs = frame->session().database.jobs();
+  CO_ASSIGN_OR_RETURN(const JobRecord job, co_await jobs.Find(arguments[0].integer()));
+  if (job.spec.kind == subscriptions::kSubscriptionJob && !job.ended()) {
+    co_return SqlError(
+        {.sqlstate = sqlstate::kDependentObjects,
+         .message = absl::StrCat("job ", job.id, " belongs to subscription ", job.spec.description),
+         .hint = "Use ALTER SUBSCRIPTION ... DISABLE."});
+  }
+  CO_RETURN_IF_ERROR(co_await jobs.Cancel(job.id));
+  co_return VoidValue();
+}
+
 Task<absl::StatusOr<Datum>> StartSchemaJob(const Function*, Row arguments, Frame* frame) {
   SchemaJob job{.database = frame->catalog().scope().database, .statements = arguments[0].text()};
   CO_ASSIGN_OR_RETURN(const auto parsed, co_await ParseText(frame, job.statements));
   // The view shows the statements, so they must not hold a password.
   const auto suits = [](const ParsedStatementPtr& one) {
     return std::holds_alternative<syntax::SchemaChange>(one->statement().node) &&
-           syntax::CommandAs<syntax::ChangeRole>(one->statement()) == nullptr;
+           syntax::CommandAs<syntax::ChangeRole>(one->statement()) == nullptr &&
+           syntax::CommandAs<syntax::ChangeSubscription>(one->statement()) == nullptr;
   };
   if (parsed->empty() || !std::ranges::all_of(*parsed, suits)) {
     co_return NotSupported("a job that is not a schema change");
@@ -125,7 +140,7 @@ constexpr FunctionEntry kJobFunctions[] = {
     {"start_job(text) int8", StartSchemaJob, kSteersJobs | kWritesRows | kInTransaction},
     {"pause_job(int8) void", SteerJob<&Jobs::Pause>, kSteersJobs},
     {"resume_job(int8) void", SteerJob<&Jobs::Resume>, kSteersJobs},
-    {"cancel_job(int8) void", SteerJob<&Jobs::Cancel>, kSteersJobs},
+    {"cancel_job(int8) void", CancelJob, kSteersJobs},
     {"await_job(int8) void", AwaitEndOfJob},
     {"drop_schedule(text) void", DropJobSchedule, kSteersJobs},
 };

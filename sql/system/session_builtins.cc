@@ -32,7 +32,7 @@ const Builtins& SessionBuiltins() {
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews()}));
+       AuditViews(), SubscriptionViews()}));
   return *builtins;
 }
 

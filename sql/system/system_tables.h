@@ -34,6 +34,7 @@ SystemViews SessionViews();
 SystemViews ActivityViews();
 SystemViews ColumnStatisticsViews();
 SystemViews AuditViews();
+SystemViews SubscriptionViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

@@ -59,14 +59,6 @@ constexpr SystemView kEmptyViews[] = {
     {6000, "pg_catalog", "pg_replication_origin",
      "roident oid, roname text",
      kAlwaysEmpty},
-    {6100, "pg_catalog", "pg_subscription",
-     "oid oid, subdbid oid, subskiplsn text, subname name, subowner oid, subenabled bool, "
-     "subbinary bool, substream bool, subtwophasestate char, subdisableonerr bool, "
-     "subconninfo text, subslotname name, subsynccommit text, subpublications text[]",
-     kAlwaysEmpty},
-    {6102, "pg_catalog", "pg_subscription_rel",
-     "srsubid oid, srrelid oid, srsubstate char, srsublsn text",
-     kAlwaysEmpty},
     {12023, "pg_catalog", "pg_rules",
      "schemaname name, tablename name, rulename name, definition text",
      kAlwaysEmpty},
@@ -81,11 +73,6 @@ constexpr SystemView kEmptyViews[] = {
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8",
      kAlwaysEmpty},
-    {12423, "pg_catalog", "pg_stat_subscription",
-     "subid oid, subname name, pid int4, relid oid, received_lsn text, "
-     "last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn text, "
-     "latest_end_time timestamptz",
-     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12424, "pg_catalog", "pg_stat_wal_receiver",
      "pid int4, status text, receive_start_lsn text, receive_start_tli int4, written_lsn text, "
      "flushed_lsn text, received_tli int4, last_msg_send_time timestamptz, "

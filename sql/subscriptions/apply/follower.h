@@ -1,6 +1,7 @@
-// Follow(): reads a publisher's stream, and applies whole transactions in their order.
+// Follow(): reads a publisher's stream, and applies whole transactions in their order. Those that
+// have arrived together share a commit.
 //
-// Exactly once: the position commits with the rows, and only a committed position is confirmed to
+// Guarantees:  the position commits with the rows, and only a committed position is confirmed to
 //              the publisher (SUB-ONCE).
 // Bounds:      a transaction is received before it is applied, so a slow publisher holds no locks.
 //              Beyond work_mem it waits in a temporary file.
@@ -9,16 +10,15 @@
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
-#include "sql/subscriptions/apply/applier.h"
+#include "sql/subscriptions/apply/following.h"
+#include "sql/subscriptions/subscription_rows.h"
 
 namespace sql::subscriptions {
 
-// Returns only with an error. It keeps `current_as_of` as the stored progress has it.
-runtime::Task<absl::Status> Follow(const Following* following, Applier* applier,
-                                   runtime::Timestamp* current_as_of);
-
-// Whether an error comes from a fault or from load, and so may end without the user's help.
-bool IsPassing(const absl::Status& error);
+// All tables must have their copies. `progress` must be the stored one, and follows each commit.
+// It returns only with an error, and sets `conflict` if a transaction has caused that.
+runtime::Task<absl::Status> Follow(const Following* following, SubscribedTables tables,
+                                   Progress* progress, Lsn* conflict);
 
 }  // namespace sql::subscriptions
 

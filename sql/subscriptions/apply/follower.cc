@@ -1,0 +1,242 @@
+#include "sql/subscriptions/apply/follower.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/deadline.h"
+#include "runtime/metrics.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/task_scope.h"
+#include "sql/exec/spill/row_store.h"
+#include "sql/subscriptions/apply/table_applier.h"
+#include "sql/subscriptions/stream_reader.h"
+#include "sql/types/unsigned_value.h"
+
+namespace sql::subscriptions {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// A batch takes no further transaction beyond these, or if none comes within the wait.
+constexpr size_t kBatchMessagesMax = 2000;
+constexpr size_t kBatchBytesMax = 1 << 20;
+constexpr runtime::Duration kBatchWait = std::chrono::milliseconds(1);
+// Without transactions, the position and the lag are stored this often.
+constexpr runtime::Duration kIdleStoreEvery = std::chrono::milliseconds(350);
+constexpr size_t kMessagesBetweenYields = 128;
+
+// A whole transaction of the publisher, or a stretch of its stream that has none.
+struct Stretch {
+  Lsn commit = 0;  // 0 without a transaction.
+  Lsn end = 0;
+  Timestamp current_as_of = Timestamp(0);  // 0 if it is not known.
+  size_t first_message = 0;
+  size_t end_message = 0;
+};
+
+Task<absl::Status> TakeMemoryLimits(MemoryLimits* limits, Frame* frame) {
+  *limits = frame->memory_limits();
+  co_return absl::OkStatus();
+}
+
+class Follower {
+ public:
+  Follower(const Following* following, SubscribedTables tables, Progress* progress,
+           Session* session, Publisher* publisher)
+      : following_(*following),
+        progress_(*progress),
+        session_(*session),
+        publisher_(*publisher),
+        reader_(publisher, progress->position),
+        applier_(std::move(tables), progress->skip) {}
+
+  Task<absl::Status> Run() {
+    CO_RETURN_IF_ERROR(co_await Start());
+    runtime::TaskScope beside(runtime::Executor::Current());
+    beside.Spawn(reader_.KeepConfirming());
+    absl::Status status;
+    while (status.ok()) status = co_await FollowOneBatch();
+    co_await beside.Close();
+    co_return status;
+  }
+
+  // The commit of the transaction that Run() could not apply, or 0.
+  Lsn conflict() const { return conflict_; }
+
+ private:
+  Task<absl::Status> Start() {
+    CO_RETURN_IF_ERROR(co_await session_.RunWork("", std::bind_front(TakeMemoryLimits, &limits_)));
+    CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> version,
+                        co_await publisher_.Query("SELECT pg_catalog.version()", 1));
+    from_isochron_ = !version.empty() && absl::StrContains(version[0][0].value_or(""), "Isochron");
+    const Subscription& subscription = following_.subscription;
+    co_return co_await publisher_.BeginCopy(
+        absl::StrCat("START_REPLICATION SLOT ", QuoteName(subscription.slot), " LOGICAL ",
+                     LsnText(progress_.position), " (proto_version '1', publication_names ",
+                     QuoteConstant(QuoteNames(subscription.publications)),
+                     subscription.binary ? ", binary 'true')" : ")"));
+  }
+
+  Task<absl::Status> FollowOneBatch() {
+    MemoryBudget memory(limits_);
+    RowStore messages(&memory);
+    CO_ASSIGN_OR_RETURN(const std::vector<Stretch> batch, co_await ReceiveBatch(&messages));
+    absl::Status status = co_await Commit(&messages, batch);
+    if (status.ok() || IsPassing(status)) co_return status;
+    // Those before the conflict still commit.
+    for (const Stretch& one : batch) {
+      if (batch.size() > 1) status = co_await Commit(&messages, {&one, 1});
+      if (status.ok()) continue;
+      if (!IsPassing(status)) conflict_ = one.commit;
+      break;
+    }
+    co_return status;
+  }
+
+  Task<absl::StatusOr<StreamReader::Message>> Hear() {
+    if (++heard_ % kMessagesBetweenYields == 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+    CO_ASSIGN_OR_RETURN(StreamReader::Message message, co_await reader_.Next());
+    sent_ = message.sent;
+    co_return message;
+  }
+
+  Task<absl::StatusOr<std::vector<Stretch>>> ReceiveBatch(RowStore* messages) {
+    std::vector<Stretch> batch;
+    batch_bytes_ = 0;
+    while (messages->size() + batch.size() < kBatchMessagesMax && batch_bytes_ < kBatchBytesMax) {
+      const absl::StatusOr<StreamReader::Message> message =
+          co_await (batch.empty() ? Hear() : runtime::WithTimeout(kBatchWait, Hear()));
+      if (!batch.empty() && absl::IsDeadlineExceeded(message.status())) break;
+      CO_RETURN_IF_ERROR(message.status());
+      if (message->data) {
+        is_idle_ = false;
+        CO_ASSIGN_OR_RETURN(const Stretch one,
+                            co_await ReceiveTransaction(*message->data, messages));
+        if (one.commit < progress_.position) co_return UnexpectedMessage();
+        batch.push_back(one);
+        continue;
+      }
+      // Isochron's positions are times. PostgreSQL has caught up if it has had nothing to send.
+      Stretch idle{.end = message->lsn};
+      if (std::exchange(is_idle_, true)) idle.current_as_of = message->sent;
+      if (from_isochron_) idle.current_as_of = Timestamp(static_cast<int64_t>(message->lsn / 2));
+      if (!batch.empty() || runtime::Now() >= stored_ + kIdleStoreEvery) batch.push_back(idle);
+    }
+    co_return batch;
+  }
+
+  Task<absl::StatusOr<Stretch>> ReceiveTransaction(std::string begin, RowStore* messages) {
+    if (!begin.starts_with('B')) co_return UnexpectedMessage();
+    Stretch one{.first_message = messages->size()};
+    while (true) {
+      CO_ASSIGN_OR_RETURN(StreamReader::Message message, co_await Hear());
+      if (!message.data) continue;
+      batch_bytes_ += message.data->size();
+      if (!message.data->starts_with('C')) {
+        CO_RETURN_IF_ERROR(messages->Add({Datum(*std::move(message.data))}));
+        continue;
+      }
+      MessageFields commit(*message.data);
+      commit.Bytes(2);  // The type and the flags.
+      one.commit = commit.Number(8);
+      one.end = commit.Number(8);
+      one.current_as_of = PublisherTime(commit.Number(8));
+      one.end_message = messages->size();
+      CO_RETURN_IF_ERROR(commit.status());
+      co_return one;
+    }
+  }
+
+  Task<absl::Status> Commit(const RowStore* messages, std::span<const Stretch> batch) {
+    Progress reached;
+    CO_RETURN_IF_ERROR(co_await following_.Commit(
+        &session_, std::bind_front(&Follower::TryApply, this, messages, batch, &reached)));
+    progress_ = std::move(reached);
+    reader_.Confirm(progress_.position);
+    stored_ = runtime::Now();
+    applier_.Committed();
+    missing_rows_.Add(static_cast<double>(applier_.missing_rows()));
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> TryApply(const RowStore* messages, std::span<const Stretch> batch,
+                              Progress* reached, Frame* frame) {
+    applier_.BeginAttempt();
+    RowStore::Reader reader(messages);
+    for (const Stretch& one : batch) {
+      for (size_t i = one.first_message; i < one.end_message; ++i) {
+        if ((i + 1) % kMessagesBetweenYields == 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+        CO_ASSIGN_OR_RETURN(const Row* const message, reader.Get(i));
+        CO_RETURN_IF_ERROR(co_await applier_.Apply(frame, one.commit, message->front().text()));
+      }
+    }
+    CO_RETURN_IF_ERROR(co_await applier_.Flush(frame));
+    txn::Transaction* const transaction = &frame->transaction()->underlying();
+    CO_ASSIGN_OR_RETURN(*reached, co_await LockProgress(following_.subscription.id, transaction));
+    // SUB-ONCE: a commit whose outcome was unknown may have taken effect since.
+    if (reached->position != progress_.position)
+      co_return absl::UnavailableError("an earlier commit has moved the position");
+    Advance(batch, reached);
+    co_return PutProgress(following_.subscription.id, *reached, transaction);
+  }
+
+  void Advance(std::span<const Stretch> batch, Progress* progress) const {
+    for (const Stretch& one : batch) {
+      progress->position = std::max(progress->position, one.end);
+      if (progress->position > progress->conflict && one.current_as_of != Timestamp(0))
+        progress->current_as_of = one.current_as_of;
+    }
+    if (progress->position > progress->skip) progress->skip = 0;
+    if (progress->position > progress->conflict) progress->conflict = 0;
+    if (progress->conflict == 0) progress->error.clear();
+    progress->sent = sent_;
+    progress->heard = following_.database->core().Now();
+    progress->process_id = session_.process_id();
+  }
+
+  const Following& following_;
+  Progress& progress_;
+  Session& session_;
+  Publisher& publisher_;
+  StreamReader reader_;
+  TableApplier applier_;
+  runtime::Counter& missing_rows_ = following_.world().metrics().GetCounter(
+      "isochron_subscription_missing_rows_total",
+      "Updates and deletes of a subscription that found no row",
+      {{"subscription", following_.subscription.name}});
+  MemoryLimits limits_;
+  Lsn conflict_ = 0;
+  bool from_isochron_ = false;
+  bool is_idle_ = false;  // No transaction has come since the last keepalive.
+  size_t heard_ = 0;
+  size_t batch_bytes_ = 0;
+  Timestamp sent_ = Timestamp(0);
+  runtime::MonotonicTime stored_ = runtime::Now() - kIdleStoreEvery;
+};
+
+}  // namespace
+
+Task<absl::Status> Follow(const Following* following, SubscribedTables tables, Progress* progress,
+                          Lsn* conflict) {
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<Session> session, co_await following->OpenSession());
+  CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher,
+                      co_await Publisher::Connect(following->address));
+  Follower follower(following, std::move(tables), progress, session.get(), publisher.get());
+  const absl::Status error = co_await follower.Run();
+  *conflict = follower.conflict();
+  co_return error;
+}
+
+}  // namespace sql::subscriptions

@@ -1,0 +1,77 @@
+// RowChanges: turns the changes of one published table into statements on the local table.
+//
+// Columns are matched by name. Local columns that the publisher lacks get their defaults, and keep
+// their values in an update.
+//
+// Lifetime:    one attempt of a transaction, because it has the local table's definition.
+#ifndef SQL_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_
+#define SQL_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "sql/frame/frame.h"
+#include "sql/subscriptions/message_fields.h"
+#include "sql/subscriptions/offered_tables.h"
+
+namespace sql::subscriptions {
+
+// What a Relation message of pgoutput says.
+struct SourceTable {
+  TableName name;
+  std::vector<std::string> columns = {};
+  std::vector<size_t> identity = {};  // The positions of the columns that find a row.
+};
+
+// The values of the source's columns. Nullopt stands for a large one that has not changed.
+using Tuple = std::vector<std::optional<Datum>>;
+
+class RowChanges {
+ public:
+  // `table` is the result of FindTarget().
+  RowChanges(std::shared_ptr<const SourceTable> source, const Table& table);
+
+  TableId table() const { return table_; }
+  const SourceTable& source() const { return *source_; }
+  // Takes a TupleData of pgoutput, and converts its values to the local types.
+  absl::StatusOr<Tuple> TakeTuple(MessageFields* fields, const FormatOptions& format) const;
+
+  runtime::Task<absl::Status> Insert(Frame* frame, std::vector<Tuple> rows) const;
+  // These return whether the row was there. Of equal rows they change one. `old` may be `now`.
+  runtime::Task<absl::StatusOr<bool>> Update(Frame* frame, const Tuple* old,
+                                             const Tuple* now) const;
+  runtime::Task<absl::StatusOr<bool>> Delete(Frame* frame, const Tuple* old) const;
+
+ private:
+  class Statement;
+  struct Target {
+    std::string name;  // Quoted.
+    Type type;
+    bool always_identity = false;
+  };
+
+  // Returns the condition that finds the row.
+  absl::StatusOr<std::string> Locate(const Tuple& old, Statement* statement) const;
+  // An update by a delete and an insert, because no UPDATE may set a column GENERATED ALWAYS.
+  runtime::Task<absl::StatusOr<bool>> Replace(Frame* frame, const Tuple* old,
+                                              const Tuple* now) const;
+
+  const std::shared_ptr<const SourceTable> source_;
+  const TableId table_;
+  const std::string name_;           // Quoted.
+  std::vector<Target> targets_;      // Parallel to the source's columns.
+  std::vector<std::string> others_;  // The local columns that the source lacks, unless generated.
+  std::vector<size_t> key_;          // The source's columns by which a row is searched.
+  // The local columns that tell rows apart. Empty if `key_` does.
+  std::vector<std::string> row_key_;
+};
+
+}  // namespace sql::subscriptions
+
+#endif  // SQL_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_

@@ -1,0 +1,225 @@
+#include "sql/subscriptions/apply/subscription_job.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "runtime/backoff.h"
+#include "runtime/log.h"
+#include "runtime/metrics.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/task_scope.h"
+#include "sql/catalog/privileges.h"
+#include "sql/frame/results/first_value.h"
+#include "sql/print/names.h"
+#include "sql/subscriptions/apply/first_copy.h"
+#include "sql/subscriptions/apply/follower.h"
+#include "sql/subscriptions/stream_reader.h"
+#include "sql/types/unsigned_value.h"
+
+namespace sql::subscriptions {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kRetryPauseMin = std::chrono::milliseconds(100);
+constexpr runtime::Duration kRetryPauseMax = std::chrono::seconds(3);
+// The views show an error that may pass only when it has lasted this long.
+constexpr runtime::Duration kQuietFor = std::chrono::seconds(5);
+constexpr runtime::Duration kShowLagEvery = std::chrono::seconds(1);
+
+std::string DescribeTrouble(const absl::Status& error, const std::string& name, Lsn conflict) {
+  const ErrorReport report = ReportOf(error);
+  std::string text = report.message;
+  if (!report.context.empty())
+    absl::StrAppend(&text, " (", absl::StrReplaceAll(report.context, {{"\n", "; "}}), ")");
+  text += ".";
+  for (const std::string* const more : {&report.detail, &report.hint}) {
+    if (!more->empty()) absl::StrAppend(&text, " ", *more);
+  }
+  if (conflict == 0) return text;
+  return absl::StrCat("the transaction at ", LsnText(conflict), " cannot be applied: ", text,
+                      " Mend the table, or leave the transaction out with ALTER SUBSCRIPTION ",
+                      QuoteIdentifier(name), " SKIP (lsn = '", LsnText(conflict), "').");
+}
+
+class SubscriptionRun {
+ public:
+  SubscriptionRun(Database* database, JobRun* run, ObjectId id)
+      : database_(*database), run_(*run), id_(id) {}
+
+  // Returns OK if the subscription is gone, and otherwise only when the run must stop.
+  Task<absl::Status> Run() {
+    runtime::TaskScope beside(runtime::Executor::Current());
+    beside.Spawn(KeepShowingLag());
+    const absl::Status status = co_await TryForever();
+    co_await beside.Close();
+    if (lag_ != nullptr) lag_->Set(0);
+    co_return status;
+  }
+
+ private:
+  Task<absl::Status> TryForever() {
+    runtime::Backoff backoff(kRetryPauseMin, kRetryPauseMax);
+    runtime::MonotonicTime failing_since = runtime::Now();
+    // Each try begins at the next host, because the last one may answer without being of use.
+    for (size_t host = 0;; ++host) {
+      const runtime::MonotonicTime began = runtime::Now();
+      const absl::Status error = co_await Try(host);
+      if (error.ok()) co_return error;
+      CO_RETURN_IF_ERROR(co_await runtime::Yield());
+      if (host == 0 || (has_advanced_ && runtime::Now() > began + kRetryPauseMax)) {
+        backoff.Reset();
+        failing_since = runtime::Now();
+      }
+      if (following_ && (!IsPassing(error) || runtime::Now() > failing_since + kQuietFor))
+        std::ignore = co_await Tell(error);
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
+    }
+  }
+
+  Task<absl::Status> Try(size_t host) {
+    has_advanced_ = false;
+    conflict_ = 0;
+    CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
+                        co_await database_.NewestCatalog());
+    const auto* const subscription = ObjectAs<Subscription>(catalog->Find(id_));
+    if (subscription == nullptr) co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(Adopt(*catalog, *subscription, host));
+    CO_ASSIGN_OR_RETURN(SubscribedTables tables, co_await ReadRows());
+    std::vector<TableId> waiting;
+    for (const auto& [id, table] : tables) {
+      if (table.state != SubscribedTable::State::kCopied && catalog->Find(id) != nullptr)
+        waiting.push_back(id);
+    }
+    if (!waiting.empty()) {
+      // The copy may take hours, and the error of an earlier try must not show meanwhile.
+      if (!progress_.error.empty() && was_passing_) CO_RETURN_IF_ERROR(co_await StoreError(""));
+      CO_RETURN_IF_ERROR(co_await CopyTables(&*following_, std::move(waiting)));
+      CO_ASSIGN_OR_RETURN(tables, co_await ReadRows());
+    }
+    std::erase_if(tables, [](const auto& one) {
+      return one.second.state != SubscribedTable::State::kCopied;
+    });
+    run_.progress().phase = "following";
+    const runtime::Timestamp heard = progress_.heard;
+    const absl::Status error =
+        co_await Follow(&*following_, std::move(tables), &progress_, &conflict_);
+    has_advanced_ = progress_.heard != heard;
+    co_return error;
+  }
+
+  absl::Status Adopt(const Catalog& catalog, const Subscription& subscription, size_t host) {
+    runtime::World& world = database_.core().world();
+    std::string owner = OwnerNameOf(catalog, subscription);
+    if (owner.empty()) owner = SessionOptions().user;
+    ASSIGN_OR_RETURN(PublisherAddress address,
+                     AddressOf(&world, database_.options().dial, subscription.connection, owner,
+                               subscription.name));
+    address.first_host = host;
+    following_ = Following{&database_, &run_, subscription, std::move(owner), std::move(address)};
+    if (lag_ != nullptr) lag_->Set(0);
+    const runtime::MetricLabels labels = {{"subscription", subscription.name}};
+    lag_ = &world.metrics().GetGauge(
+        "isochron_subscription_lag_seconds",
+        "The age of the publisher's state that a subscription has reached", labels);
+    errors_ = &world.metrics().GetCounter("isochron_subscription_errors_total",
+                                          "Errors that have held up a subscription", labels);
+    ShowLag();
+    return absl::OkStatus();
+  }
+
+  // It sets `progress_` too.
+  Task<absl::StatusOr<SubscribedTables>> ReadRows() {
+    const std::unique_ptr<txn::ReadOnly> snapshot = database_.core().gateway().BeginReadOnly({});
+    CO_ASSIGN_OR_RETURN(progress_, co_await ReadProgress(id_, snapshot.get()));
+    co_return co_await ReadTables(id_, snapshot.get());
+  }
+
+  void ShowLag() {
+    if (lag_ == nullptr || progress_.current_as_of == runtime::Timestamp(0)) return;
+    const std::chrono::duration<double> lag = database_.core().Now() - progress_.current_as_of;
+    lag_->Set(std::max(lag.count(), 0.0));
+  }
+
+  Task<void> KeepShowingLag() {
+    while ((co_await runtime::SleepFor(kShowLagEvery)).ok()) ShowLag();
+  }
+
+  Task<absl::Status> TryStoreError(std::string text, txn::Transaction* transaction) {
+    CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(id_, transaction));
+    CO_RETURN_IF_ERROR(co_await run_.Fence(transaction));
+    progress.error = std::move(text);
+    progress.process_id = 0;
+    if (conflict_ != 0) progress.conflict = conflict_;
+    co_return PutProgress(id_, progress, transaction);
+  }
+
+  Task<absl::Status> StoreError(std::string text) {
+    const txn::Gateway::Body store = std::bind_front(&SubscriptionRun::TryStoreError, this, text);
+    co_return (co_await database_.core().gateway().Run(store)).status();
+  }
+
+  // Tells the views, the metrics and the log, and carries out disable_on_error.
+  Task<absl::Status> Tell(absl::Status error) {
+    const Subscription& subscription = following_->subscription;
+    const std::string text = DescribeTrouble(error, subscription.name, conflict_);
+    was_passing_ = IsPassing(error);
+    CO_RETURN_IF_ERROR(co_await StoreError(text));
+    errors_->Add(1);
+    // The log gets no values of rows, which a message or its detail may hold.
+    if (text != progress_.error) {
+      following_->world().log().Write(runtime::Severity::kWarning, "sql.subscription_failing",
+                                      {{"subscription", subscription.name},
+                                       {"sqlstate", ReportOf(error).sqlstate},
+                                       {"conflict", LsnText(conflict_)}});
+    }
+    if (!subscription.disable_on_error || was_passing_) co_return absl::OkStatus();
+    CO_ASSIGN_OR_RETURN(const std::unique_ptr<Session> session, co_await following_->OpenSession());
+    FirstValue unread;
+    co_return co_await session->Run(
+        absl::StrCat("ALTER SUBSCRIPTION ", QuoteName(subscription.name), " DISABLE"), &unread);
+  }
+
+  Database& database_;
+  JobRun& run_;
+  const ObjectId id_;
+  // Adopt() sets these three.
+  std::optional<Following> following_;
+  runtime::Gauge* lag_ = nullptr;
+  runtime::Counter* errors_ = nullptr;
+  Progress progress_;
+  // How the last try has ended.
+  Lsn conflict_ = 0;
+  bool has_advanced_ = false;
+  bool was_passing_ = true;
+};
+
+Task<absl::StatusOr<std::string>> RunSubscriptionJob(Database* database, JobRun* run) {
+  uint64_t id = 0;
+  if (!absl::SimpleAtoi(run->spec().arguments, &id))
+    co_return absl::DataLossError("the arguments of a job are damaged");
+  SubscriptionRun subscription(database, run, ObjectId(id));
+  CO_RETURN_IF_ERROR(co_await subscription.Run());
+  co_return std::string();
+}
+
+}  // namespace
+
+void RegisterSubscriptionJob(Database* database) {
+  database->core().job_runner()->Register(kSubscriptionJob,
+                                          {.run = std::bind_front(RunSubscriptionJob, database)});
+}
+
+}  // namespace sql::subscriptions

@@ -1,0 +1,147 @@
+#include "sql/subscriptions/apply/table_applier.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "sql/frame/run_statement.h"
+#include "sql/types/error.h"
+
+namespace sql::subscriptions {
+
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kHeldInsertBytesMax = 64 << 10;
+constexpr uint64_t kIsIdentityColumn = 1;
+constexpr uint64_t kRestartsIdentity = 2;
+
+absl::Status InTable(const RowChanges& target, absl::Status error) {
+  if (error.ok()) return error;
+  const TableName& name = target.source().name;
+  return WithContext(std::move(error), absl::StrCat("table ", name.first, ".", name.second));
+}
+
+}  // namespace
+
+void TableApplier::BeginAttempt() {
+  new_sources_.clear();
+  open_.clear();
+  inserting_ = nullptr;
+  inserts_.clear();
+  insert_bytes_ = 0;
+  missing_rows_ = 0;
+}
+
+void TableApplier::Committed() {
+  for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
+}
+
+absl::Status TableApplier::Describe(MessageFields fields) {
+  const uint64_t oid = fields.Number(4);
+  const auto source = std::make_shared<SourceTable>();
+  source->name.first = std::string(fields.Text());
+  source->name.second = std::string(fields.Text());
+  if (source->name.first.empty()) source->name.first = "pg_catalog";
+  fields.Letter();  // The flags of the columns tell the replica identity too.
+  for (uint64_t left = fields.Number(2); left > 0 && fields.ok(); --left) {
+    if (fields.Number(1) & kIsIdentityColumn) source->identity.push_back(source->columns.size());
+    source->columns.emplace_back(fields.Text());
+    fields.Bytes(8);  // The type and its modifier.
+  }
+  new_sources_[oid] = source;
+  open_.erase(oid);
+  return fields.status();
+}
+
+absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, Lsn commit, uint64_t oid) {
+  if (commit == skip_) return nullptr;
+  const Sources& sources = new_sources_.contains(oid) ? new_sources_ : sources_;
+  const auto described = sources.find(oid);
+  if (described == sources.end()) return UnexpectedMessage();
+  const SourceTable& source = *described->second;
+  ASSIGN_OR_RETURN(const Table* const table, FindTarget(frame->catalog(), source.name, {}));
+  const auto subscribed = tables_.find(table->id);
+  if (subscribed == tables_.end()) return nullptr;
+  // SUB-COPY: the table's copy has this transaction already.
+  if (commit < subscribed->second.copied_at) {
+    frame->session().database.world().experiments().Probe("sql.subscription_change_in_copy");
+    return nullptr;
+  }
+  if (!open_.contains(oid)) {
+    RETURN_IF_ERROR(FindTarget(frame->catalog(), source.name, source.columns).status());
+    frame->transaction()->Use(table->id);
+  }
+  return &open_.try_emplace(oid, described->second, *table).first->second;
+}
+
+Task<absl::Status> TableApplier::Flush(Frame* frame) {
+  if (inserts_.empty()) co_return absl::OkStatus();
+  insert_bytes_ = 0;
+  co_return InTable(*inserting_, co_await inserting_->Insert(frame, std::exchange(inserts_, {})));
+}
+
+Task<absl::Status> TableApplier::ChangeRow(Frame* frame, char action, const RowChanges* target,
+                                           MessageFields fields) {
+  const size_t bytes = fields.rest().size();
+  const bool has_old = fields.Letter() != 'N';
+  CO_ASSIGN_OR_RETURN(Tuple first, target->TakeTuple(&fields, frame->format()));
+  if (action == 'I') {
+    inserting_ = target;
+    inserts_.push_back(std::move(first));
+    insert_bytes_ += bytes;
+    co_return absl::OkStatus();
+  }
+  absl::StatusOr<bool> found;
+  if (action == 'D') {
+    found = co_await target->Delete(frame, &first);
+  } else if (has_old) {
+    fields.Letter();
+    CO_ASSIGN_OR_RETURN(const Tuple now, target->TakeTuple(&fields, frame->format()));
+    found = co_await target->Update(frame, &first, &now);
+  } else {
+    found = co_await target->Update(frame, &first, &first);
+  }
+  if (found.ok() && !*found) ++missing_rows_;
+  co_return found.status();
+}
+
+Task<absl::Status> TableApplier::Truncate(Frame* frame, Lsn commit, MessageFields fields) {
+  const uint64_t count = fields.Number(4);
+  const bool restarts = (fields.Number(1) & kRestartsIdentity) != 0;
+  std::vector<std::string> names;
+  for (uint64_t i = 0; i < count && fields.ok(); ++i) {
+    CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, commit, fields.Number(4)));
+    if (target != nullptr) names.push_back(QuoteTable(target->source().name));
+  }
+  if (names.empty() || !fields.ok()) co_return fields.status();
+  // As in PostgreSQL, it never cascades to tables that the publisher has not named.
+  CO_RETURN_IF_ERROR(co_await RunText(
+      frame,
+      absl::StrCat("TRUNCATE ", absl::StrJoin(names, ", "), restarts ? " RESTART IDENTITY" : ""),
+      nullptr));
+  co_return co_await frame->UseCatalogOfTransaction();
+}
+
+Task<absl::Status> TableApplier::Apply(Frame* frame, Lsn commit, absl::string_view message) {
+  MessageFields fields(message);
+  const char action = fields.Letter();
+  // Values are converted by the local types, and origins mean nothing here.
+  if (action == 'Y' || action == 'O') co_return absl::OkStatus();
+  if (action == 'R' || action == 'T') {
+    CO_RETURN_IF_ERROR(co_await Flush(frame));
+    if (action == 'R') co_return Describe(fields);
+    co_return co_await Truncate(frame, commit, fields);
+  }
+  if (action != 'I' && action != 'U' && action != 'D') co_return UnexpectedMessage();
+  CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, commit, fields.Number(4)));
+  if (target == nullptr) co_return absl::OkStatus();
+  if (action != 'I' || target != inserting_ || insert_bytes_ > kHeldInsertBytesMax)
+    CO_RETURN_IF_ERROR(co_await Flush(frame));
+  co_return InTable(*target, co_await ChangeRow(frame, action, target, fields));
+}
+
+}  // namespace sql::subscriptions

@@ -1,0 +1,132 @@
+#include "sql/subscriptions/offered_tables.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/publication.h"
+#include "sql/types/error.h"
+
+namespace sql::subscriptions {
+
+using runtime::Task;
+
+namespace {
+
+// From this version on, a publication may have generated columns, and lists only those it sends.
+constexpr int kListsSentColumns = 18;
+
+std::string TablesQuery(const std::vector<std::string>& publications, int version) {
+  const auto quote = [](std::string* out, const std::string& name) { *out += QuoteConstant(name); };
+  return absl::StrCat(
+      "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, t.rowfilter, a.attname "
+      "FROM pg_catalog.pg_publication_tables t "
+      "JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname "
+      "JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename "
+      "LEFT JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attname = ANY (t.attnames) "
+      "AND NOT a.attisdropped",
+      version < kListsSentColumns ? " AND a.attgenerated = ''" : "", " WHERE t.pubname IN (",
+      absl::StrJoin(publications, ", ", quote), ") ORDER BY a.attnum");
+}
+
+// The rows that pass any publication are sent.
+absl::StatusOr<OfferedTable> Combine(const TableName& name,
+                                     const std::map<std::string, OfferedTable>& by_publication) {
+  OfferedTable all = by_publication.begin()->second;
+  std::set<std::string> filters;
+  for (const auto& [publication, one] : by_publication) {
+    filters.insert(one.filter);
+    if (one.columns == all.columns) continue;
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    absl::StrCat("cannot use different column lists for table \"", name.first, ".",
+                                 name.second, "\" in different publications"));
+  }
+  all.filter = filters.contains("") ? "" : absl::StrCat("(", absl::StrJoin(filters, ") OR ("), ")");
+  return all;
+}
+
+// `names` has the offered tables by their OIDs.
+Task<absl::Status> LeaveOutPartitions(Publisher* publisher, std::map<std::string, TableName> names,
+                                      OfferedTables* tables) {
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<Publisher::TextRow> rows,
+      co_await publisher->Query("SELECT c.oid, a.relid::pg_catalog.oid FROM pg_catalog.pg_class c, "
+                                "pg_catalog.pg_partition_ancestors(c.oid) a WHERE c.relispartition",
+                                2));
+  for (const Publisher::TextRow& row : rows) {
+    const auto partition = names.find(row[0].value_or(""));
+    if (partition != names.end() && row[0] != row[1] && names.contains(row[1].value_or("")))
+      tables->erase(partition->second);
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,
+                                                 std::vector<std::string> publications) {
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<Publisher::TextRow> rows,
+      co_await publisher->Query(TablesQuery(publications, publisher->version()), 7));
+  std::map<TableName, std::map<std::string, OfferedTable>> listed;
+  std::map<std::string, TableName> names;
+  bool has_partitioned = false;
+  for (const Publisher::TextRow& row : rows) {
+    const TableName name(row[0].value_or(""), row[1].value_or(""));
+    OfferedTable& table = listed[name][row[2].value_or("")];
+    names[row[3].value_or("")] = name;
+    has_partitioned |= table.partitioned = row[4] == "p";
+    table.filter = row[5].value_or("");
+    if (row[6] && std::ranges::count(table.columns, *row[6]) == 0) table.columns.push_back(*row[6]);
+  }
+  OfferedTables tables;
+  for (const auto& entry : listed) {
+    CO_ASSIGN_OR_RETURN(tables[entry.first], Combine(entry.first, entry.second));
+  }
+  if (has_partitioned)
+    CO_RETURN_IF_ERROR(co_await LeaveOutPartitions(publisher, std::move(names), &tables));
+  co_return tables;
+}
+
+Task<absl::StatusOr<std::vector<std::string>>> AskForMissing(
+    Publisher* publisher, std::vector<std::string> publications) {
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<Publisher::TextRow> rows,
+      co_await publisher->Query("SELECT pubname FROM pg_catalog.pg_publication", 1));
+  for (const Publisher::TextRow& row : rows) std::erase(publications, row[0].value_or(""));
+  co_return publications;
+}
+
+absl::StatusOr<const Table*> FindTarget(const Catalog& catalog, const TableName& name,
+                                        const std::vector<std::string>& columns) {
+  const std::string shown = absl::StrCat("\"", name.first, ".", name.second, "\"");
+  const Table* const table = catalog.FindTable(name.first, name.second);
+  if (table == nullptr)
+    return SqlError(sqlstate::kUndefinedTable, absl::StrCat("relation ", shown, " does not exist"));
+  if (!IsPublishable(*table)) {
+    return SqlError(sqlstate::kWrongObjectType,
+                    absl::StrCat("cannot use relation ", shown, " as logical replication target"));
+  }
+  for (const std::string& column : columns) {
+    const std::optional<size_t> found = table->FindColumn(column);
+    if (found && !table->columns[*found].generated() && !table->columns[*found].hidden) continue;
+    return SqlError(sqlstate::kNotInPrerequisiteState,
+                    absl::StrCat("logical replication target relation ", shown,
+                                 " is missing replicated column: \"", column, "\""));
+  }
+  return table;
+}
+
+std::string QuoteTable(const TableName& name) {
+  return absl::StrCat(QuoteName(name.first), ".", QuoteName(name.second));
+}
+
+std::string QuoteNames(const std::vector<std::string>& names) {
+  return absl::StrJoin(names, ",",
+                       [](std::string* out, const std::string& name) { *out += QuoteName(name); });
+}
+
+}  // namespace sql::subscriptions
