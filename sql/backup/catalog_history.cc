@@ -17,6 +17,7 @@
 #include "sql/catalog/legacy_rows.h"
 #include "storage/key_encoding.h"
 #include "storage/store/version_scan.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/read_only.h"
 
 namespace sql::backup {
@@ -48,14 +49,14 @@ Task<absl::StatusOr<ChangesByTime>> ReadCatalogChanges(txn::Gateway* gateway, Ti
   }
   ChangesByTime changes = {{since, catalog->objects().ChangesSince(ObjectSet())}};
   const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(through));
-  std::optional rest = storage::VersionQuery{
-      .ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))}, .after = since};
-  while (rest && since < through) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*rest));
-    for (const storage::KeyVersion& each : page.versions)
+  txn::VersionReader versions(
+      reads.get(),
+      {.ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))}, .after = since});
+  while (!versions.done() && since < through) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& each : page)
       CO_RETURN_IF_ERROR(
           AddRecord({each.key, each.timestamp, each.value}, &changes[each.timestamp]));
-    rest = std::move(page.rest);
   }
   co_return changes;
 }
@@ -63,19 +64,18 @@ Task<absl::StatusOr<ChangesByTime>> ReadCatalogChanges(txn::Gateway* gateway, Ti
 Task<absl::StatusOr<CatalogChanges>> ScanDrops(txn::Gateway* gateway, const Catalog* then,
                                                Timestamp since, Timestamp through) {
   const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(through));
-  std::optional rest =
-      storage::VersionQuery{.ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))},
-                            .after = since,
-                            .with_previous = true};
   CatalogChanges dropped;
-  while (rest) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*rest));
-    for (const storage::KeyVersion& version : page.versions) {
+  txn::VersionReader versions(reads.get(),
+                              {.ranges = {storage::PrefixRange(SystemPrefix(SystemRows::kTables))},
+                               .after = since,
+                               .with_previous = true});
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& version : page) {
       if (version.value || !version.previous) continue;
       CO_ASSIGN_OR_RETURN(const std::shared_ptr<Object> last, DecodeObject(*version.previous));
       if (then->Find(last->id) != nullptr) dropped[last->id] = last;
     }
-    rest = std::move(page.rest);
   }
   co_return dropped;
 }

@@ -11,6 +11,7 @@
 #include "sql/catalog/removals.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::backup {
 
@@ -28,13 +29,7 @@ storage::KeyRange AllSummaries() {
 Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadWholeRange(txn::Gateway* gateway,
                                                                   storage::KeyRange range) {
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
-  std::vector<txn::ScannedRow> rows;
-  for (std::optional rest = std::move(range); rest;) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan({.range = *rest}));
-    for (txn::ScannedRow& row : page.rows) rows.push_back(std::move(row));
-    rest = std::move(page.rest);
-  }
-  co_return rows;
+  co_return co_await txn::ReadAllRows(reads.get(), std::move(range));
 }
 
 }  // namespace
@@ -104,11 +99,11 @@ absl::Status EndLoading(txn::Transaction* transaction, uint64_t job) {
 }
 
 Task<absl::Status> CloseFence(txn::Transaction* transaction, uint64_t job, bool discard) {
-  for (std::optional rest = storage::PrefixRange(FenceKey(job)); rest;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
-                        co_await transaction->Scan({.range = *rest}, txn::LockMode::kExclusive));
-    rest = page.rest;
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader fence(transaction, {.range = storage::PrefixRange(FenceKey(job))},
+                         txn::LockMode::kExclusive);
+  while (!fence.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await fence.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_RETURN_IF_ERROR(transaction->Delete(row.key));
       if (!discard || row.value.empty()) continue;
       CO_ASSIGN_OR_RETURN(const std::shared_ptr<Object> object, DecodeObject(row.value));

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/changes/rewrite_changes.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::changes {
 
@@ -68,12 +69,12 @@ Task<absl::StatusOr<Timestamp>> ChangeReader::ReadCatalogs(Timestamp through) {
     eras_ = {{end_, TablesAt(end_)}};
   }
   const auto reads = database.gateway().BeginReadOnly(txn::ReadBound::At(through));
-  std::optional<storage::VersionQuery> query = storage::VersionQuery{
-      .ranges = {txn::PointRange(SystemPrefix(SystemRows::kCatalogVersion))}, .after = end_};
-  while (query) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*query));
-    query = std::move(page.rest);
-    for (const storage::KeyVersion& version : page.versions) starts.insert(version.timestamp);
+  txn::VersionReader versions(
+      reads.get(),
+      {.ranges = {txn::PointRange(SystemPrefix(SystemRows::kCatalogVersion))}, .after = end_});
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& version : page) starts.insert(version.timestamp);
     while (starts.size() > kErasMax) {
       through = starts.extract(*starts.rbegin()).value() - runtime::Duration(1);
     }
@@ -143,15 +144,15 @@ Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
     storage::KeyRange range = EventsOf(frame_.session().scope.database());
     ranges.emplace(std::move(range.start), std::move(range.end));
   }
-  std::optional<storage::VersionQuery> query =
-      storage::VersionQuery{.ranges = {}, .after = end_, .with_previous = true};
-  for (const auto& [start, end] : ranges) query->ranges.push_back({start, end});
-  const auto reads = frame_.session().database.gateway().BeginReadOnly(txn::ReadBound::At(through));
-  while (query) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await reads->ScanVersions(*query));
-    query = std::move(page.rest);
+  storage::VersionQuery query{.ranges = {}, .after = end_, .with_previous = true};
+  for (const auto& [start, end] : ranges) query.ranges.push_back({start, end});
+  txn::Gateway& gateway = frame_.session().database.gateway();
+  const auto reads = gateway.BeginReadOnly(txn::ReadBound::At(through));
+  txn::VersionReader versions = txn::ReadShardsAtOnce(reads.get(), gateway.map(), std::move(query));
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
     const runtime::SelfContained decoding;
-    for (const storage::KeyVersion& version : page.versions) CO_RETURN_IF_ERROR(Add(version));
+    for (const storage::KeyVersion& version : page) CO_RETURN_IF_ERROR(Add(version));
   }
   co_return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::changes {
 namespace {
@@ -23,12 +24,11 @@ class RewriteComparison {
     if (table == nullptr) co_return absl::OkStatus();
     const auto reads = gateway->BeginReadOnly(
         txn::ReadBound::At(rewrite_.committed - runtime::Duration(old ? 1 : 0)));
-    for (std::optional<storage::KeyRange> rest = table->codec.All(); rest;) {
-      const txn::ScanQuery query{.range = *rest};
-      CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-      rest = std::move(page.rest);
+    txn::RangeReader reader(reads.get(), {.range = table->codec.All()});
+    while (!reader.done()) {
+      CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
       const runtime::SelfContained decoding;
-      for (txn::ScannedRow& stored : page.rows) {
+      for (txn::ScannedRow& stored : page) {
         CO_ASSIGN_OR_RETURN(std::optional<Row> row, table->Decode(stored.key, stored.value));
         if (!row) continue;
         if (old) row = InNewColumns(*row);

@@ -9,6 +9,7 @@
 #include "sql/history/holds.h"
 #include "sql/migration/commits.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::changes {
 
@@ -88,14 +89,11 @@ Task<absl::Status> SettleIdentifier(std::string* identifier, txn::Transaction* t
 
 Task<absl::StatusOr<std::vector<Slot>>> ReadSlots(txn::Gateway* gateway, txn::ReadBound bound) {
   const auto reads = gateway->BeginReadOnly(bound);
+  CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> rows,
+                      co_await txn::ReadAllRows(reads.get(), storage::PrefixRange(SlotKey(""))));
   std::vector<Slot> slots;
-  for (std::optional<storage::KeyRange> rest = storage::PrefixRange(SlotKey("")); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan(query));
-    rest = std::move(page.rest);
-    for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(slots.emplace_back(), DecodeSlot(row.value));
-    }
+  for (const txn::ScannedRow& row : rows) {
+    CO_ASSIGN_OR_RETURN(slots.emplace_back(), DecodeSlot(row.value));
   }
   co_return slots;
 }

@@ -14,6 +14,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
 #include "sql/migration/build_keys.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -32,13 +33,7 @@ Task<absl::Status> TakeAgain(txn::Lock lock, SqlTransaction* attempt) {
     std::vector<txn::Key> key = {std::move(lock.range.start)};
     co_return (co_await attempt->Get(std::move(key), RowLockOf(lock.mode))).status();
   }
-  for (std::optional<txn::KeyRange> rest = std::move(lock.range); rest.has_value();) {
-    txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                        co_await attempt->Scan(std::move(query), RowLockOf(lock.mode)));
-    rest = std::move(page.rest);
-  }
-  co_return absl::OkStatus();
+  co_return co_await txn::LockAllRows(attempt, std::move(lock.range), RowLockOf(lock.mode));
 }
 
 // Whether the other holders of a lock that begins at `key` leave their traces at its keys. They do
