@@ -72,6 +72,8 @@ inline constexpr Feature kDatabaseConnectionLimits{Level::k3, "the connection li
 inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
 inline constexpr Feature kNodeLiveness{Level::k3, "the liveness record of a node"};
 inline constexpr Feature kSharedLearnedLocks{Level::k3, "a stored list of learned locks"};
+inline constexpr Feature kLateReleases{Level::k3, "the late release of an advisory lock"};
+inline constexpr Feature kReservationsAtLeader{Level::k3, "a reservation for another node"};
 inline constexpr Feature kSubscriptions{Level::k3, "a subscription"};
 inline constexpr Feature kStandby{Level::k3, "a standby cluster"};
 inline constexpr Feature kStreamEvents{Level::k3, "a message or a passing row in the stream"};

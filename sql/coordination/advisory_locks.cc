@@ -2,19 +2,25 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "runtime/backoff.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/network.h"
 #include "runtime/random.h"
+#include "runtime/rpc.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
+#include "sql/coordination/advisory.pb.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
@@ -24,6 +30,7 @@
 
 namespace sql {
 
+using isochron::sql::AdvisoryRequests;
 using runtime::Duration;
 using runtime::Task;
 using runtime::Timestamp;
@@ -35,7 +42,8 @@ struct AdvisoryLocks::Lease {
   static constexpr LeaseTerms kTerms{.length = kLease, .renewal = std::chrono::seconds(2)};
 
   const uint64_t id;
-  size_t tickets = 0;
+  size_t tickets = 0;       // Those that may be in a stored queue.
+  std::set<uint64_t> live;  // The numbers of the requests that sessions hold or wait for.
   runtime::MonotonicTime wanted_until = runtime::MonotonicTime::Min();  // Even without tickets.
   // Sessions on other loops read `row.until()` and `revoked`.
   NodeLease row;
@@ -53,6 +61,12 @@ constexpr Duration kCleanUpMax = std::chrono::seconds(2);
 constexpr Duration kDistantRoundTrip = std::chrono::milliseconds(10);
 constexpr Duration kIdleLeaseMax = std::chrono::minutes(10);
 constexpr size_t kWrittenQueuesMax = 256;
+// A late release waits this long for a request for the same lock, which then stores it too.
+constexpr Duration kReleasePause = kDistantRoundTrip / 2;
+
+constexpr runtime::Method<AdvisoryRequests, AdvisoryRequests> kFindReleased{
+    "/isochron.sql.AdvisoryHolders/FindReleased"};
+constexpr Duration kFindReleasedTimeout = std::chrono::seconds(1);
 
 storage::Key LeaseKey(uint64_t id) { return SystemKey(SystemRows::kAdvisoryLeases, id); }
 
@@ -99,6 +113,12 @@ Task<absl::StatusOr<bool>> RemoveRequest(AdvisoryRequest request, txn::Transacti
                                          AdvisoryQueue* queue) {
   std::erase_if(*queue, std::bind_front(&AdvisoryRequest::Is, request));
   co_return true;
+}
+
+void EraseRequests(const std::set<std::pair<uint64_t, uint64_t>>& ids, AdvisoryQueue* queue) {
+  std::erase_if(*queue, [&ids](const AdvisoryRequest& request) {
+    return ids.contains({request.lease, request.number});
+  });
 }
 
 std::set<uint64_t> LeasesOf(const AdvisoryQueue& queue) {
@@ -221,10 +241,16 @@ AdvisoryLocks::AdvisoryLocks(runtime::World* world, truetime::TrueTime* truetime
       gateway_(*gateway),
       liveness_(*liveness),
       home_(runtime::Executor::Current()),
-      scope_(home_) {}
+      scope_(home_),
+      questions_(runtime::Serve<AdvisoryRequests, AdvisoryRequests>(
+          &world->network(), kFindReleased, &home_,
+          [this](runtime::NodeId, AdvisoryRequests asked) {
+            return AnswerReleased(std::move(asked));
+          })) {}
 
 Task<void> AdvisoryLocks::Close() {
   *open_ = nullptr;
+  questions_ = {};
   co_await scope_.Close();
   if (lease_ == nullptr) co_return;
   (co_await runtime::Shielded(runtime::WithTimeout(kCleanUpMax, EndLease(lease_->id))))
@@ -262,6 +288,7 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
 
 Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::AcquireAtHome(
     Wanted wanted) {
+  std::vector<Ticket> ended = co_await TakeOverReleases(wanted.key);
   if (lease_ != nullptr && lease_->tickets == 0 && !truetime_.Before(lease_->row.until())) {
     // An idle lease that has expired is not worth reviving.
     std::exchange(lease_, nullptr)->wanted_until = runtime::MonotonicTime::Min();
@@ -271,19 +298,30 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
     scope_.Spawn(KeepLease(lease_));
     scope_.Spawn(Sweep());
   }
+  const bool late = IsFar() && world_.level().Allows(runtime::feature::kLateReleases);
   const Ticket ticket{.key = wanted.key,
                       .request = {.since = truetime_.Now().latest.nanoseconds(),
                                   .lease = lease_->id,
                                   .number = ++requests_made_,
                                   .process_id = wanted.process_id,
                                   .shared = wanted.shared,
-                                  .node = world_.node().value()},
+                                  .node = world_.node().value(),
+                                  .releases_late = late},
                       .lease = lease_};
   ++ticket.lease->tickets;
+  ticket.lease->live.insert(ticket.request.number);
   if (IsFar()) lease_->wanted_until = home_.Now() + kIdleLeaseMax;
   const absl::StatusOr<bool> granted = co_await Obtain(&ticket, wanted.wait);
+  // The commit of a granted request has removed the ended ones under its lease.
+  std::erase_if(ended, [&](const Ticket& old) {
+    const bool removed = granted.value_or(false) && old.lease == ticket.lease;
+    if (removed) --old.lease->tickets;
+    return removed;
+  });
+  if (!ended.empty()) scope_.Spawn(KeepReleasing(std::move(ended)));
   if (granted.ok()) {
     if (*granted) co_return ticket;
+    ticket.lease->live.erase(ticket.request.number);
     --ticket.lease->tickets;
     co_return std::nullopt;
   }
@@ -314,6 +352,9 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Request(const Ticket* ticket, bool wai
                                                   AdvisoryQueue* edited) {
   const auto is_own = std::bind_front(&AdvisoryRequest::Is, ticket->request);
   AdvisoryQueue& queue = *edited;
+  std::erase_if(queue, [ticket](const AdvisoryRequest& other) {
+    return other.lease == ticket->lease->id && !ticket->lease->live.contains(other.number);
+  });
   if (std::ranges::none_of(queue, is_own)) queue.push_back(ticket->request);
   // Only the leases in the way matter, and this node's own if it may have expired.
   std::set<uint64_t> doubtful = LeasesOf(BlockersOf(ticket->request, queue));
@@ -321,6 +362,10 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Request(const Ticket* ticket, bool wai
   if (truetime_.Before(ticket->lease->row.until())) doubtful.erase(ticket->lease->id);
   CO_RETURN_IF_ERROR(
       co_await RevokeExpired(transaction, &gateway_, &truetime_, std::move(doubtful), &queue));
+  if (!wait) {
+    const RequestIds released = co_await FindReleased(BlockersOf(ticket->request, queue));
+    EraseRequests(released, &queue);
+  }
   const auto own = std::ranges::find_if(queue, is_own);
   if (own == queue.end())
     co_return absl::UnavailableError("this node's lease for advisory locks has expired");
@@ -355,11 +400,24 @@ Task<absl::Status> AdvisoryLocks::Release(std::vector<Ticket> tickets) {
 
 void AdvisoryLocks::ReleaseLater(std::vector<Ticket> tickets) {
   home_.Post([open = open_, released = std::move(tickets)] {
-    if (AdvisoryLocks* const self = *open) self->scope_.Spawn(self->KeepReleasing(released));
+    AdvisoryLocks* const self = *open;
+    if (self == nullptr) return;
+    for (const Ticket& ticket : released) ticket.lease->live.erase(ticket.request.number);
+    self->scope_.Spawn(self->KeepReleasing(released));
   });
 }
 
 Task<absl::Status> AdvisoryLocks::ReleaseAtHome(std::vector<Ticket> tickets) {
+  for (const Ticket& ticket : tickets) ticket.lease->live.erase(ticket.request.number);
+  // The node answers only for its present lease.
+  const auto is_late = [this](const Ticket& ticket) {
+    return ticket.request.releases_late && ticket.lease == lease_;
+  };
+  if (std::ranges::all_of(tickets, is_late)) {
+    if (given_up_.empty()) scope_.Spawn(ReleaseAfterPause());
+    std::ranges::move(tickets, std::back_inserter(given_up_));
+    co_return absl::OkStatus();
+  }
   const absl::Status released =
       co_await runtime::Shielded(runtime::WithTimeout(kCleanUpMax, TryRelease(&tickets)));
   if (!released.ok()) scope_.Spawn(KeepReleasing(std::move(tickets)));
@@ -389,6 +447,78 @@ Task<void> AdvisoryLocks::KeepReleasing(std::vector<Ticket> tickets) {
   }
 }
 
+// --- Late releases (AL-LATE) ---
+
+Task<void> AdvisoryLocks::ReleaseAfterPause() {
+  if (!(co_await runtime::SleepFor(kReleasePause)).ok() || given_up_.empty()) co_return;
+  const std::vector<Ticket> tickets = std::exchange(given_up_, {});
+  for (const Ticket& ticket : tickets) releasing_.insert(ticket.key);
+  co_await KeepReleasing(tickets);
+  for (const Ticket& ticket : tickets) releasing_.erase(releasing_.find(ticket.key));
+  released_.Set();
+  released_.Reset();
+}
+
+Task<std::vector<AdvisoryLocks::Ticket>> AdvisoryLocks::TakeOverReleases(AdvisoryKey key) {
+  // A request that overtook the release would fail with its guess, and take longer.
+  if (releasing_.contains(key))
+    (co_await runtime::WithTimeout(kCleanUpMax, WaitForReleases(key))).IgnoreError();
+  const auto is_of_lock = [&key](const Ticket& ticket) { return ticket.key == key; };
+  std::vector<Ticket> taken;
+  std::ranges::copy_if(given_up_, std::back_inserter(taken), is_of_lock);
+  std::erase_if(given_up_, is_of_lock);
+  co_return taken;
+}
+
+Task<absl::Status> AdvisoryLocks::WaitForReleases(AdvisoryKey key) {
+  while (releasing_.contains(key)) CO_RETURN_IF_ERROR(co_await released_.Wait());
+  co_return absl::OkStatus();
+}
+
+// A request under another lease may be one of an earlier process, whose commit is still under way.
+bool AdvisoryLocks::HasEnded(uint64_t lease, uint64_t number) const {
+  return lease_ != nullptr && lease_->id == lease && !lease_->live.contains(number);
+}
+
+Task<AdvisoryLocks::RequestIds> AdvisoryLocks::FindReleased(AdvisoryQueue requests) {
+  RequestIds released;
+  std::map<std::pair<uint32_t, uint64_t>, AdvisoryRequests> questions;  // By node and lease.
+  for (const AdvisoryRequest& request : requests) {
+    if (!request.releases_late) continue;
+    if (request.node != world_.node().value()) {
+      AdvisoryRequests& asked = questions[{request.node, request.lease}];
+      asked.set_lease(request.lease);
+      asked.add_numbers(request.number);
+    } else if (HasEnded(request.lease, request.number)) {
+      released.emplace(request.lease, request.number);
+    }
+  }
+  if (questions.empty()) co_return released;
+  std::vector<Task<absl::StatusOr<AdvisoryRequests>>> calls;
+  calls.reserve(questions.size());
+  for (const auto& [holder, asked] : questions) {
+    calls.push_back(runtime::Call(&world_.network(), kFindReleased, runtime::NodeId(holder.first),
+                                  asked, kFindReleasedTimeout));
+  }
+  // A node that does not answer keeps its locks until its lease ends.
+  for (const absl::StatusOr<AdvisoryRequests>& reply :
+       co_await runtime::WhenAll(std::move(calls))) {
+    if (!reply.ok()) continue;
+    for (const uint64_t number : reply->numbers()) released.emplace(reply->lease(), number);
+  }
+  co_return released;
+}
+
+Task<absl::StatusOr<AdvisoryRequests>> AdvisoryLocks::AnswerReleased(AdvisoryRequests asked) {
+  AdvisoryRequests ended;
+  ended.set_lease(asked.lease());
+  for (const uint64_t number : asked.numbers()) {
+    if (HasEnded(asked.lease(), number)) ended.add_numbers(number);
+  }
+  if (ended.numbers_size() > 0) world_.experiments().Probe("sql.advisory_release_learned");
+  co_return ended;
+}
+
 // --- Listing ---
 
 Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::List() {
@@ -396,7 +526,14 @@ Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::List() {
 }
 
 Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::ListAtHome() {
-  return ReadQueues(&gateway_, &truetime_, SystemPrefix(SystemRows::kAdvisoryLocks));
+  CO_ASSIGN_OR_RETURN(
+      AdvisoryQueues queues,
+      co_await ReadQueues(&gateway_, &truetime_, SystemPrefix(SystemRows::kAdvisoryLocks)));
+  AdvisoryQueue all;
+  for (const auto& [key, queue] : queues) all.insert(all.end(), queue.begin(), queue.end());
+  const RequestIds released = co_await FindReleased(std::move(all));
+  for (auto& [key, queue] : queues) EraseRequests(released, &queue);
+  co_return queues;
 }
 
 // --- The lease ---
@@ -422,7 +559,8 @@ Task<absl::Status> AdvisoryLocks::EndLease(uint64_t id) {
 }
 
 Task<void> AdvisoryLocks::Sweep() {
-  const absl::StatusOr<AdvisoryQueues> queues = co_await ListAtHome();
+  const absl::StatusOr<AdvisoryQueues> queues =
+      co_await ReadQueues(&gateway_, &truetime_, SystemPrefix(SystemRows::kAdvisoryLocks));
   if (!queues.ok()) co_return;
   for (const auto& lock : *queues) {
     if (!lock.second.empty()) continue;

@@ -7,6 +7,8 @@
 // Fencing:     a revocation commits after the lease's end. A holder commits only up to that time
 //              (Ticket::HeldUntil()), so its writes come before those of the next holder.
 // Waiting:     first come, first served. Waiters poll the row; a local release wakes them at once.
+// Releasing:   a node that is far from the others stores a release in the background (AL-LATE).
+//              Whoever would report such a lock as held asks the holder's node first.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_COORDINATION_ADVISORY_LOCKS_H_
 #define SQL_COORDINATION_ADVISORY_LOCKS_H_
@@ -16,16 +18,22 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/event.h"
+#include "runtime/network.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "runtime/time.h"
 #include "sql/coordination/advisory_queue.h"
 
+namespace isochron::sql {
+class AdvisoryRequests;
+}
 namespace runtime {
 class World;
 }
@@ -70,7 +78,7 @@ class AdvisoryLocks {
   // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a
   // deadlock.
   runtime::Task<absl::StatusOr<std::optional<Ticket>>> Acquire(Wanted wanted);
-  // After a failure, the release continues in the background.
+  // After a failure, the release continues in the background. So does a late one.
   runtime::Task<absl::Status> Release(std::vector<Ticket> tickets);
   void ReleaseLater(std::vector<Ticket> tickets);
   // Returns the requests of all nodes whose leases have not expired.
@@ -83,6 +91,7 @@ class AdvisoryLocks {
     AdvisoryQueue queue;
     runtime::Timestamp at;
   };
+  using RequestIds = std::set<std::pair<uint64_t, uint64_t>>;  // Leases and numbers.
   using Edit =
       std::function<runtime::Task<absl::StatusOr<bool>>(txn::Transaction*, AdvisoryQueue*)>;
 
@@ -102,6 +111,18 @@ class AdvisoryLocks {
   runtime::Task<void> KeepReleasing(std::vector<Ticket> tickets);
   runtime::Task<absl::StatusOr<AdvisoryQueues>> ListAtHome();
 
+  // Stores the releases in `given_up_`, unless requests for the same locks come first.
+  runtime::Task<void> ReleaseAfterPause();
+  // Returns the late releases of the lock that have yet to begin, after a wait for the others.
+  runtime::Task<std::vector<Ticket>> TakeOverReleases(AdvisoryKey key);
+  runtime::Task<absl::Status> WaitForReleases(AdvisoryKey key);
+  // Whether the request is one of this node that no session holds or waits for.
+  bool HasEnded(uint64_t lease, uint64_t number) const;
+  // Returns those of `requests` whose nodes say that they have ended.
+  runtime::Task<RequestIds> FindReleased(AdvisoryQueue requests);
+  runtime::Task<absl::StatusOr<isochron::sql::AdvisoryRequests>> AnswerReleased(
+      isochron::sql::AdvisoryRequests asked);
+
   runtime::Task<void> KeepLease(std::shared_ptr<Lease> lease);
   runtime::Task<absl::Status> EndLease(uint64_t id);
   // Deletes the requests that dead nodes have left on locks that no one has asked for since.
@@ -115,8 +136,11 @@ class AdvisoryLocks {
   std::shared_ptr<Lease> lease_;  // Null unless the node has requests, or has had some lately.
   std::deque<Written> written_;   // The last few, the newest first.
   uint64_t requests_made_ = 0;
+  std::vector<Ticket> given_up_;          // Their late releases have not begun.
+  std::multiset<AdvisoryKey> releasing_;  // Theirs are under way.
   runtime::Event released_;
   runtime::TaskScope scope_;
+  runtime::Network::Registration questions_;
   // Work that is posted to `home_` may arrive after Close(), which makes the pointee null.
   const std::shared_ptr<AdvisoryLocks*> open_ = std::make_shared<AdvisoryLocks*>(this);
 };

@@ -9,6 +9,14 @@
 
 namespace sql {
 
+namespace {
+
+// The bits of a stored request's state.
+constexpr uint64_t kRequestGranted = 1;
+constexpr uint64_t kRequestReleasesLate = 2;
+
+}  // namespace
+
 storage::Key EncodeAdvisoryKey(const AdvisoryKey& key) {
   storage::Key bytes = SystemPrefix(SystemRows::kAdvisoryLocks);
   storage::AppendFixed32(key.database, &bytes);
@@ -35,7 +43,9 @@ std::string EncodeAdvisoryQueue(const AdvisoryQueue& queue) {
     storage::AppendVarint(request.number, &bytes);
     storage::AppendFixed32(static_cast<uint32_t>(request.process_id), &bytes);
     storage::AppendVarint(request.shared ? 1 : 0, &bytes);
-    storage::AppendVarint(request.granted ? 1 : 0, &bytes);
+    storage::AppendVarint((request.granted ? kRequestGranted : 0) |
+                              (request.releases_late ? kRequestReleasesLate : 0),
+                          &bytes);
     storage::AppendFixed32(request.node, &bytes);
   }
   return bytes;
@@ -45,13 +55,16 @@ absl::StatusOr<AdvisoryQueue> DecodeAdvisoryQueue(absl::string_view bytes) {
   storage::Decoder record(bytes);
   AdvisoryQueue queue;
   while (!record.at_end() && !record.failed()) {
-    queue.push_back({.since = static_cast<int64_t>(record.TakeFixed64()),
-                     .lease = record.TakeFixed64(),
-                     .number = record.TakeVarint(),
-                     .process_id = static_cast<int32_t>(record.TakeFixed32()),
-                     .shared = record.TakeVarint() != 0,
-                     .granted = record.TakeVarint() != 0,
-                     .node = record.TakeFixed32()});
+    AdvisoryRequest request = {.since = static_cast<int64_t>(record.TakeFixed64()),
+                               .lease = record.TakeFixed64(),
+                               .number = record.TakeVarint(),
+                               .process_id = static_cast<int32_t>(record.TakeFixed32()),
+                               .shared = record.TakeVarint() != 0};
+    const uint64_t state = record.TakeVarint();
+    request.granted = (state & kRequestGranted) != 0;
+    request.releases_late = (state & kRequestReleasesLate) != 0;
+    request.node = record.TakeFixed32();
+    queue.push_back(request);
   }
   RETURN_IF_ERROR(record.Finish("the queue of an advisory lock"));
   return queue;

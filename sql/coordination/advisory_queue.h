@@ -33,6 +33,8 @@ struct AdvisoryRequest {
   bool shared = false;
   bool granted = false;
   uint32_t node = 0;
+  // Its node may report the release before it is stored, so only that node knows if it has ended.
+  bool releases_late = false;
 
   bool Is(const AdvisoryRequest& other) const {
     return lease == other.lease && number == other.number;
