@@ -19,12 +19,15 @@
 #include "sql/coordination/sequences.pb.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql {
 
 using isochron::sql::RecallReply;
 using isochron::sql::RecallRequest;
+using isochron::sql::ReservationReply;
+using isochron::sql::ReservationRequest;
 using runtime::Task;
 using runtime::Timestamp;
 
@@ -92,6 +95,8 @@ struct Sequences::Supply {
   runtime::MonotonicTime ahead_until = runtime::MonotonicTime::Min();
   bool quick = false;    // The demand was quick when `block` was reserved.
   uint64_t writing = 0;  // The version of the counter that a commit in flight writes, or 0.
+  // While the leader reserves a block for this node: the end of its lease.
+  std::optional<Timestamp> awaited = {};
   // Acts as a lock: IdleSupply() resets it, and Release() sets it when `block` is up to date.
   runtime::Event idle;
 };
@@ -99,10 +104,11 @@ struct Sequences::Supply {
 // One transaction on a counter.
 struct Sequences::Update {
   const SequenceRules* rules;
-  Supply* supply;
-  Edit edit;  // Receives the counter with its new version.
+  Supply* supply;  // Null if the update is for another node.
+  Edit edit;       // Receives the counter with its new version.
   bool keeps_block = false;
   bool takes_over = false;
+  std::optional<uint64_t> for_node = {};
   // The last values handed out from blocks that were given up, by the version that reserved them.
   std::map<uint64_t, int64_t> returned = {};
 };
@@ -111,6 +117,8 @@ namespace {
 
 constexpr runtime::Method<RecallRequest, RecallReply> kRecall{
     "/isochron.sql.SequenceBlocks/Recall"};
+constexpr runtime::Method<ReservationRequest, ReservationReply> kReserve{
+    "/isochron.sql.SequenceBlocks/Reserve"};
 constexpr runtime::Duration kRecallTimeout = std::chrono::seconds(1);
 constexpr runtime::Duration kRecallPause = std::chrono::milliseconds(2);
 // Nodes fetch ahead if a round trip between them takes at least this long.
@@ -160,6 +168,18 @@ Task<absl::Status> EndBlockOf(runtime::World* world, truetime::TrueTime* truetim
   co_return (co_await runtime::WhenAny(std::move(ways))).second;
 }
 
+// Returns the node that probably leads the key's shard, if that is in another region.
+std::optional<runtime::NodeId> DistantLeaderOf(const txn::Gateway& gateway,
+                                               const storage::Key& key) {
+  const std::optional<txn::ShardLocation> shard = gateway.map().Find(key);
+  if (!shard || shard->nodes.empty()) return std::nullopt;
+  const auto is_distant = std::bind_front(&txn::Gateway::IsDistant, &gateway);
+  if (const std::optional<runtime::NodeId> leader = gateway.KnownLeader(shard->group))
+    return is_distant(*leader) ? leader : std::nullopt;
+  if (!std::ranges::all_of(shard->nodes, is_distant)) return std::nullopt;
+  return shard->nodes.front();
+}
+
 // Returns the last value of `counter` and up to `wanted` values that follow it without a wrap.
 SequenceRun RunFrom(const SequenceRules& rules, const SequenceCounter& counter, uint64_t wanted) {
   SequenceRun run{.first = counter.position.value, .increment = rules.increment, .count = 1};
@@ -178,11 +198,16 @@ Sequences::Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::G
       home_(runtime::Executor::Current()),
       scope_(home_),
       recalls_(runtime::Serve<RecallRequest, RecallReply>(
-          &world->network(), kRecall, &home_, [this](runtime::NodeId, RecallRequest request) {
+          &world->network(), kRecall, &home_,
+          [this](runtime::NodeId, RecallRequest request) {
             return AnswerRecall(std::move(request));
-          })) {}
+          })),
+      reservations_(runtime::Serve<ReservationRequest, ReservationReply>(
+          &world->network(), kReserve, &home_, std::bind_front(&Sequences::ReserveFor, this))) {}
 
 Task<void> Sequences::Close() {
+  reservations_ = {};
+  (co_await runtime::Yield()).IgnoreError();  // Its calls end their transactions in that turn.
   co_await scope_.Close();
   std::vector<Task<absl::Status>> returns;
   for (const auto& [key, supply] : supplies_) {
@@ -255,6 +280,10 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* r
     wanted = std::max(wanted, NextBlockSize(supply->block->reservation().run.count, lasted));
   }
   supply->quick = lasted < kLease / 8 || supply->DrawsQuickly();
+  if (far && supply->block == nullptr) {
+    const bool received = co_await ReserveAtLeader(rules, supply, wanted);
+    if (received) co_return Drawn{supply->block->reservation().run.first, supply->block};
+  }
   Block::Reservation reserved{.rules = *rules};
   const Edit reserve = [&](SequenceCounter* counter) -> absl::Status {
     ASSIGN_OR_RETURN(reserved.run, RunAfter(*rules, counter->position, wanted));
@@ -269,6 +298,67 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* r
   supply->Install(reserved);
   supply->ahead_until = far ? home_.Now() + kAheadFor : runtime::MonotonicTime::Min();
   co_return Drawn{reserved.run.first, supply->block};
+}
+
+// After a failure, the leader may still reserve the block. Nobody uses it, so it is only a gap.
+Task<bool> Sequences::ReserveAtLeader(const SequenceRules* rules, Supply* supply, uint64_t wanted) {
+  const std::optional<runtime::NodeId> leader = DistantLeaderOf(gateway_, rules->key);
+  if (!leader || !world_.level().Allows(runtime::feature::kReservationsAtLeader)) co_return false;
+  const Timestamp until = truetime_.Now().latest + kAheadLease;
+  ReservationRequest request;
+  request.set_key(rules->key);
+  request.set_first(rules->first);
+  request.set_increment(rules->increment);
+  request.set_min(rules->min);
+  request.set_max(rules->max);
+  request.set_cycle(rules->cycle);
+  request.set_wanted(wanted);
+  request.set_lease_until(until.nanoseconds());
+  // The leader may wait for one recall, for other nodes' reservations, and for its own commit.
+  const runtime::Duration timeout = 2 * kRecallTimeout + 4 * world_.network().round_trip();
+  supply->awaited = until;
+  const absl::StatusOr<ReservationReply> reply =
+      co_await runtime::Call(&world_.network(), kReserve, *leader, std::move(request), timeout);
+  supply->awaited.reset();
+  if (!reply.ok() || !truetime_.Before(until)) co_return false;
+  supply->Install(
+      {*rules, {reply->first(), rules->increment, reply->count()}, reply->version(), until});
+  supply->ahead_until = home_.Now() + kAheadFor;
+  world_.experiments().Probe("sql.sequence_reserved_at_leader");
+  co_return true;
+}
+
+Task<absl::StatusOr<ReservationReply>> Sequences::ReserveFor(runtime::NodeId caller,
+                                                             ReservationRequest request) {
+  if (request.increment() == 0 || request.wanted() == 0)
+    co_return absl::InvalidArgumentError("a reservation has no increment or no values");
+  const SequenceRules rules{.key = request.key(),
+                            .name = {},
+                            .first = request.first(),
+                            .increment = request.increment(),
+                            .min = request.min(),
+                            .max = request.max(),
+                            .cycle = request.cycle()};
+  const Timestamp until(request.lease_until());
+  ReservationReply reply;
+  const Edit reserve = [&](SequenceCounter* counter) -> absl::Status {
+    ASSIGN_OR_RETURN(const SequenceRun run, RunAfter(rules, counter->position, request.wanted()));
+    reply.set_first(run.first);
+    reply.set_count(run.count);
+    reply.set_version(counter->version);
+    counter->position = {.value = run[run.count - 1], .called = true};
+    // The caller may have given up on this call, and reserved a block with a later lease.
+    Timestamp& lease = counter->leases.try_emplace(caller.value(), until).first->second;
+    lease = std::max(lease, until);
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await Change({.rules = &rules,
+                                      .supply = nullptr,
+                                      .edit = reserve,
+                                      .keeps_block = true,
+                                      .takes_over = true,
+                                      .for_node = caller.value()}));
+  co_return reply;
 }
 
 Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition position) {
@@ -305,8 +395,8 @@ Task<absl::StatusOr<SequencePosition>> Sequences::ReadAtHome(SequenceRules rules
   CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows->front()));
   if (block != nullptr && block->reservation().version == counter.version) {
     counter.position.value = block->last_taken();
-  } else if (const std::optional<int64_t> last =
-                 co_await Recall(&counter, RecallOf(rules, counter.version, RecallRequest::READ))) {
+  } else if (const std::optional<int64_t> last = co_await Recall(
+                 &counter, node_, RecallOf(rules, counter.version, RecallRequest::READ))) {
     counter.position = {.value = *last, .called = true};
   }
   co_return counter.position;
@@ -341,25 +431,27 @@ Task<absl::Status> Sequences::Change(Update update) {
 
 Task<absl::Status> Sequences::TryChange(Update* update, txn::Transaction* transaction) {
   const SequenceRules& rules = *update->rules;
-  update->supply->writing = 0;
+  Supply* const supply = update->supply;
+  if (supply != nullptr) supply->writing = 0;
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
                       co_await transaction->Get({rules.key}, txn::LockMode::kExclusive));
   CO_ASSIGN_OR_RETURN(SequenceCounter counter, CounterOf(rules, rows.front()));
   if (update->takes_over && !update->returned.contains(counter.version)) {
     const std::optional<int64_t> last =
-        co_await Recall(&counter, RecallOf(rules, counter.version, RecallRequest::TAKE_OVER));
+        co_await Recall(&counter, update->for_node.value_or(node_),
+                        RecallOf(rules, counter.version, RecallRequest::TAKE_OVER));
     if (last) update->returned[counter.version] = *last;
   }
   if (update->returned.contains(counter.version)) {
     counter.position.value = update->returned.at(counter.version);
   }
   ++counter.version;
-  std::erase_if(counter.leases, [this](const auto& lease) {
-    return lease.first == node_ || truetime_.After(lease.second);
+  std::erase_if(counter.leases, [this, supply](const auto& lease) {
+    return (supply != nullptr && lease.first == node_) || truetime_.After(lease.second);
   });
   gateway_.experiments().Probe("sql.wait.sequence_commit");
   CO_RETURN_IF_ERROR(update->edit(&counter));
-  update->supply->writing = counter.version;
+  if (supply != nullptr) supply->writing = counter.version;
   co_return transaction->Put(rules.key, EncodeCounter(counter));
 }
 
@@ -435,14 +527,19 @@ Task<absl::Status> Sequences::Return(std::shared_ptr<Supply> supply) {
   co_return co_await Change({&reserved.rules, supply.get(), require_last});
 }
 
-Task<std::optional<int64_t>> Sequences::Recall(const SequenceCounter* counter,
+Task<std::optional<int64_t>> Sequences::Recall(const SequenceCounter* counter, uint64_t owner,
                                                RecallRequest request) {
   std::vector<Task<absl::StatusOr<RecallReply>>> calls;
   for (const auto& [node, until] : counter->leases) {
     // A block that is kept ready is renewed long before its end.
-    if (node == node_ || until < truetime_.Now().latest + 2 * kLease) continue;
+    if (node == owner || until < truetime_.Now().latest + 2 * kLease) continue;
     const runtime::NodeId holder(static_cast<uint32_t>(node));
-    calls.push_back(runtime::Call(&world_.network(), kRecall, holder, request, kRecallTimeout));
+    request.set_lease_until(until.nanoseconds());
+    if (node == node_) {
+      calls.push_back(AnswerRecall(request));
+    } else {
+      calls.push_back(runtime::Call(&world_.network(), kRecall, holder, request, kRecallTimeout));
+    }
   }
   for (const absl::StatusOr<RecallReply>& reply : co_await runtime::WhenAll(std::move(calls))) {
     if (reply.ok() && reply->has_last_taken()) co_return reply->last_taken();
@@ -455,10 +552,14 @@ Task<absl::StatusOr<RecallReply>> Sequences::AnswerRecall(RecallRequest request)
   const auto found = supplies_.find(request.key());
   if (found == supplies_.end()) co_return reply;
   const std::shared_ptr<Supply> supply = found->second;
-  // The caller may have seen a commit of this node whose reply is still on its way.
-  while (supply->writing != 0 && supply->writing <= request.version()) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRecallPause));
-  }
+  // The caller may have seen a commit for this node whose reply is still on its way. If it has seen
+  // an older lease, it may hold the lock for which the leader's reservation waits.
+  const auto lacks_reply = [&] {
+    if (!supply->awaited) return supply->writing != 0 && supply->writing <= request.version();
+    return request.purpose() == RecallRequest::END ||
+           request.lease_until() >= supply->awaited->nanoseconds();
+  };
+  while (lacks_reply()) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRecallPause));
   if (supply->block == nullptr) co_return reply;
   const uint64_t version = supply->block->reservation().version;
   const bool quick = supply->quick || supply->DrawsQuickly();

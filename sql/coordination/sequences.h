@@ -10,6 +10,8 @@
 // Ahead:       where a reservation crosses a long distance, a node keeps a block ready and renews
 //              it in the background (SQ-AHEAD). Another node that needs a value recalls that block
 //              first, so slow use still counts 1, 2, 3.
+// Distance:    a node without a block asks the counter's leader in another region to reserve one
+//              for it, which takes one trip.
 // Order:       a session's values follow each other, even if it draws them on several nodes.
 // Gaps:        the unused rest of a block is returned, unless another node has reserved since.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
@@ -32,6 +34,8 @@
 namespace isochron::sql {
 class RecallReply;
 class RecallRequest;
+class ReservationReply;
+class ReservationRequest;
 }  // namespace isochron::sql
 namespace runtime {
 class World;
@@ -88,11 +92,15 @@ class Sequences {
   // Waits until this node is not changing the sequence's counter.
   runtime::Task<absl::StatusOr<std::shared_ptr<Supply>>> IdleSupply(const SequenceRules* rules);
   runtime::Task<absl::StatusOr<Drawn>> Reserve(const SequenceRules* rules, Supply* supply);
+  // Gives the supply a block from a distant leader. Returns false if there is none, or it fails.
+  runtime::Task<bool> ReserveAtLeader(const SequenceRules* rules, Supply* supply, uint64_t wanted);
+  runtime::Task<absl::StatusOr<isochron::sql::ReservationReply>> ReserveFor(
+      runtime::NodeId caller, isochron::sql::ReservationRequest request);
   // Changes the counter in one transaction. The caller has taken the update's supply.
   runtime::Task<absl::Status> Change(Update update);
   runtime::Task<absl::Status> TryChange(Update* update, txn::Transaction* transaction);
-  // Asks the nodes that keep a block ready for the last value that was handed out.
-  runtime::Task<std::optional<int64_t>> Recall(const SequenceCounter* counter,
+  // Asks the nodes that keep a block ready, but `owner`, for the last value that was handed out.
+  runtime::Task<std::optional<int64_t>> Recall(const SequenceCounter* counter, uint64_t owner,
                                                isochron::sql::RecallRequest request);
   // Keeps a block ready while that pays. Then returns the rest of it, and forgets the supply.
   runtime::Task<void> Maintain(storage::Key key, std::shared_ptr<Supply> supply);
@@ -109,6 +117,7 @@ class Sequences {
   std::map<storage::Key, std::shared_ptr<Supply>> supplies_;
   runtime::TaskScope scope_;
   runtime::Network::Registration recalls_;
+  runtime::Network::Registration reservations_;
 };
 
 }  // namespace sql

@@ -118,6 +118,8 @@ void Gateway::LearnLeader(storage::GroupId group, NodeId leader) {
 
 void Gateway::SetDistant(std::set<NodeId> nodes) { core_->replicas().SetDistant(std::move(nodes)); }
 
+bool Gateway::IsDistant(NodeId node) const { return core_->replicas().IsDistant(node); }
+
 void Gateway::SetLocalReads(std::function<bool(const Key&)> has_local_reads) {
   core_->SetLocalReads(std::move(has_local_reads));
 }

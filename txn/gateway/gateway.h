@@ -153,6 +153,7 @@ class Gateway {
   void LearnLeader(storage::GroupId group, NodeId leader);
   // Tells which nodes are in other regions, so that reads try the replicas of this one first.
   void SetDistant(std::set<NodeId> nodes);
+  bool IsDistant(NodeId node) const;
   // Sets the test for the keys whose leaders promise safe time ahead (TX-LOCAL-READS). It may be
   // null. A wrong answer costs only time.
   void SetLocalReads(std::function<bool(const Key&)> has_local_reads);
