@@ -15,6 +15,7 @@
 #include "runtime/world.h"
 #include "sql/check/constraint_check.h"
 #include "sql/check/index_check.h"
+#include "sql/migration/peer_job.h"
 #include "sql/session/owner_session.h"
 #include "sql/types/error.h"
 #include "txn/gateway/range_reader.h"
@@ -202,6 +203,8 @@ Task<absl::Status> TableRebuild::Validate(OwnerSession* session) {
   check::pb::Report report;
   check::Problems problems(context.after.get(), &report);
   const check::Subject subject{&table_, context, &parents, &problems};
+  if (!stale_.indexes.empty())
+    CO_RETURN_IF_ERROR(co_await CompareWithPeers(&table_, context, &parents));
   check::ConstraintCheck constraints(&subject);
   std::vector<check::Problem> unchecked;
   CO_RETURN_IF_ERROR(constraints.Bind(stale_.sound_constraints, &unchecked));

@@ -43,6 +43,7 @@ add_floor(
     cluster_privileges.cc
     snapshot_rights.cc
     subscription.cc
+    across_partitions.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -151,6 +151,7 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_parent(index.parent);
   out->set_invalid(index.invalid);
   out->set_interleave_depth(index.interleave_depth);
+  out->set_across_partitions(index.across_partitions);
 }
 
 void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
@@ -377,6 +378,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
   index.parent = in.parent();
   index.invalid = in.invalid();
   index.interleave_depth = in.interleave_depth();
+  index.across_partitions = in.across_partitions();
   ASSIGN_OR_RETURN(index.deferral, DecodeEnum(in.deferral(), Deferral::kInitiallyDeferred));
   for (const proto::IndexColumn& column : in.columns()) {
     ASSIGN_OR_RETURN(const size_t position, PositionOf(table, column.column()));

@@ -119,6 +119,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 
     // It can ignore these.
     {Level::k2, "Table", 107, 107, "logical replication"},
+
+    // Release 0.3.0.
+    {Level::k3, "Index", 81, 81, "a key across partitions"},
 });
 
 // Returns null if no release knows the field with this value.

@@ -92,7 +92,7 @@ const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
     return std::ranges::count(ids, columns[key.column].id) > 0;
   };
   for (const Index& index : indexes) {
-    if (!index.unique || index.partial() || index.invalid) continue;
+    if (!index.unique || index.partial() || index.invalid || index.across_partitions) continue;
     if (index.columns.size() == ids.size() && std::ranges::all_of(index.columns, listed)) {
       return &index;
     }

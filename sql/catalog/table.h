@@ -119,6 +119,9 @@ struct Index {
   std::string placement = {};  // Its own named placement, if any (placement_uses.h).
   // Those with which its entries were made. An index of an earlier release may lack them.
   std::vector<KeyLibrary> libraries = {};
+  // In a partitioned table: the key is unique over all partitions, even if it lacks the partition
+  // key (across_partitions.h). The indexes of the leaves do not have this set.
+  bool across_partitions = false;
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
@@ -329,7 +332,7 @@ struct Table : Object, TableStorage {
   // Returns the positions of the columns that tell the rows apart.
   std::vector<size_t> IdentifyingColumns() const;
   // Returns the first full unique index on exactly these columns, in any order, or null.
-  // The referenced columns of a foreign key always have one.
+  // The referenced columns of a foreign key always have one. No key across partitions counts.
   const Index* FindUniqueKey(const std::vector<ColumnId>& ids) const;
 };
 

@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
+#include "sql/exec/write/peer_indexes.h"
 #include "sql/expression/terms/inverted_index.h"
 #include "sql/print/names.h"
 #include "sql/types/error.h"
@@ -87,6 +89,7 @@ Task<absl::Status> IndexCheck::Compare(std::vector<Expected>* expected) {
     }
   }
   CO_RETURN_IF_ERROR(co_await FindDuplicates(expected));
+  CO_RETURN_IF_ERROR(co_await FindInPeers(expected));
   co_return co_await FindExclusions(expected);
 }
 
@@ -138,6 +141,33 @@ Task<absl::Status> IndexCheck::FindDuplicates(const std::vector<Expected>* prese
       if (first.key != asked[i]->entry.stored.key)
         ReportConflict(*asked[i]->row, first.key, first.value);
     }
+  }
+  co_return absl::OkStatus();
+}
+
+// No other partition may have the entry of a key across partitions.
+Task<absl::Status> IndexCheck::FindInPeers(const std::vector<Expected>* present) {
+  const PeerIndexes others(subject_.catalog(), CurrentPeersOf(subject_.catalog(), table_, index_));
+  if (others.peers().empty()) co_return absl::OkStatus();
+  const std::vector<size_t> columns = KeyColumnsOf(index_);
+  std::vector<const Expected*> asked;
+  Batch keys;
+  for (const Expected& one : *present) {
+    if (one.entry.unique_bytes == 0) continue;
+    CO_ASSIGN_OR_RETURN(std::optional<Row> key,
+                        codec_.Decode(one.entry.stored.key, one.entry.stored.value, columns));
+    if (!key) continue;
+    asked.push_back(&one);
+    keys.push_back(*std::move(key));
+  }
+  CO_ASSIGN_OR_RETURN(const std::vector<PeerIndexes::Match> matches,
+                      co_await others.Find(subject_.snapshot, &keys, RowLock::kPlain));
+  for (const PeerIndexes::Match& match : matches) {
+    const Table& other = *others.peers()[match.peer].table;
+    Problem problem = OfRow(*asked[match.key]->row, "two partitions have the same unique key");
+    problem.detail = "The other one is " + QuoteQualified(other.schema, other.name) + ".";
+    problem.remedy = "Update or delete one of the rows.";
+    subject_.problems->Add(&table_, problem);
   }
   co_return absl::OkStatus();
 }

@@ -46,6 +46,7 @@ class IndexCheck {
   runtime::Task<absl::Status> Compare(std::vector<Expected>* expected);
   runtime::Task<absl::Status> ReportOtherValue(const Expected* expected, StoredRow stored);
   runtime::Task<absl::Status> FindDuplicates(const std::vector<Expected>* present);
+  runtime::Task<absl::Status> FindInPeers(const std::vector<Expected>* present);
   runtime::Task<absl::Status> FindExclusions(const std::vector<Expected>* present);
   // Returns the problem of a stored entry, or nullopt if its row should have that key.
   runtime::Task<absl::StatusOr<std::optional<std::string>>> Judge(const txn::Key* entry,

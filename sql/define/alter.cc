@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
@@ -127,8 +128,13 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
   return absl::OkStatus();
 }
 
-bool NamesInterleaving(const std::vector<syntax::StorageParameter>& parameters) {
-  return std::ranges::count(parameters, "interleave_in", &syntax::StorageParameter::name) > 0;
+// Refuses the parameters that an index keeps from its creation on.
+absl::Status RefuseFixedParameters(const std::vector<syntax::StorageParameter>& parameters) {
+  for (const syntax::StorageParameter& parameter : parameters) {
+    if (parameter.name == "interleave_in" || parameter.name == kAcrossPartitions)
+      return NotSupported("changing " + parameter.name);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
@@ -142,11 +148,9 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
   for (const AlterTable::Action& action : written.actions) {
     const auto* const hint = std::get_if<AlterTable::Hint>(&action);
     const auto* const set = std::get_if<AlterTable::SetStorage>(&action);
-    if ((set != nullptr && NamesInterleaving(set->storage)) ||
-        (hint != nullptr && NamesInterleaving(hint->parameters))) {
-      return NotSupported("changing interleave_in");
-    }
+    if (hint != nullptr) RETURN_IF_ERROR(RefuseFixedParameters(hint->parameters));
     if (set != nullptr) {
+      RETURN_IF_ERROR(RefuseFixedParameters(set->storage));
       RETURN_IF_ERROR(CheckIndexHints(set->storage, index.method));
       RETURN_IF_ERROR(PlaceIndex(set->storage, &index == &table->primary(), &index, editor));
     } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&

@@ -68,6 +68,15 @@ absl::StatusOr<std::vector<ColumnId>> ReferencedColumns(const Table& parent,
     }
   }
   if (parent.FindUniqueKey(columns) != nullptr) return columns;
+  const std::vector<size_t> positions = parent.PositionsOf(columns);
+  for (const Index& index : parent.indexes) {
+    const auto is_listed = [&positions](const IndexColumn& key) {
+      return std::ranges::count(positions, key.column) > 0;
+    };
+    if (index.across_partitions && index.columns.size() == positions.size() &&
+        std::ranges::all_of(index.columns, is_listed))
+      return NotSupported("a foreign key that references a key across partitions");
+  }
   return Error(sqlstate::kInvalidForeignKey,
                "there is no unique constraint matching given keys for referenced table ",
                Quoted(parent.name));

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/catalog/comments.h"
 #include "sql/define/audited_tables.h"
 #include "sql/define/collations.h"
@@ -239,12 +240,13 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
 // As in PostgreSQL, an unnamed UNIQUE that repeats an earlier key gets no index of its own.
 bool RepeatsKey(const Constraint& written, const Table& table) {
   if (written.kind != Constraint::Kind::kUnique || !written.name.empty() ||
-      !written.include.empty()) {
+      !written.include.empty() ||
+      std::ranges::count(written.storage, kAcrossPartitions, &syntax::StorageParameter::name) > 0) {
     return false;
   }
   const auto name_of = [&table](const IndexColumn& key) { return table.columns[key.column].name; };
   return std::ranges::any_of(table.indexes, [&](const Index& index) {
-    return index.deferral == DeferralOf(written.timing) &&
+    return !index.across_partitions && index.deferral == DeferralOf(written.timing) &&
            index.nulls_not_distinct == written.nulls_not_distinct &&
            std::ranges::equal(index.columns, written.columns, {}, name_of);
   });

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/define/collations.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -154,9 +155,20 @@ absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& wri
   return absl::OkStatus();
 }
 
+// Applies across_partitions, and removes it from `storage`.
+absl::Status TakeAcrossPartitions(std::vector<syntax::StorageParameter>* storage, Index* index) {
+  for (const syntax::StorageParameter& parameter : *storage) {
+    if (parameter.name != kAcrossPartitions) continue;
+    ASSIGN_OR_RETURN(index->across_partitions, ReadBooleanParameter(parameter));
+  }
+  std::erase_if(*storage, [](const auto& each) { return each.name == kAcrossPartitions; });
+  return absl::OkStatus();
+}
+
 // Applies WITH (...) to a secondary index that has its columns.
 absl::Status ReadIndexStorage(const Editor& editor, std::vector<syntax::StorageParameter> storage,
                               const Table& table, Index* index) {
+  RETURN_IF_ERROR(TakeAcrossPartitions(&storage, index));
   const auto ancestor =
       std::ranges::find(storage, "interleave_in", &syntax::StorageParameter::name);
   if (ancestor != storage.end()) {
@@ -299,8 +311,10 @@ absl::Status AddKey(const syntax::Constraint& written, Table* table, Editor* edi
   ASSIGN_OR_RETURN(Index index, written.using_index.empty()
                                     ? KeyOnColumns(written, primary, *table)
                                     : TakeIndexForKey(written.using_index, table));
-  RETURN_IF_ERROR(primary ? CheckIndexHints(written.storage, IndexMethod::kBtree)
-                          : ReadIndexStorage(*editor, written.storage, *table, &index));
+  std::vector<syntax::StorageParameter> storage = written.storage;
+  RETURN_IF_ERROR(TakeAcrossPartitions(&storage, &index));
+  RETURN_IF_ERROR(primary ? CheckIndexHints(storage, IndexMethod::kBtree)
+                          : ReadIndexStorage(*editor, storage, *table, &index));
   if (!written.name.empty()) index.name = written.name;
   index.constraint = true;
   index.deferral = DeferralOf(written.timing);
@@ -352,6 +366,7 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.parent.clear();
   copy.placement.clear();
   copy.invalid = false;
+  copy.across_partitions = index.across_partitions && table->partitioning.has_value();
   // The copy of LIKE is not interleaved.
   if (!table->partition || table->partition->parent != source.id) copy.interleave_depth = 0;
   ASSIGN_OR_RETURN(std::string predicate, ExpressionText(*editor, source, index.predicate));
@@ -384,7 +399,9 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   const absl::Status free = CheckRelationNameFree(*editor, found.table->schema, written.name);
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {
-    if (hint.name == "interleave_in" || hint.name == kPlacementParameter) continue;
+    if (hint.name == "interleave_in" || hint.name == kPlacementParameter ||
+        hint.name == kAcrossPartitions)
+      continue;
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
 

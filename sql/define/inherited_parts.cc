@@ -99,8 +99,9 @@ bool IsHiddenIndex(const Table& table, const Index& index) {
   return &index == &table.primary() && !HasPrimaryKey(table);
 }
 
-// Returns the text of CREATE INDEX after the table's name.
-std::string ShapeOf(const Editor& editor, const Table& table, const Index& index) {
+// Returns the text of CREATE INDEX after the table's name, without WITH.
+std::string ShapeOf(const Editor& editor, const Table& table, Index index) {
+  index.across_partitions = false;
   const std::string text = ShownIndex({.catalog = &editor.catalog()}, table, index);
   const std::string target = NameWithSchema(table) + " USING ";
   return text.substr(text.find(target) + target.size());
@@ -110,6 +111,7 @@ bool AreEqualIndexes(const Editor& editor, const Table& parent, const Index& ori
                      const Table& table, const Index& index) {
   return !IsHiddenIndex(table, index) && index.unique == original.unique &&
          index.deferral == original.deferral &&
+         (!table.partitioning || index.across_partitions == original.across_partitions) &&
          index.interleave_depth == original.interleave_depth &&
          (&original != &parent.primary() || &index == &table.primary()) &&
          ShapeOf(editor, parent, original) == ShapeOf(editor, table, index);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/catalog/partition_map.h"
 #include "sql/catalog/rights.h"
 #include "sql/define/audited_tables.h"
@@ -287,6 +288,19 @@ absl::Status CheckMayBeAttached(const Editor& editor, const Table& parent, const
   return CheckFitsParent(editor, parent, table);
 }
 
+absl::Status CheckMayBeAcrossPartitions(const Table& table, const Index& index, bool primary) {
+  if (!table.partitioning || !index.is_key()) {
+    return Error(sqlstate::kInvalidObjectDefinition, kAcrossPartitions,
+                 " needs a unique index of a partitioned table");
+  }
+  if (index.interleave_depth > 0) return NotSupported("an interleaved index across partitions");
+  if (!primary) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                   .message = "a primary key across partitions is not supported",
+                   .hint = "Add the partition key to the primary key, and declare the other "
+                           "columns UNIQUE WITH (across_partitions = true)."});
+}
+
 // Has the foreign keys to `parent` and its ancestors checked without the rows of `removed`.
 void ValidateReferencesAfterDetach(const Table& parent, const Table& removed, Editor* editor) {
   for (const Table* above = &parent; above != nullptr; above = ParentOf(*editor, *above)) {
@@ -333,12 +347,15 @@ bool IsInPartitionKey(const Table& table, const Column& column) {
 }
 
 absl::Status CheckCoversPartitionKey(const Table& table, const Index& index, bool primary) {
+  if (index.across_partitions) return CheckMayBeAcrossPartitions(table, index, primary);
   if (!table.partitioning || (!index.unique && !index.constraint)) return absl::OkStatus();
   if (index.excludes()) {
     return Error(sqlstate::kFeatureNotSupported,
                  "exclusion constraints are not supported on partitioned tables");
   }
   const char* const kind = primary ? "PRIMARY KEY" : "UNIQUE";
+  const char* const hint =
+      "A UNIQUE constraint or index WITH (across_partitions = true) needs no partitioning column.";
   for (const size_t position : PartitionKeyColumns(table)) {
     if (HasKeyColumn(index, position)) continue;
     const Column& key = table.columns[position];
@@ -348,13 +365,15 @@ absl::Status CheckCoversPartitionKey(const Table& table, const Index& index, boo
            .message =
                absl::StrCat("unsupported ", kind, " constraint with partition key definition"),
            .detail = absl::StrCat(
-               kind, " constraints cannot be used when partition keys include expressions.")});
+               kind, " constraints cannot be used when partition keys include expressions."),
+           .hint = hint});
     }
     return SqlError(
         {.sqlstate = sqlstate::kFeatureNotSupported,
          .message = "unique constraint on partitioned table must include all partitioning columns",
          .detail = absl::StrCat(kind, " constraint on table ", Quoted(table.name), " lacks column ",
-                                Quoted(key.name), " which is part of the partition key.")});
+                                Quoted(key.name), " which is part of the partition key."),
+         .hint = hint});
   }
   return absl::OkStatus();
 }

@@ -20,7 +20,8 @@ const Table* ParentOf(const Editor& editor, const Table& table);
 
 // Whether the table's own partition key is or reads the column.
 bool IsInPartitionKey(const Table& table, const Column& column);
-// Fails with 0A000 if the index is unique and could miss a duplicate in another partition.
+// Fails with 0A000 if the index is unique and could miss a duplicate in another partition. A key
+// across partitions misses none, but not every index can be one.
 absl::Status CheckCoversPartitionKey(const Table& table, const Index& index, bool primary);
 
 // The new table has its columns, but no index yet.

@@ -149,6 +149,13 @@ absl::Span<const Hint> HintsOf(IndexMethod method) {
 
 }  // namespace
 
+absl::StatusOr<bool> ReadBooleanParameter(const syntax::StorageParameter& parameter) {
+  const Hint hint{parameter.name, HintKind::kBoolean};
+  RETURN_IF_ERROR(CheckHint(&hint, parameter));
+  ASSIGN_OR_RETURN(const Datum on, FromText(kBooleanType, parameter.value, {}));
+  return on.boolean();
+}
+
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter) {
   const Hint* hint = FindHint(kTableHints, parameter.name);
   if (hint == nullptr) hint = FindHint(kVacuumHints, absl::StripPrefix(parameter.name, "toast."));

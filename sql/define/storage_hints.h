@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "sql/catalog/table.h"
 #include "sql/syntax/schema_statement.h"
@@ -13,6 +14,8 @@
 
 namespace sql {
 
+// Reads one of Isochron's own parameters. Fails with 22023 unless its value is a boolean.
+absl::StatusOr<bool> ReadBooleanParameter(const syntax::StorageParameter& parameter);
 // Fails with 22023 if the parameter is unknown or its value is invalid.
 absl::Status CheckTableHint(const syntax::StorageParameter& parameter);
 absl::Status CheckColumnHint(const syntax::StorageParameter& parameter);

@@ -58,6 +58,8 @@ class RowAccess {
   virtual absl::Status Reach(TableId /*table*/) { return absl::OkStatus(); }
   // Whether one plain read may span these partitions, and would save trips between regions.
   virtual bool AsksAtOnce(const std::vector<const Table*>& /*partitions*/) const { return false; }
+  // Whether a read of the table's rows goes to another region. A wrong answer costs only time.
+  virtual bool IsDistant(const Table& /*table*/) const { return false; }
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
 

@@ -13,6 +13,7 @@
 #include "sql/flashback/row_rewind.h"
 #include "sql/frame/session_sequences.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/migration/peer_job.h"
 
 namespace sql::flashback {
 
@@ -98,6 +99,25 @@ Task<absl::Status> AdvanceSequence(Frame* frame, const Table* old, const Table* 
   co_return co_await sequences.Set(rules, counter.position);
 }
 
+// The table's owner has chosen the functions that its rows are given to.
+std::shared_ptr<Frame> FrameOfOwner(Frame* frame, const Table& table) {
+  auto owner = std::make_shared<Frame>(frame, nullptr, frame->transaction());
+  owner->RestrictToOwnerOf(table);
+  return owner;
+}
+
+// Validates the constraints that tie the recovered rows to those of other tables.
+Task<absl::Status> CheckAgainstOthers(Frame* frame, std::set<TableId> recovered,
+                                      RowJobContext context) {
+  for (const TableId id : recovered) {
+    const Table* const table = context.after->FindTable(id);
+    RowJobContext own = context;
+    own.session = FrameOfOwner(frame, *table);
+    CO_RETURN_IF_ERROR(co_await CompareWithPeers(table, std::move(own), frame->transaction()));
+  }
+  co_return co_await CheckForeignKeys(std::move(recovered), context, frame->transaction());
+}
+
 }  // namespace
 
 Task<absl::StatusOr<int64_t>> RecoverTables(Frame* frame, RecoveryRequest request) {
@@ -143,17 +163,14 @@ Task<absl::StatusOr<int64_t>> RecoverTables(Frame* frame, RecoveryRequest reques
     }
     transaction->Use(table.id);
     if (table.partitioning) continue;
-    // The table's owner has chosen the functions that its rows are given to.
-    const auto owner = std::make_shared<Frame>(frame, nullptr, transaction);
-    owner->RestrictToOwnerOf(table);
-    context.session = owner;
+    context.session = FrameOfOwner(frame, table);
     context.source = old;
     CO_ASSIGN_OR_RETURN(const int64_t count,
                         co_await RewindRows(table.id, context, &past, transaction));
     rows += count;
     recovered.insert(table.id);
   }
-  CO_RETURN_IF_ERROR(co_await CheckForeignKeys(std::move(recovered), context, transaction));
+  CO_RETURN_IF_ERROR(co_await CheckAgainstOthers(frame, std::move(recovered), context));
   for (const TableId old : plan.sequences()) {
     CO_RETURN_IF_ERROR(co_await AdvanceSequence(frame, then->FindTable(old),
                                                 context.after->FindTable(ids.Map(old)), &past));

@@ -328,12 +328,20 @@ bool LoopRows::AsksAtOnce(const std::vector<const Table*>& partitions) const {
     const Table* const table = catalog.FindTable(partition->id);
     // A read that spans a table with local reads and others would lock it at its leader.
     if (table == nullptr || HasLocalReads(catalog, table->id)) return false;
-    const Table& root = RootOf(catalog, *table);
-    const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
-    distant = distant || !leader ||
-              forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
+    distant = distant || IsDistant(*table);
   }
   return distant;
+}
+
+bool LoopRows::IsDistant(const Table& table) const {
+  const runtime::OnLoop on_loop;
+  const Forwarder& forwarder = frame_.session().database.forwarder();
+  const Catalog& catalog = *frame_.stored_catalog();
+  const Table* const stored = catalog.FindTable(table.id);
+  if (!forwarder.active() || stored == nullptr || HasLocalReads(catalog, table.id)) return false;
+  const Table& root = RootOf(catalog, *stored);
+  const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
+  return !leader || forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
 }
 
 uint64_t LoopRows::NextMarkNumber() {

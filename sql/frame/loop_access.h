@@ -64,6 +64,7 @@ class LoopRows final : public RowAccess {
   void Foresee(std::vector<txn::Lock>&& locks) override;
   absl::Status Reach(TableId table) override;
   bool AsksAtOnce(const std::vector<const Table*>& partitions) const override;
+  bool IsDistant(const Table& table) const override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
   bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;

@@ -16,8 +16,11 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
+#include "sql/migration/peer_job.h"
 #include "sql/migration/sorted_entries.h"
 #include "sql/migration/table_shards.h"
+#include "sql/plan/key_libraries.h"
+#include "sql/rows/row_codec.h"
 #include "sql/types/internal_error.h"
 #include "txn/gateway/range_reader.h"
 
@@ -248,14 +251,28 @@ bool Migration::HasWritten(const Table& table) {
          catalog_.Use(RootOf(*catalog_.current(), table).id).written;
 }
 
+// A table that this transaction has created is empty until the transaction writes it.
+bool Migration::IsNewAndEmpty(const Table& table) {
+  return !catalog_.Use(table.id).revision && !HasWritten(table);
+}
+
 Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobContext* context,
                                          size_t online_rows) {
+  std::vector<PeerComparison> comparisons =
+      ComparisonsAfter(step->changes, *step->before, *context->after);
+  // No job can compare online with entries that are in this transaction. So if one of the leaves is
+  // large, the small ones are built online too.
+  for (size_t i = 0; i < comparisons.size() && online_rows > 0; ++i) {
+    const Table& leaf = *comparisons[i].own.table;
+    txn::KeyRange rows = IndexCodec(*context->after, leaf, leaf.primary()).All();
+    CO_ASSIGN_OR_RETURN(const bool large, co_await HasRows(std::move(rows), online_rows));
+    if (large) online_rows = 0;
+  }
   std::vector<std::unique_ptr<RowJob>> references;
   for (const RowWork& work : step->edit.row_work) {
     const Table* const table = context->after->FindTable(work.table);
     if (table == nullptr || step->before->FindTable(work.table) == nullptr) continue;
-    // A table that this transaction has created is empty until the transaction writes it.
-    if (!catalog_.Use(work.table).revision && !HasWritten(*table)) continue;
+    if (IsNewAndEmpty(*table)) continue;
     RowJobContext own = *context;
     own.session = context->session_for(*table);
     CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job, MakeTableJob(work, own));
@@ -265,6 +282,8 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
       references.push_back(MakeForeignKeyJob(table, &key, work.detached, own));
     }
   }
+  for (PeerComparison& comparison : comparisons)
+    CO_RETURN_IF_ERROR(co_await ComparePeers(std::move(comparison), context, online_rows));
   // Foreign keys come last, because their validation reads the indexes of both tables.
   for (std::unique_ptr<RowJob>& job : references) {
     for (const Table* input : job->inputs()) {
@@ -274,6 +293,24 @@ Task<absl::Status> Migration::WorkOnRows(const SchemaStep* step, const RowJobCon
   }
   if (builds_.MustFinishWithStatement()) co_return co_await builds_.Finish();
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> Migration::ComparePeers(PeerComparison comparison, const RowJobContext* context,
+                                           size_t online_rows) {
+  const Table& leaf = *comparison.own.table;
+  std::erase_if(comparison.peers,
+                [this](const TableIndex& peer) { return IsNewAndEmpty(*peer.table); });
+  if (comparison.peers.empty() || IsNewAndEmpty(leaf)) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckKeysAreCurrent(leaf, *comparison.own.index));
+  RowJobContext own = *context;
+  own.session = context->session_for(leaf);
+  CO_ASSIGN_OR_RETURN(std::unique_ptr<RowJob> job,
+                      MakePeerJob(comparison, own, &service_.gateway()));
+  CO_ASSIGN_OR_RETURN(const bool online, co_await SuitsOnlineBuild(job.get(), online_rows));
+  for (const Table* input : job->inputs()) {
+    if (!online && builds_.IsFilling(input->id)) CO_RETURN_IF_ERROR(co_await builds_.Finish());
+  }
+  co_return co_await RunJob(std::move(job), context, online ? 0 : online_rows);
 }
 
 Task<absl::Status> Migration::RunJob(std::unique_ptr<RowJob> job, const RowJobContext* context,
@@ -299,11 +336,16 @@ Task<absl::StatusOr<bool>> Migration::SuitsOnlineBuild(const RowJob* job, size_t
   // The build's steps would wait for the locks that the transaction may hold among those rows.
   const TableId root = RootOf(*catalog_.current(), *job->inputs().front()).id;
   if (job->SharesRange() && (Rewrites(*job) || catalog_.Use(root).read)) co_return false;
+  co_return co_await HasRows(job->range(), online_rows);
+}
+
+// Whether a snapshot has at least `count` rows in the range.
+Task<absl::StatusOr<bool>> Migration::HasRows(txn::KeyRange range, size_t count) {
   const std::unique_ptr<txn::ReadOnly> snapshot = service_.gateway().BeginReadOnly({});
-  txn::RangeReader rows(snapshot.get(), {.range = job->range(), .rows_max = online_rows});
-  rows.Limit(online_rows);
-  CO_ASSIGN_OR_RETURN(const size_t count, co_await rows.Count());
-  co_return count == online_rows;
+  txn::RangeReader rows(snapshot.get(), {.range = std::move(range), .rows_max = count});
+  rows.Limit(count);
+  CO_ASSIGN_OR_RETURN(const size_t found, co_await rows.Count());
+  co_return found == count;
 }
 
 Task<absl::Status> Migration::RunInTransaction(RowJob* job) {

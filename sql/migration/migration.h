@@ -20,6 +20,8 @@
 
 namespace sql {
 
+struct PeerComparison;  // Defined in peer_job.h.
+
 // The effect of one statement.
 struct SchemaStep {
   std::shared_ptr<const Catalog> before;
@@ -80,11 +82,15 @@ class Migration : public TransactionPart {
   runtime::Task<absl::Status> CreateShards(const SchemaStep* step);
   runtime::Task<absl::Status> WorkOnRows(const SchemaStep* step, const RowJobContext* context,
                                          size_t online_rows);
+  runtime::Task<absl::Status> ComparePeers(PeerComparison comparison, const RowJobContext* context,
+                                           size_t online_rows);
   runtime::Task<absl::Status> RunJob(std::unique_ptr<RowJob> job, const RowJobContext* context,
                                      size_t online_rows);
   runtime::Task<absl::StatusOr<bool>> SuitsOnlineBuild(const RowJob* job, size_t online_rows);
   runtime::Task<absl::Status> RunInTransaction(RowJob* job);
+  runtime::Task<absl::StatusOr<bool>> HasRows(txn::KeyRange range, size_t count);
   bool HasWritten(const Table& table);
+  bool IsNewAndEmpty(const Table& table);
   absl::Status RecordRemovals(const SchemaStep& step);
 
   SchemaService& service_;

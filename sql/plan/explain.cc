@@ -390,6 +390,7 @@ class Explainer {
     TitleOn(type, *plan.table, type);
     AddArguments(plan.keys);
     Detail("Partitions", absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
+    if (partitions.finds_one_row()) Detail("Search", "home first, until a row is found");
     for (const std::vector<size_t>& chain : chains) {
       for (const size_t leaf : chain) {
         const absl::StatusOr<const LeafScan*> scan = partitions.PlanOf(plan, leaf);

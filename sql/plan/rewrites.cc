@@ -55,6 +55,7 @@ constexpr RewriteName kRewriteNames[] = {
     {PlanRewrite::kEarlyLimit, "early_limit"},
     {PlanRewrite::kExtremes, "extremes"},
     {PlanRewrite::kPrunePartitions, "prune_partitions"},
+    {PlanRewrite::kHomeFirst, "home_first"},
     {PlanRewrite::kAtShards, "at_shards"},
 };
 static_assert(std::size(kRewriteNames) == static_cast<size_t>(PlanRewrite::kAtShards) + 1);

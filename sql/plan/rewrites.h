@@ -62,6 +62,7 @@ enum class PlanRewrite : uint8_t {
   kEarlyLimit,
   kExtremes,
   kPrunePartitions,
+  kHomeFirst,
   kAtShards,
 };
 

@@ -74,6 +74,10 @@ Datum RelationOptions(const Table& table) {
   return options.elements.empty() ? Datum() : Datum(std::move(options));
 }
 
+Datum IndexOptions(const Index& index) {
+  return index.across_partitions ? Datum(Array{{Text("across_partitions=true")}}) : Datum();
+}
+
 void FillClass(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(*rows, [&](const Table& table) {
     const bool has_rows = !IsView(table) && !table.sequence && !table.is_type();
@@ -120,7 +124,8 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size() +
                                                   index.repeated.size()))},
          {"relispopulated", Datum(true)},
-         {"relreplident", Datum("n")}});
+         {"relreplident", Datum("n")},
+         {"reloptions", IndexOptions(index)}});
   });
 }
 

@@ -111,6 +111,8 @@ class PartitionScanCursor final : public Cursor {
     }
     for (size_t i = 0; open_ != nullptr && i < read.size(); ++i)
       RETURN_IF_ERROR(open_->AddToRead(*partitions.tree().leaves()[read[i]].table));
+    const size_t distant = partitions.finds_one_row() ? PutHomeFirst(&read) : 0;
+    if (partitions.finds_one_row()) left_ = std::min<uint64_t>(left_, 1);
     for (std::vector<size_t>& leaves : partitions.Chains(std::move(read))) {
       std::ranges::reverse(leaves);
       drained_.push_back(&chains_.emplace_back(Chain{std::move(leaves)}));
@@ -121,13 +123,28 @@ class PartitionScanCursor final : public Cursor {
           {static_cast<size_t>(slot), plan_.table->columns[column.attribute].type, column.order});
     }
     // Exclusive locks are taken in the order of the leaves, so that two writers do not deadlock.
-    if (plan_.lock == RowLock::kPlain && !chains_.empty()) PrepareToAskAtOnce();
+    if (plan_.lock == RowLock::kPlain && !chains_.empty()) PrepareToAskAtOnce(distant);
     return absl::OkStatus();
   }
 
+  // Moves the leaves of other regions to the end, and returns their number.
+  size_t PutHomeFirst(std::vector<size_t>* leaves) const {
+    std::vector<size_t> distant;
+    for (const size_t leaf : std::exchange(*leaves, {})) {
+      const Table& table = *plan_.partitions->tree().leaves()[leaf].table;
+      (context_.rows->IsDistant(table) ? distant : *leaves).push_back(leaf);
+    }
+    leaves->insert(leaves->end(), distant.begin(), distant.end());
+    return distant.size();
+  }
+
   // A leaf that the scan may never reach is not asked. It could fail, or hold locks for nothing.
-  void PrepareToAskAtOnce() {
-    if (chains_.size() > 1) {
+  // Only a search for one row asks the last `distant` leaves together, once it gets to them.
+  void PrepareToAskAtOnce(size_t distant) {
+    if (plan_.partitions->finds_one_row()) {
+      certain_ = chains_.front().leaves;
+      certain_.resize(distant);
+    } else if (chains_.size() > 1) {
       for (const Chain& chain : chains_) certain_.push_back(chain.leaves.back());
     } else if (left_ == kNoLimit && expected_ >= kBatchRows) {
       certain_ = chains_.front().leaves;
@@ -224,7 +241,7 @@ class PartitionScanCursor final : public Cursor {
   std::deque<Chain> chains_;
   std::vector<Chain*> drained_;  // They must be read before the next row is known.
   std::vector<Chain*> ready_;    // A heap by their next rows.
-  // The leaves that are sure to be read, in the order of their opening, and how many have been.
+  // The leaves that are asked at once, in the order of their opening, and how many have been.
   std::vector<size_t> certain_;
   size_t asked_ = 0;
   std::unique_ptr<ReadAhead> ahead_;  // Null unless they are asked at once.

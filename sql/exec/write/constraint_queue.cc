@@ -361,8 +361,11 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
 Task<absl::Status> ConstraintQueue::Check(Work* work) {
   Subject subject = work->subject;
   BoundReference rebound;
-  CO_ASSIGN_OR_RETURN(const Catalog* const catalog,
+  CO_ASSIGN_OR_RETURN(const Catalog* catalog,
                       UsePresentPartitions(context_, &subject.reference, &rebound));
+  // A routine of the statement may have given a key across partitions another peer.
+  if (subject.kind == Kind::kUnique && subject.table->partition && HasSchemaChanged(context_))
+    catalog = &context_.partitions->KeepPresentCatalog();
   const CheckContext context{.rows = context_.rows,
                              .catalog = catalog,
                              .format = &context_.session->format(),

@@ -14,6 +14,7 @@
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
+#include "sql/exec/write/peer_indexes.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/write/reference_planner.h"
@@ -178,12 +179,19 @@ Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* r
 Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* table,
                                            const Index* index, Batch keys) {
   const IndexCodec codec(*context.catalog, *table, *index);
+  CO_ASSIGN_OR_RETURN(const PeerIndexes peers,
+                      PeerIndexes::ForWrites(*context.catalog, table->id, index->id, context.rows));
+  CO_ASSIGN_OR_RETURN(const std::vector<PeerIndexes::Match> matches,
+                      co_await peers.Find(context.rows, &keys, RowLock::kShared));
+  std::vector<bool> elsewhere(keys.size());
+  for (const PeerIndexes::Match& match : matches) elsewhere[match.key] = true;
   Batch duplicated;
-  for (Row& key : keys) {
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Row& key = keys[i];
     txn::RangeReader reader(context.rows, {.range = codec.WithPrefix(key)}, RowLock::kShared);
     reader.Limit(2);
     CO_ASSIGN_OR_RETURN(const size_t entries, co_await reader.Count());
-    if (entries > 1) duplicated.push_back(std::move(key));
+    if (entries + (elsewhere[i] ? 1 : 0) > 1) duplicated.push_back(std::move(key));
   }
   co_return duplicated;
 }

@@ -67,6 +67,7 @@ absl::Status ReferenceViolation(const BoundReference& reference, ChangedSide sid
                                 const FormatOptions& format);
 
 // Returns those of `keys` for which the index of a deferrable constraint has several entries.
+// An entry in one of its peers counts too.
 runtime::Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* table,
                                                     const Index* index, Batch keys);
 

@@ -119,7 +119,35 @@ Task<absl::StatusOr<OnConflict::Findings>> OnConflict::SearchLeaves(const Batch*
       partitions.rows().Take(leaf, std::move(existing), &finding.existing);
     }
   }
+  CO_RETURN_IF_ERROR(co_await ReadFromOtherLeaves(&findings));
   co_return findings;
+}
+
+Task<absl::Status> OnConflict::ReadFromOtherLeaves(Findings* findings) {
+  PartitionChanger& partitions = *changer_.partitions();
+  std::map<size_t, std::vector<Finding*>> by_leaf;
+  for (Finding& finding : *findings) {
+    if (finding.leaf) by_leaf[*finding.leaf].push_back(&finding);
+  }
+  for (const auto& group : by_leaf) {
+    std::vector<txn::Key> keys;
+    keys.reserve(group.second.size());
+    for (const Finding* const finding : group.second) keys.push_back(finding->key);
+    CO_ASSIGN_OR_RETURN(RowChanger* const changer, partitions.ChangerOf(group.first));
+    CO_ASSIGN_OR_RETURN(Batch rows, co_await changer->writer().ReadRows(std::move(keys)));
+    for (size_t i = 0; i < rows.size(); ++i) {
+      Row& existing = group.second[i]->existing = Row(table_.columns.size());
+      partitions.rows().Take(group.first, std::move(rows[i]), &existing);
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+std::optional<size_t> OnConflict::LeafNumberOf(const Table& table) const {
+  for (size_t i = 0; rules_.partitions != nullptr && i < rules_.partitions->leaves().size(); ++i) {
+    if (rules_.partitions->leaves()[i].table->id == table.id) return i;
+  }
+  return std::nullopt;
 }
 
 Task<absl::StatusOr<OnConflict::Findings>> OnConflict::Search(RowChanger* changer,
@@ -141,12 +169,13 @@ Task<absl::StatusOr<OnConflict::Findings>> OnConflict::Search(RowChanger* change
                         co_await writer.FindVisibleConflicts(rows, arbiter));
     for (size_t i = 0; i < visible.size(); ++i) findings[i].conflicts = visible[i];
   }
-  CO_RETURN_IF_ERROR(co_await SearchWithLocks(&writer, arbiter, rows, &findings));
+  CO_RETURN_IF_ERROR(co_await SearchWithLocks(changer, arbiter, rows, &findings));
   co_return findings;
 }
 
-Task<absl::Status> OnConflict::SearchWithLocks(TableWriter* writer, const Index* arbiter,
+Task<absl::Status> OnConflict::SearchWithLocks(RowChanger* changer, const Index* arbiter,
                                                const Batch* rows, Findings* findings) const {
+  TableWriter* const writer = &changer->writer();
   std::vector<const Row*> open;
   for (size_t i = 0; i < rows->size(); ++i) {
     if (!(*findings)[i].conflicts) open.push_back(&(*rows)[i]);
@@ -157,12 +186,18 @@ Task<absl::Status> OnConflict::SearchWithLocks(TableWriter* writer, const Index*
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {
     for (const Row* const row : open) {
       Finding& finding = (*findings)[static_cast<size_t>(row - rows->data())];
-      ASSIGN_OR_RETURN(std::optional<txn::Key> key, writer->ConflictOf(*row, arbiter));
-      finding.conflicts = key.has_value();
-      if (key) {
-        keys.push_back(*std::move(key));
-        conflicting.push_back(&finding);
-      } else if (open.size() > 1) {
+      ASSIGN_OR_RETURN(std::optional<TableWriter::Conflict> conflict,
+                       writer->ConflictOf(*row, arbiter));
+      if (conflict && updates() && conflict->table != changer->rules().table) {
+        finding.leaf = LeafNumberOf(*conflict->table);
+        // The statement cannot update a row outside its table. The insert then fails with 23505.
+        if (!finding.leaf) conflict.reset();
+      }
+      finding.conflicts = conflict.has_value();
+      if (conflict) {
+        keys.push_back(finding.key = std::move(conflict->key));
+        if (!finding.leaf) conflicting.push_back(&finding);
+      } else if (batch_size_ > 1) {
         ASSIGN_OR_RETURN(finding.claims, writer->UniqueKeys(*row, arbiter));
       }
     }
@@ -170,17 +205,17 @@ Task<absl::Status> OnConflict::SearchWithLocks(TableWriter* writer, const Index*
   }));
   if (context_.rows->isolation() == Isolation::kRepeatableRead)
     CO_RETURN_IF_ERROR(co_await context_.rows->LockUnchanged(keys, RowLock::kExclusive));
-  if (!updates() || keys.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(Batch existing, co_await writer->ReadRows(keys));
-  for (size_t i = 0; i < keys.size(); ++i) {
-    conflicting[i]->existing = std::move(existing[i]);
-    conflicting[i]->key = std::move(keys[i]);
-  }
+  if (!updates() || conflicting.empty()) co_return absl::OkStatus();
+  keys.clear();
+  for (const Finding* const finding : conflicting) keys.push_back(finding->key);
+  CO_ASSIGN_OR_RETURN(Batch existing, co_await writer->ReadRows(std::move(keys)));
+  for (size_t i = 0; i < existing.size(); ++i) conflicting[i]->existing = std::move(existing[i]);
   co_return absl::OkStatus();
 }
 
 Task<absl::Status> OnConflict::Write(Batch* rows) {
   Batch proposed = std::exchange(*rows, {});
+  batch_size_ = proposed.size();
   auto search = changer_.partitions() != nullptr ? SearchLeaves(&proposed)
                                                  : Search(&changer_, conflict_.index, &proposed);
   CO_ASSIGN_OR_RETURN(const Findings findings, co_await std::move(search));

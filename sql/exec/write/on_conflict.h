@@ -41,6 +41,8 @@ class OnConflict {
     // For DO UPDATE: the row that it conflicts with, and that row's key.
     Row existing = {};
     txn::Key key = {};
+    // Set if that row is in another leaf than the proposed one. Search() then does not read it.
+    std::optional<size_t> leaf = {};
     // Without a conflict: its keys in the arbiters, if another row of its batch may want them.
     std::vector<txn::Key> claims = {};
   };
@@ -50,8 +52,11 @@ class OnConflict {
   // `rows` and `arbiter` belong to the table of `changer`, which stores rows.
   runtime::Task<absl::StatusOr<Findings>> Search(RowChanger* changer, const Index* arbiter,
                                                  const Batch* rows);
+  runtime::Task<absl::Status> ReadFromOtherLeaves(Findings* findings);
+  // Returns nullopt unless the table is a leaf of the one that the statement names.
+  std::optional<size_t> LeafNumberOf(const Table& table) const;
   // Reads and locks the keys of the rows that have no conflict yet, and completes their findings.
-  runtime::Task<absl::Status> SearchWithLocks(TableWriter* writer, const Index* arbiter,
+  runtime::Task<absl::Status> SearchWithLocks(RowChanger* changer, const Index* arbiter,
                                               const Batch* rows, Findings* findings) const;
 
   // Applies DO UPDATE to `existing`, with `refused` as the row `excluded`. Returns nullopt if the
@@ -73,6 +78,7 @@ class OnConflict {
   // The keys of the rows that this command has written. Used only for DO UPDATE.
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;
+  size_t batch_size_ = 0;  // That of the rows which Write() has now.
   const bool marks_updates_;
   const bool goes_row_by_row_ = MustGoRowByRow();
 };

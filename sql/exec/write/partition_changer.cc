@@ -1,10 +1,12 @@
 #include "sql/exec/write/partition_changer.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/plan/bind/table_expression.h"
@@ -183,6 +185,25 @@ absl::StatusOr<const Row*> PartitionChanger::KeepAsStored(const Row* row, std::d
   return &kept->back();
 }
 
+bool PartitionChanger::MayPassKeys(const Runs& runs) {
+  const auto removes = [](const RowChanger::Change& change) { return change.before != nullptr; };
+  return runs.size() > 1 && std::ranges::any_of(runs, [&](const auto& run) {
+           const Table& leaf = *rows_.LeafAt(run.first.second).table;
+           return std::ranges::any_of(run.second, removes) &&
+                  std::ranges::any_of(leaf.indexes, [&](const Index& index) {
+                    return index.unique && !KeysAbove(*context_.catalog, leaf, index).empty();
+                  });
+         });
+}
+
+Task<absl::Status> PartitionChanger::WriteRuns(Runs runs, RowChanger::Pass pass) {
+  for (auto& run : runs) {
+    CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(run.first.second));
+    CO_RETURN_IF_ERROR(co_await changer->Write(std::move(run.second), pass));
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> changes,
                                            RowChanger::Pass pass) {
   if (std::exchange(has_removed_, false)) pass = RowChanger::Pass::kAdditions;
@@ -197,7 +218,7 @@ Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> chang
   std::deque<Row> stored;
   // Each write to a leaf costs a read, and only triggers can tell the order. So without them, all
   // changes belong to run 0.
-  std::map<std::pair<size_t, size_t>, std::vector<RowChanger::Change>> by_run_and_leaf;
+  Runs by_run_and_leaf;
   const auto add = [&](size_t leaf, const RowChanger::Change& change) {
     size_t run = 0;
     if (tree_.triggered_events() != 0 && !by_run_and_leaf.empty()) {
@@ -226,10 +247,11 @@ Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> chang
       CO_RETURN_IF_ERROR(
           context_.constraints->NoteMove(*rules_.table, change.before, change.after));
   }
-  for (auto& run : by_run_and_leaf) {
-    CO_ASSIGN_OR_RETURN(RowChanger* const changer, ChangerOf(run.first.second));
-    CO_RETURN_IF_ERROR(co_await changer->Write(std::move(run.second), pass));
+  if (pass == RowChanger::Pass::kBoth && MayPassKeys(by_run_and_leaf)) {
+    CO_RETURN_IF_ERROR(co_await WriteRuns(by_run_and_leaf, RowChanger::Pass::kRemovals));
+    pass = RowChanger::Pass::kAdditions;
   }
+  CO_RETURN_IF_ERROR(co_await WriteRuns(std::move(by_run_and_leaf), pass));
   for (const Move& move : moves)
     CO_RETURN_IF_ERROR(marker_.NoteMove(move.from, move.table, move.to));
   co_return absl::OkStatus();

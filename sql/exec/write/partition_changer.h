@@ -12,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -69,6 +70,11 @@ class PartitionChanger {
   // Gives `after` the values of `left`, a row of its old leaf, and routes it again.
   absl::StatusOr<Routed> RouteAgain(Row left, Row* after);
   runtime::Task<absl::Status> Remove(const Row* before, const Row* after);
+  // The changes of each leaf, by their run and the leaf's number.
+  using Runs = std::map<std::pair<size_t, size_t>, std::vector<RowChanger::Change>>;
+  runtime::Task<absl::Status> WriteRuns(Runs runs, RowChanger::Pass pass);
+  // Whether one leaf may take a key across partitions that another one gives up.
+  bool MayPassKeys(const Runs& runs);
   // Returns null for a null row.
   absl::StatusOr<const Row*> KeepAsStored(const Row* row, std::deque<Row>* kept);
 

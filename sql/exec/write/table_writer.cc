@@ -82,6 +82,26 @@ bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
                       [&](const IndexColumn& column) { return row[column.column].is_null(); });
 }
 
+absl::StatusOr<const PeerIndexes*> TableWriter::PeersOf(const Part& part) const {
+  if (!table_.partition || part.primary) return nullptr;
+  // A routine of the statement may have added a partition.
+  const Catalog* const catalog =
+      HasSchemaChanged(context_) ? &context_.partitions->KeepPresentCatalog() : context_.catalog;
+  if (part.catalog_of_peers != catalog) {
+    ASSIGN_OR_RETURN(part.peers,
+                     PeerIndexes::ForWrites(*catalog, table_.id, part.index->id, context_.rows));
+    part.catalog_of_peers = catalog;
+  }
+  return part.peers->peers().empty() ? nullptr : &*part.peers;
+}
+
+absl::Status TableWriter::AddPeerKeys(const Part& part, const Row& row,
+                                      std::vector<txn::Key>* keys) const {
+  ASSIGN_OR_RETURN(const PeerIndexes* const peers, PeersOf(part));
+  if (peers != nullptr) peers->AddEntryKeys(ValuesAt(row, KeyColumnsOf(*part.index)), keys);
+  return absl::OkStatus();
+}
+
 bool TableWriter::MovesRow(const Change& change) const {
   return change.before == nullptr || change.moved_to != nullptr ||
          (change.after != nullptr && KeyOf(*change.before) != KeyOf(*change.after));
@@ -116,6 +136,8 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
     entry.removed.reset();
     entry.is_checked = false;
   }
+  if (after != nullptr && entry.is_checked)
+    RETURN_IF_ERROR(AddPeerKeys(part, *after, &entry.in_peers));
   entries->push_back(std::move(entry));
   return absl::OkStatus();
 }
@@ -185,16 +207,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   if (changes.size() > 1 && pass == Pass::kBoth) {
     for (Part& part : parts_) CO_RETURN_IF_ERROR(co_await CheckAsRange(&part, &entries));
   }
-  std::vector<txn::Key> keys;
-  for (Entry& entry : entries) {
-    if (pass == Pass::kAdditions) entry.removed.reset();
-    if (pass == Pass::kRemovals) {
-      entry.added.reset();
-      entry.is_checked = false;
-    }
-    if (entry.is_checked) keys.push_back(entry.added->key);
-  }
-  if (!keys.empty()) {
+  if (std::vector<txn::Key> keys = KeepToPass(pass, &entries); !keys.empty()) {
     ForeseeLocks(entries);
     CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
   }
@@ -244,6 +257,24 @@ absl::Status TableWriter::NotePassage(const std::vector<Entry>& entries) const {
   return absl::OkStatus();
 }
 
+std::vector<txn::Key> TableWriter::KeepToPass(Pass pass, std::vector<Entry>* entries) {
+  std::vector<txn::Key> keys;
+  for (Entry& entry : *entries) {
+    if (pass == Pass::kAdditions) entry.removed.reset();
+    if (pass == Pass::kRemovals) {
+      entry.added.reset();
+      entry.is_checked = false;
+      entry.in_peers.clear();
+    }
+    if (entry.is_checked) keys.push_back(entry.added->key);
+    for (const txn::Key& key : entry.in_peers) {
+      locked_.Forget(key);  // The writer of that partition may have changed it since.
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
 absl::Status TableWriter::MarkArrival(const Entry& entry) {
   const Row* const before = entry.change->before;
   if (!entry.part->primary || (before != nullptr && !entry.part->touched)) return absl::OkStatus();
@@ -264,8 +295,8 @@ Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {
       // A trigger may yet mend a row that has no valid key.
       const auto is_null = [&row](const IndexColumn& key) { return row[key.column].is_null(); };
       if (part.primary && std::ranges::any_of(part.index->columns, is_null)) break;
-      absl::StatusOr<std::optional<txn::Key>> key = Guarded([&] { return UniqueKeyIn(part, row); });
-      if (key.ok() && key->has_value()) keys.push_back(**std::move(key));
+      const size_t valid = keys.size();
+      if (!Guarded([&] { return AddUniqueKeys(part, row, &keys); }).ok()) keys.resize(valid);
     }
   }
   return locked_.Read(std::move(keys));
@@ -279,8 +310,10 @@ Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, P
   const bool action = context_.is_referential_action;
   std::vector<txn::Key> removed;
   for (const Entry& entry : *entries) {
-    if (repeatable && entry.is_checked && pass != Pass::kRemovals)
+    if (repeatable && entry.is_checked && pass != Pass::kRemovals) {
       unchanged->push_back(entry.added->key);
+      unchanged->insert(unchanged->end(), entry.in_peers.begin(), entry.in_peers.end());
+    }
     if (pass == Pass::kAdditions || entry.part->index->inverted) continue;
     if (repeatable && action && entry.part->primary && entry.change->before != nullptr)
       unchanged->push_back(KeyOf(*entry.change->before));
@@ -337,16 +370,17 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
     if (entry.removed) locked_.NoteWrite(*entry.removed, false);
   }
+  const auto is_taken = [this](const txn::Key& key) { return locked_.At(key).has_value(); };
   for (const Entry& entry : entries) {
-    if (!entry.is_checked) continue;
-    if (locked_.At(entry.added->key)) {
+    if ((entry.is_checked && is_taken(entry.added->key)) ||
+        std::ranges::any_of(entry.in_peers, is_taken)) {
       const Index& index = *entry.part->index;
       Row row = *entry.change->after;
       RETURN_IF_ERROR(entry.part->rows.Complete(&row).status());
       return UniqueViolation(context_.session->catalog(), table_, index,
                              ValuesAt(row, KeyColumnsOf(index)), context_.session->format());
     }
-    locked_.NoteWrite(entry.added->key, true);
+    if (entry.is_checked) locked_.NoteWrite(entry.added->key, true);
   }
   return absl::OkStatus();
 }
@@ -395,42 +429,52 @@ Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* 
 Task<absl::Status> TableWriter::ReadConflicts(std::vector<const Row*> rows) {
   std::vector<txn::Key> keys;
   for (const Row* const row : rows) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> own,
-                        Guarded([&] { return UniqueKeys(*row, nullptr); }));
-    for (txn::Key& key : own) keys.push_back(std::move(key));
+    for (const Part& part : parts_) {
+      const size_t own = keys.size();
+      CO_RETURN_IF_ERROR(Guarded([&] { return AddUniqueKeys(part, *row, &keys); }));
+      // The writers of the other partitions may have changed their entries since the last read.
+      for (size_t i = own + 1; i < keys.size(); ++i) locked_.Forget(keys[i]);
+    }
   }
   co_return co_await locked_.Read(std::move(keys));
 }
 
-absl::StatusOr<std::optional<txn::Key>> TableWriter::UniqueKeyIn(const Part& part, const Row& row) {
-  if (!part.primary && !part.index->unique) return std::nullopt;
+absl::Status TableWriter::AddUniqueKeys(const Part& part, const Row& row,
+                                        std::vector<txn::Key>* keys) const {
+  if (!part.primary && !part.index->unique) return absl::OkStatus();
   Row place;
   ASSIGN_OR_RETURN(const Row* const indexed, part.rows.Completed(&row, &place));
-  if (indexed == nullptr || !IsUniqueIn(part, *indexed)) return std::nullopt;
-  return part.codec.KeyOf(*indexed);
+  if (indexed == nullptr || !IsUniqueIn(part, *indexed)) return absl::OkStatus();
+  keys->push_back(part.codec.KeyOf(*indexed));
+  return AddPeerKeys(part, *indexed, keys);
 }
 
 absl::StatusOr<std::vector<txn::Key>> TableWriter::UniqueKeys(const Row& row,
                                                               const Index* index) const {
   std::vector<txn::Key> keys;
   for (const Part& part : parts_) {
-    if (index != nullptr && part.index != index) continue;
-    ASSIGN_OR_RETURN(std::optional<txn::Key> key, UniqueKeyIn(part, row));
-    if (key) keys.push_back(*std::move(key));
+    if (index == nullptr || part.index == index) RETURN_IF_ERROR(AddUniqueKeys(part, row, &keys));
   }
   return keys;
 }
 
-absl::StatusOr<std::optional<txn::Key>> TableWriter::ConflictOf(const Row& row,
-                                                                const Index* index) const {
+absl::StatusOr<std::optional<TableWriter::Conflict>> TableWriter::ConflictOf(
+    const Row& row, const Index* index) const {
+  std::vector<txn::Key> keys;
   for (const Part& part : parts_) {
     if (index != nullptr && part.index != index) continue;
-    ASSIGN_OR_RETURN(std::optional<txn::Key> key, UniqueKeyIn(part, row));
-    if (!key) continue;
-    const std::optional<std::string>& value = locked_.At(*key);
-    if (!value) continue;
-    if (part.primary || index == nullptr) return key;
-    return part.codec.RowKey(*key, *value);
+    keys.clear();
+    RETURN_IF_ERROR(AddUniqueKeys(part, row, &keys));
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const std::optional<std::string>& value = locked_.At(keys[i]);
+      if (!value) continue;
+      const PeerIndexes::Peer* const peer = i > 0 ? &part.peers->peers()[i - 1] : nullptr;
+      Conflict conflict{std::move(keys[i]), peer != nullptr ? peer->table : &table_};
+      if (part.primary || index == nullptr) return conflict;
+      const IndexCodec& codec = peer != nullptr ? peer->codec : part.codec;
+      ASSIGN_OR_RETURN(conflict.key, codec.RowKey(conflict.key, *value));
+      return conflict;
+    }
   }
   return std::nullopt;
 }

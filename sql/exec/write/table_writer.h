@@ -2,6 +2,7 @@
 // are written.
 //
 // Before any write, the affected keys of unique indexes are read in one call with exclusive locks.
+// For a key across partitions, that call also reads the other partitions' entries (SC-ACROSS).
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
 // A large load in key order instead locks the range of each batch, and checks that it is empty.
 // Foreign keys, exclusion and deferrable constraints are left to the statement's ConstraintQueue.
@@ -21,6 +22,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/exec/write/locked_rows.h"
+#include "sql/exec/write/peer_indexes.h"
 #include "sql/rows/row_codec.h"
 
 namespace sql {
@@ -66,11 +68,15 @@ class TableWriter {
   runtime::Task<absl::StatusOr<bool>> IsExcluded(const Row* row, const Index* index) const;
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
   runtime::Task<absl::Status> ReadConflicts(std::vector<const Row*> rows);
-  // Returns the keys of `row` in `index`, or in all unique indexes if `index` is null.
+  // Returns the keys of `row` in `index` and its peers, or in all unique indexes if it is null.
   absl::StatusOr<std::vector<txn::Key>> UniqueKeys(const Row& row, const Index* index) const;
+  struct Conflict {
+    txn::Key key;
+    const Table* table = nullptr;  // This table, or another partition.
+  };
   // Returns the primary key of the row that conflicts with `row` in `index`, if any. If `index` is
   // null, returns the key of a conflicting entry in any unique index.
-  absl::StatusOr<std::optional<txn::Key>> ConflictOf(const Row& row, const Index* index) const;
+  absl::StatusOr<std::optional<Conflict>> ConflictOf(const Row& row, const Index* index) const;
   // Reads whole rows by primary key. The rows must exist.
   runtime::Task<absl::StatusOr<std::vector<Row>>> ReadRows(std::vector<txn::Key> keys);
   txn::Key KeyOf(const Row& row) const { return parts_.front().codec.KeyOf(row); }
@@ -84,6 +90,9 @@ class TableWriter {
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.
     size_t ascending = 0;  // The number of recent checked keys that came in ascending order.
+    // Read these through PeersOf(). The catalog is null until its first call.
+    mutable std::optional<PeerIndexes> peers = {};
+    mutable const Catalog* catalog_of_peers = nullptr;
   };
   // The effect of one change on one index.
   struct Entry {
@@ -91,13 +100,21 @@ class TableWriter {
     const Change* change = nullptr;
     std::optional<txn::Key> removed = {};
     std::optional<StoredRow> added = {};
-    bool is_checked = false;  // The key of `added` must be checked for uniqueness.
+    bool is_checked = false;              // The key of `added` must be checked for uniqueness.
+    std::vector<txn::Key> in_peers = {};  // The keys of other partitions that must be absent.
   };
 
   runtime::Task<absl::Status> LearnChanges(const std::vector<Change>* changes);
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
-  static absl::StatusOr<std::optional<txn::Key>> UniqueKeyIn(const Part& part, const Row& row);
+  // Returns null if the index has no peers.
+  absl::StatusOr<const PeerIndexes*> PeersOf(const Part& part) const;
+  // `row` has the index's expressions.
+  absl::Status AddPeerKeys(const Part& part, const Row& row, std::vector<txn::Key>* keys) const;
+  // Appends nothing, or the row's key in the index and then those in its peers.
+  absl::Status AddUniqueKeys(const Part& part, const Row& row, std::vector<txn::Key>* keys) const;
+  // Drops what the pass does not write, and returns the keys that Check() then needs.
+  std::vector<txn::Key> KeepToPass(Pass pass, std::vector<Entry>* entries);
   // Whether the change is an update, or a part of one, that gives a row another key.
   bool MovesRow(const Change& change) const;
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;

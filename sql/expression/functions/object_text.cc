@@ -61,6 +61,10 @@ const char* NullsClause(const Index& index) {
   return index.nulls_not_distinct ? " NULLS NOT DISTINCT" : "";
 }
 
+const char* WithClause(const Index& index) {
+  return index.across_partitions ? " WITH (across_partitions='true')" : "";
+}
+
 // Returns " USING method (columns) INCLUDE (columns)".
 std::string UsingClause(const Display& display, const Table& table, const Index& index,
                         bool with_operators) {
@@ -212,6 +216,7 @@ std::string ShownIndex(const Display& display, const Table& table, const Index& 
       display.pretty ? ShownName(*display.catalog, CatalogObject{.table = &table})
                      : NameWithSchema(table),
       UsingClause(display, table, index, /*with_operators=*/false), NullsClause(index),
+      WithClause(index),
       index.partial() ? " WHERE " + ShownText(display, &table, index.predicate) : "");
 }
 
@@ -235,7 +240,7 @@ std::string ShownConstraint(const Display& display, const CatalogObject& constra
   for (const IndexColumn& part : index->columns) columns.push_back(part.column);
   return absl::StrCat(index == &table->primary() ? "PRIMARY KEY" : "UNIQUE", NullsClause(*index),
                       " ", ColumnListText(*table, columns), IncludeClause(*table, *index),
-                      DeferralClause(index->deferral));
+                      WithClause(*index), DeferralClause(index->deferral));
 }
 
 std::string ShownViewQuery(const Display& display, const Table& view) {

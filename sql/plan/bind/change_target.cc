@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/bind/table_expression.h"
@@ -65,8 +66,8 @@ void AddTraitsOfTriggers(const TableRules& rules, Binding* binding) {
   }
 }
 
-// Adds the tables that a write to `written` reads or changes through foreign keys, and the traits
-// of the checks that it runs in partitions.
+// Adds the tables that a write to `written` reads or changes through foreign keys and through keys
+// across partitions, and the traits of the checks that it runs in partitions.
 absl::Status AddRelatedTables(const Table& written, Binding* binding) {
   const Catalog& catalog = binding->catalog();
   std::set<TableId> changed;
@@ -75,6 +76,11 @@ absl::Status AddRelatedTables(const Table& written, Binding* binding) {
     open.pop_back();
     for (const ForeignKey& key : table.foreign_keys)
       binding->related().insert(key.referenced_table);
+    for (const Index& index : table.indexes) {
+      // SC-ACROSS: the lookup makes the plan depend on the set of peers.
+      for (const TableIndex& above : KeysAbove(catalog, table, index))
+        binding->related().insert(catalog.FindTable(above.table->id)->id);
+    }
     for (const auto& [child, key] : catalog.ReferencesToRowsOf(table)) {
       binding->related().insert(child->id);
       const bool acts = std::max(key->on_delete, key->on_update) > ForeignKey::Action::kRestrict;

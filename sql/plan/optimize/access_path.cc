@@ -190,6 +190,13 @@ class PathChooser {
     return *std::move(best);
   }
 
+  bool FixesUniqueKey(const Index& index) {
+    if (IsOutdated(*request_.table.table, index) || (index.partial() && !HasAllRows(index)))
+      return false;
+    const AccessPath path = PathOf(index);
+    return path.unique && path.spans.size() == 1 && path.spans.front().arrays.empty();
+  }
+
  private:
   // Reads each branch of an OR through an index of its own, if that is clearly below `cost`.
   // Precondition: the conditions may run several times for a row, so none waits or is volatile.
@@ -483,6 +490,10 @@ class PathChooser {
 }  // namespace
 
 AccessPath ChooseAccess(const AccessRequest& request) { return PathChooser(request).Choose(); }
+
+bool FixesUniqueKey(const AccessRequest& request, const Index& index) {
+  return index.unique && PathChooser(request).FixesUniqueKey(index);
+}
 
 void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace) {
   for (KeySpan& span : path->spans) {

@@ -48,6 +48,8 @@ struct AccessPath {
 };
 
 AccessPath ChooseAccess(const AccessRequest& request);
+// Whether the conditions give one value to each column of a unique index that has all wanted rows.
+bool FixesUniqueKey(const AccessRequest& request, const Index& index);
 
 // Replaces each value in the spans of `path` with the result of `replace`.
 void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace);

@@ -4,9 +4,11 @@
 #include <cmath>
 #include <memory>
 #include <numeric>
+#include <optional>
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/partition_map.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/optimize/access_path.h"
@@ -72,6 +74,36 @@ bool OrderPays(const PartitionScan& ordered, const ScanPlan& whole, double rows_
   return sample.ok() && std::holds_alternative<ScanPlan>((*sample)->plan->node);
 }
 
+// Precondition: the conditions give one value, which is not null, to each column of a key across
+// partitions. That key is valid, is not deferrable, and has an entry for each wanted row. So the
+// leaves may be read in any order, and the first row ends the scan (SC-ACROSS). The snapshot of a
+// transaction that has changed the schema may be older than the key, so it gets no such scan.
+bool FindsOneRow(const Catalog& catalog, const TableColumns& table, const Conditions& conditions) {
+  if (!table.estimator->Allows(PlanRewrite::kHomeFirst) || catalog.is_draft()) return false;
+  return std::ranges::any_of(table.table->indexes, [&](const Index& index) {
+    return index.across_partitions &&
+           FixesUniqueKey({.table = table, .conditions = conditions}, index);
+  });
+}
+
+// Adds what the bounds of a leaf say about the columns of its primary key. A lookup by the other
+// columns then needs no secondary index, and so no second read.
+absl::Status AddValuesOfBounds(const Table& leaf, Binding* binding, Conditions* conditions) {
+  const Catalog& catalog = binding->catalog();
+  for (const Table* table = &leaf; table->partition; table = catalog.ParentOf(*table)) {
+    const Row& listed = table->partition->values;
+    if (listed.size() != 1 || listed.front().is_null()) continue;
+    const Table& parent = *catalog.ParentOf(*table);
+    const Column& key = parent.columns[PartitionKeyColumns(parent).front()];
+    const std::optional<size_t> column = key.hidden ? std::nullopt : leaf.FindColumn(key.name);
+    if (!column || std::ranges::count(leaf.IdentifyingColumns(), *column) == 0) continue;
+    ASSIGN_OR_RETURN(conditions->emplace_back(),
+                     binding->resolver().MakeOperator(
+                         "=", {binding->Ref(*column), MakeConstant(key.type, listed.front())}, -1));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 bool ReadsRowKey(const TableColumns& table, const Expression& condition) {
@@ -92,7 +124,7 @@ std::vector<size_t> PartitionScan::Leaves(const Evaluation& in) const {
 
 std::vector<std::vector<size_t>> PartitionScan::Chains(std::vector<size_t> leaves) const {
   std::vector<std::vector<size_t>> chains;
-  if (order().empty() && !leaves.empty()) {
+  if ((order().empty() || finds_one_row()) && !leaves.empty()) {
     chains.push_back(std::move(leaves));
     return chains;
   }
@@ -140,6 +172,7 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   Conditions conditions;
   for (const ExpressionPtr& condition : request_.conditions)
     conditions.push_back(tree().OnLeaf(condition, leaf));
+  if (finds_one_row()) RETURN_IF_ERROR(AddValuesOfBounds(*table, &binding, &conditions));
 
   Wanted wanted{.attributes = {}, .rows = request_.rows_wanted, .first = whole.limit};
   for (const OrderColumn& column : order())
@@ -233,7 +266,8 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   if (!path.filter.empty()) plan.filter = MakeAnd(path.filter);
   plan.keys = std::move(keys);
 
-  const PartitionScan::Request unordered = RequestFor(table, conditions, {});
+  PartitionScan::Request unordered = RequestFor(table, conditions, {});
+  unordered.one_row = FindsOneRow(binding_.catalog(), table, conditions);
   bool ordered = order.size() == wanted.order.size();
   if (ordered) {
     PartitionScan::Request request = unordered;

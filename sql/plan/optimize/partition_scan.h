@@ -53,6 +53,7 @@ class PartitionScan {
     Row parameters = {};  // Those for which the statement was planned.
     bool by_primary_key = false;
     RewriteSet disabled = {};
+    bool one_row = false;
   };
 
   explicit PartitionScan(Request request);
@@ -61,6 +62,8 @@ class PartitionScan {
   const std::vector<OrderColumn>& order() const { return request_.order; }
   // Whether the bounds of the table's own partitions follow order().
   bool bounds_are_in_order() const { return bounds_are_in_order_; }
+  // Whether a key across partitions proves that all leaves together have at most one of the rows.
+  bool finds_one_row() const { return request_.one_row; }
 
   // Returns the leaves that may have rows for this run.
   std::vector<size_t> Leaves(const Evaluation& in) const;
