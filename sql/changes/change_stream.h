@@ -31,7 +31,17 @@ struct StreamMessage {
   bool describes = false;  // It prepares the next change, and shares its position.
 };
 
-class ChangeStream {
+// What SendStream() sends. ChangeStream explains the methods.
+class MessageStream {
+ public:
+  virtual ~MessageStream() = default;
+
+  virtual runtime::Task<absl::Status> ReadWindow(runtime::Timestamp through) = 0;
+  virtual absl::StatusOr<std::optional<StreamMessage>> Next() = 0;
+  virtual runtime::Timestamp passed() const = 0;
+};
+
+class ChangeStream final : public MessageStream {
  public:
   // The stream has the transactions behind `after`.
   static absl::StatusOr<std::unique_ptr<ChangeStream>> Open(Frame* frame, const std::string& plugin,
@@ -45,12 +55,12 @@ class ChangeStream {
 
   bool is_binary() const { return plugin_->is_binary(); }
   // Call it first, and whenever Next() has returned nullopt. The window may end before `through`.
-  runtime::Task<absl::Status> ReadWindow(runtime::Timestamp through) {
+  runtime::Task<absl::Status> ReadWindow(runtime::Timestamp through) override {
     return reader_.ReadWindow(through);
   }
-  absl::StatusOr<std::optional<StreamMessage>> Next();
+  absl::StatusOr<std::optional<StreamMessage>> Next() override;
   // Next() has returned all messages of the transactions up to this timestamp.
-  runtime::Timestamp passed() const { return passed_; }
+  runtime::Timestamp passed() const override { return passed_; }
   bool in_transaction() const { return transaction_.has_value(); }
 
  private:

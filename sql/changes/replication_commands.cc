@@ -1,6 +1,7 @@
 #include "sql/changes/replication_commands.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,8 @@
 #include "sql/changes/command_words.h"
 #include "sql/changes/sender.h"
 #include "sql/changes/slots.h"
+#include "sql/changes/standby_feed.h"
+#include "sql/changes/standby_keys.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
 #include "sql/history/snapshot_name.h"
@@ -118,9 +121,15 @@ Task<absl::Status> StreamFrom(Frame* frame, Slot* slot, Timestamp after, NamedOp
     co_return SqlError(sqlstate::kInvalidParameter,
                        absl::StrCat("the starting point ", LsnText(after), " is in the future"));
   }
-  CO_ASSIGN_OR_RETURN(const std::unique_ptr<ChangeStream> stream,
-                      ChangeStream::Open(frame, slot != nullptr ? slot->plugin : "json",
-                                         std::move(options), after));
+  const std::string plugin = slot != nullptr ? slot->plugin : "json";
+  std::unique_ptr<MessageStream> stream;
+  if (plugin == kStandbyPlugin) {
+    CO_RETURN_IF_ERROR(options.RefuseRest());
+    CO_RETURN_IF_ERROR(co_await PrepareToFeedStandby(frame, "START_REPLICATION"));
+    stream = OpenStandbyStream(frame, after);
+  } else {
+    CO_ASSIGN_OR_RETURN(stream, ChangeStream::Open(frame, plugin, std::move(options), after));
+  }
   CO_RETURN_IF_ERROR(co_await SendStream(frame, stream.get(), slot, sink));
   co_return co_await sink->Complete("COPY 0");
 }
@@ -141,8 +150,15 @@ Task<absl::Status> StartReplication(Frame* frame, CommandWords words, ResultSink
   }
   if (!name) co_return co_await StreamFrom(frame, nullptr, TimestampAt(start), options, sink);
   CO_ASSIGN_OR_RETURN(Slot slot, co_await AcquireSlot(frame, *name));
-  absl::Status status = co_await StreamFrom(
-      frame, &slot, std::max(slot.confirmed, TimestampAt(start)), options, sink);
+  // A standby would miss changes if its slot had been advanced, or made anew (SB-WINDOW).
+  const bool has_gap = slot.plugin == kStandbyPlugin && TimestampAt(start) < slot.confirmed;
+  absl::Status status = SqlError(
+      sqlstate::kNotInPrerequisiteState,
+      absl::StrCat("replication slot \"", *name, "\" has moved past the standby's position"));
+  if (!has_gap) {
+    status = co_await StreamFrom(frame, &slot, std::max(slot.confirmed, TimestampAt(start)),
+                                 options, sink);
+  }
   status.Update(co_await ReleaseSlot(frame, slot));
   co_return status;
 }
@@ -156,6 +172,7 @@ constexpr ReplicationCommand kReplicationCommands[] = {
     {"CREATE_REPLICATION_SLOT", CreateReplicationSlot},
     {"DROP_REPLICATION_SLOT", DropReplicationSlot},
     {"START_REPLICATION", StartReplication},
+    {kStandbyCopyCommand, CopyForStandby},
     {"READ_REPLICATION_SLOT", nullptr},
     {"TIMELINE_HISTORY", nullptr},
     {"BASE_BACKUP", nullptr},

@@ -30,7 +30,7 @@ constexpr size_t kMessagesAtAStretch = 256;
 // One task writes to the client at a time. Beside it, one reads and one renews the slot.
 class Sender {
  public:
-  Sender(Frame* frame, ChangeStream* stream, Slot* slot, ResultSink* sink,
+  Sender(Frame* frame, MessageStream* stream, Slot* slot, ResultSink* sink,
          runtime::CancelScope* parent)
       : frame_(*frame), stream_(*stream), slot_(slot), sink_(*sink), running_(parent) {}
 
@@ -134,7 +134,7 @@ class Sender {
   }
 
   Frame& frame_;
-  ChangeStream& stream_;
+  MessageStream& stream_;
   Slot* const slot_;
   ResultSink& sink_;
   runtime::CancelScope running_;
@@ -145,7 +145,7 @@ class Sender {
 
 }  // namespace
 
-Task<absl::Status> SendStream(Frame* frame, ChangeStream* stream, Slot* slot, ResultSink* sink) {
+Task<absl::Status> SendStream(Frame* frame, MessageStream* stream, Slot* slot, ResultSink* sink) {
   Sender sender(frame, stream, slot, sink, co_await runtime::CurrentCancelScope());
   co_return co_await sender.Run();
 }

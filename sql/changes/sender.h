@@ -12,7 +12,7 @@ namespace sql::changes {
 
 // Returns OK when the client ends the stream. `slot` is acquired, or null for a stream without one.
 // It has the last confirmed position afterwards, also after an error.
-runtime::Task<absl::Status> SendStream(Frame* frame, ChangeStream* stream, Slot* slot,
+runtime::Task<absl::Status> SendStream(Frame* frame, MessageStream* stream, Slot* slot,
                                        ResultSink* sink);
 
 }  // namespace sql::changes

@@ -11,6 +11,8 @@
 #include "sql/changes/lsn.h"
 #include "sql/changes/output_plugin.h"
 #include "sql/changes/slot_keeper.h"
+#include "sql/changes/standby_feed.h"
+#include "sql/changes/standby_keys.h"
 #include "sql/frame/settings/exact_time.h"
 
 namespace sql::changes {
@@ -73,6 +75,8 @@ Task<absl::Status> CheckMayReplicate(Frame* frame) {
   LoopShared& database = frame->session().database;
   CO_RETURN_IF_ERROR(co_await database.world().level().Require(runtime::feature::kChangeStreams));
   CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
+  // A standby commits many transactions as one, so it cannot tell them apart.
+  if (newest.catalog->is_standby()) co_return NotSupported("replication from a standby");
   if (Rights(*newest.catalog, frame->user()).Has(&Role::Attributes::replicates)) {
     co_return absl::OkStatus();
   }
@@ -90,7 +94,11 @@ absl::StatusOr<Timestamp> EndOfStream(const Frame& frame) {
 Task<absl::StatusOr<Timestamp>> CreateSlot(Frame* frame, std::string name, std::string plugin,
                                            bool temporary) {
   CO_RETURN_IF_ERROR(CheckSlotName(name));
-  CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
+  if (plugin == kStandbyPlugin) {
+    CO_RETURN_IF_ERROR(co_await PrepareToFeedStandby(frame, "CREATE_REPLICATION_SLOT"));
+  } else {
+    CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
+  }
   LoopShared& database = frame->session().database;
   const SlotUsers users = co_await SlotUsers::Find(&database);
   Slot made{name, plugin, frame->session().scope.database(), temporary, {}};

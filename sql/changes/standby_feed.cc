@@ -1,0 +1,278 @@
+#include "sql/changes/standby_feed.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <iterator>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "runtime/cluster_level.h"
+#include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/changes/lsn.h"
+#include "sql/changes/slots.h"
+#include "sql/changes/standby.pb.h"
+#include "sql/changes/standby_keys.h"
+#include "sql/changes/stream_messages.h"
+#include "sql/frame/auditing.h"
+#include "sql/frame/settings/exact_time.h"
+#include "txn/calls/shard_map.h"
+#include "txn/gateway/range_reader.h"
+
+namespace sql::changes {
+
+using isochron::sql::StandbyBatch;
+using runtime::Duration;
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+// --- The first copy ---
+
+// Call it after the batch's rows were read, so that the level is at least that of their writers.
+std::string SealBatch(const Frame& frame, StandbyBatch batch) {
+  batch.set_level(runtime::NumberOf(frame.session().database.world().level().get()));
+  return batch.SerializeAsString();
+}
+
+// Sends a batch for each page, unless `sink` is null. Adds the tables with their own shards.
+Task<absl::Status> CopyRangeForStandby(Frame* frame, txn::ReadOnly* snapshot,
+                                       storage::KeyRange range, std::set<TableId>* with_own_shards,
+                                       ResultSink* sink) {
+  for (txn::RangeReader rows(snapshot, {.range = range}); !rows.done();) {
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await rows.Next());
+    const std::optional<txn::ScanQuery> rest = rows.position();
+    StandbyBatch batch;
+    batch.set_next(rest ? rest->range.start : range.end);
+    for (txn::ScannedRow& row : page) {
+      if (IsLocalToCluster(row.key)) continue;
+      if (const auto table = OwnShardsTableOf(row.key)) with_own_shards->insert(*table);
+      StandbyBatch::Write& write = *batch.add_writes();
+      write.set_key(std::move(row.key));
+      write.set_value(std::move(row.value));
+    }
+    if (sink == nullptr) continue;
+    CO_RETURN_IF_ERROR(co_await sink->PutCopyData(SealBatch(*frame, std::move(batch))));
+  }
+  co_return absl::OkStatus();
+}
+
+// Returns the tables with their own shards.
+Task<absl::StatusOr<std::set<TableId>>> CopySystemRowsForStandby(Frame* frame,
+                                                                 txn::ReadOnly* snapshot,
+                                                                 ResultSink* sink) {
+  std::set<TableId> tables;
+  for (const storage::KeyRange& range : StandbySystemRanges())
+    CO_RETURN_IF_ERROR(co_await CopyRangeForStandby(frame, snapshot, range, &tables, sink));
+  co_return tables;
+}
+
+Task<absl::Status> SendStandbyCopy(Frame* frame, Timestamp at,
+                                   std::optional<storage::KeyRange> range, ResultSink* sink) {
+  txn::Gateway& gateway = frame->session().database.gateway();
+  const auto snapshot = gateway.BeginReadOnly(txn::ReadBound::At(at));
+  std::set<TableId> tables;
+  if (range) co_return co_await CopyRangeForStandby(frame, snapshot.get(), *range, &tables, sink);
+  CO_ASSIGN_OR_RETURN(tables, co_await CopySystemRowsForStandby(frame, snapshot.get(), sink));
+  StandbyBatch last;
+  for (const storage::KeyRange& keys : txn::CutAtShards(gateway.map(), StandbyDataRanges(tables))) {
+    StandbyBatch::Range& piece = *last.add_pieces();
+    piece.set_start(keys.start);
+    piece.set_end(keys.end);
+  }
+  co_return co_await sink->PutCopyData(SealBatch(*frame, std::move(last)));
+}
+
+absl::StatusOr<storage::Key> TakeHexKey(CommandWords* words) {
+  ASSIGN_OR_RETURN(const std::string digits, words->TakeName());
+  if (digits.size() % 2 != 0 || !std::ranges::all_of(digits, absl::ascii_isxdigit))
+    return SqlError(sqlstate::kInvalidParameter, "a key consists of pairs of hexadecimal digits");
+  return absl::HexStringToBytes(digits);
+}
+
+absl::StatusOr<std::optional<storage::KeyRange>> TakeCopiedRange(CommandWords* words) {
+  if (CommandWords(*words).End().ok()) return std::nullopt;
+  storage::KeyRange range;
+  ASSIGN_OR_RETURN(range.start, TakeHexKey(words));
+  ASSIGN_OR_RETURN(range.end, TakeHexKey(words));
+  RETURN_IF_ERROR(words->End());
+  if (range.start < TableRange(TableId(1)).start || range.end <= range.start)
+    return SqlError(sqlstate::kInvalidParameter, "the range is empty, or has system rows");
+  return range;
+}
+
+// --- The stream ---
+
+// The standby commits a window at once. While it catches up, the windows' length follows their size.
+constexpr Duration kStandbyWindowMin = std::chrono::seconds(1);
+constexpr Duration kStandbyWindowMax = std::chrono::minutes(1);
+constexpr size_t kStandbyWindowBytes = 4 << 20;
+// ReadWindow() returns when it has this much to send.
+constexpr size_t kStandbyQueueBytes = 4 << 20;
+
+class StandbyStream final : public MessageStream {
+ public:
+  StandbyStream(Frame* frame, Timestamp after) : frame_(*frame), read_(after), passed_(after) {}
+
+  Task<absl::Status> ReadWindow(Timestamp through) override;
+  absl::StatusOr<std::optional<StreamMessage>> Next() override;
+  Timestamp passed() const override { return passed_; }
+
+ private:
+  // The window behind `read_`. Its system rows come first, because they name the other ranges.
+  struct Window {
+    Timestamp end;
+    std::unique_ptr<txn::ReadOnly> snapshot;
+    std::optional<txn::VersionReader> unread = {};
+    bool has_system_rows = false;
+    // The last key that was read in each shard, by the start of its range.
+    std::map<storage::Key, storage::Key> last_keys = {};
+    size_t bytes = 0;  // Of its messages so far.
+  };
+
+  void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
+  Task<absl::Status> ReadPage(Window* window);
+  void EndWindow(const Window& window);
+  void Queue(Timestamp end, std::string data);
+
+  Frame& frame_;
+  txn::Gateway& gateway_ = frame_.session().database.gateway();
+  Timestamp read_;  // The windows up to here are sent or queued.
+  Timestamp passed_;
+  // It has all such tables that had keys at the stream's start or later.
+  std::optional<std::set<TableId>> with_own_shards_;
+  Duration length_ = kStandbyWindowMin;
+  std::optional<Window> window_;
+  std::deque<StreamMessage> queued_;
+  size_t queued_bytes_ = 0;
+};
+
+Task<absl::Status> StandbyStream::ReadWindow(Timestamp through) {
+  if (!with_own_shards_) {
+    const auto start = gateway_.BeginReadOnly(txn::ReadBound::At(read_));
+    CO_ASSIGN_OR_RETURN(with_own_shards_,
+                        co_await CopySystemRowsForStandby(&frame_, start.get(), nullptr));
+  }
+  for (queued_bytes_ = 0; queued_bytes_ < kStandbyQueueBytes && (window_ || read_ < through);) {
+    if (!window_) {
+      const Timestamp end = std::min(through, read_ + length_);
+      window_ = Window{end, gateway_.BeginReadOnly(txn::ReadBound::At(end))};
+      BeginReading(StandbySystemRanges(), &*window_);
+    }
+    CO_RETURN_IF_ERROR(co_await ReadPage(&*window_));
+    if (!window_->unread->done()) continue;
+    if (std::exchange(window_->has_system_rows, true)) {
+      EndWindow(*window_);
+      window_.reset();
+    } else {
+      BeginReading(StandbyDataRanges(*with_own_shards_), &*window_);
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+void StandbyStream::BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const {
+  for (storage::KeyRange& range : txn::CutAtShards(gateway_.map(), ranges))
+    window->last_keys.try_emplace(std::move(range.start));
+  storage::VersionQuery query{.ranges = std::move(ranges), .after = read_};
+  window->unread = txn::ReadShardsAtOnce(window->snapshot.get(), gateway_.map(), std::move(query));
+}
+
+Task<absl::Status> StandbyStream::ReadPage(Window* window) {
+  CO_ASSIGN_OR_RETURN(std::vector<storage::KeyVersion> page, co_await window->unread->Next());
+  StandbyBatch batch;
+  for (storage::KeyVersion& version : page) {
+    // The newest version of a key comes first, but the pages of several shards are mixed.
+    storage::Key& last = std::prev(window->last_keys.upper_bound(version.key))->second;
+    if (version.key == last || IsLocalToCluster(version.key)) continue;
+    last = version.key;
+    if (const auto table = OwnShardsTableOf(version.key)) with_own_shards_->insert(*table);
+    batch.set_last_commit(std::max(batch.last_commit(), version.timestamp.nanoseconds()));
+    StandbyBatch::Write& write = *batch.add_writes();
+    write.set_key(std::move(version.key));
+    if (version.value) write.set_value(*std::move(version.value));
+  }
+  if (batch.writes().empty()) co_return absl::OkStatus();
+  const Timestamp end = window->end;
+  if (window->bytes == 0) {
+    Queue(end, "B" + BigEndian<8>(LsnOfCommit(end)) + BigEndian<8>(ToTimestamptz(end)) +
+                   BigEndian<4>(XidOf(end)));
+  } else {
+    gateway_.experiments().Probe("standby.window_of_several_batches");
+  }
+  Queue(end, kStandbyBatchMark + SealBatch(frame_, std::move(batch)));
+  window->bytes += queued_.back().data.size();
+  co_return absl::OkStatus();
+}
+
+void StandbyStream::EndWindow(const Window& window) {
+  const Timestamp end = window.end;
+  if (window.bytes > 0) {
+    Queue(end, "C" + BigEndian<1>(0) + BigEndian<8>(LsnOfCommit(end)) +
+                   BigEndian<8>(LsnAfter(end)) + BigEndian<8>(ToTimestamptz(end)));
+    queued_.back().lsn = LsnAfter(end);
+  }
+  const Duration length = end - std::exchange(read_, end);
+  length_ = std::clamp(window.bytes > kStandbyWindowBytes ? length / 2 : 2 * length,
+                       kStandbyWindowMin, kStandbyWindowMax);
+}
+
+void StandbyStream::Queue(Timestamp end, std::string data) {
+  queued_bytes_ += data.size();
+  queued_.push_back({LsnOfCommit(end), XidOf(end), std::move(data)});
+}
+
+absl::StatusOr<std::optional<StreamMessage>> StandbyStream::Next() {
+  if (queued_.empty()) {
+    passed_ = read_;
+    return std::nullopt;
+  }
+  StreamMessage message = std::move(queued_.front());
+  queued_.pop_front();
+  return message;
+}
+
+}  // namespace
+
+Task<absl::Status> PrepareToFeedStandby(Frame* frame, const char* command) {
+  LoopShared& database = frame->session().database;
+  CO_RETURN_IF_ERROR(co_await database.world().level().Require(runtime::feature::kStandby));
+  CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
+  // A standby gets all databases, and the verifiers of all passwords.
+  CO_RETURN_IF_ERROR(Rights(*newest.catalog, frame->user()).RequireSuperuser("feed a standby"));
+  if (!newest.catalog->holds_roles())
+    CO_RETURN_IF_ERROR(co_await database.schema().TakeOverRoles());
+  AuditRecord record{.event = "standby", .command = command};
+  co_return co_await AuditRequest(frame, std::move(record));
+}
+
+Task<absl::Status> CopyForStandby(Frame* frame, CommandWords words, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(const std::string position, words.TakeName());
+  CO_ASSIGN_OR_RETURN(const Lsn lsn, ParseLsn(position));
+  CO_ASSIGN_OR_RETURN(std::optional<storage::KeyRange> range, TakeCopiedRange(&words));
+  CO_RETURN_IF_ERROR(co_await PrepareToFeedStandby(frame, kStandbyCopyCommand));
+  const Timestamp at = TimestampAt(lsn);
+  CO_ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(*frame));
+  if (at > end + std::chrono::minutes(1))
+    co_return SqlError(sqlstate::kInvalidParameter, "the position is in the future");
+  CO_RETURN_IF_ERROR(co_await sink->BeginCopyOut({.binary = true}));
+  CO_RETURN_IF_ERROR(
+      ExplainLostHistory(co_await SendStandbyCopy(frame, at, std::move(range), sink), at));
+  co_return co_await sink->EndCopyOut();
+}
+
+std::unique_ptr<MessageStream> OpenStandbyStream(Frame* frame, Timestamp after) {
+  return std::make_unique<StandbyStream>(frame, after);
+}
+
+}  // namespace sql::changes

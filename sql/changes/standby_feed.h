@@ -1,0 +1,36 @@
+// What a cluster sends to its standby: a first copy, and then the stream of its slot (sql/standby).
+//
+// Both carry stored keys and values. The stream has the frame of pgoutput, in which one transaction
+// is a whole window of time, with the last version of each key in it (SB-WINDOW). A window is sent
+// while it is read, so its size costs no memory.
+//
+// Lifetime:    the frame must outlive a stream.
+// Concurrency: the session's loop.
+#ifndef SQL_CHANGES_STANDBY_FEED_H_
+#define SQL_CHANGES_STANDBY_FEED_H_
+
+#include <memory>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/changes/change_stream.h"
+#include "sql/changes/command_words.h"
+#include "sql/frame/frame.h"
+#include "sql/frame/results/result_sink.h"
+
+namespace sql::changes {
+
+// Checks the cluster's level, and that the user is a superuser. It also puts the roles into the
+// catalog if they are not there yet, and records `command` in the audit trail.
+runtime::Task<absl::Status> PrepareToFeedStandby(Frame* frame, const char* command);
+
+// COPY_FOR_STANDBY position [ 'start' 'end' ]. The keys are in hexadecimal digits. Without them, it
+// sends the system rows and the list of the other ranges.
+runtime::Task<absl::Status> CopyForStandby(Frame* frame, CommandWords words, ResultSink* sink);
+
+std::unique_ptr<MessageStream> OpenStandbyStream(Frame* frame, runtime::Timestamp after);
+
+}  // namespace sql::changes
+
+#endif  // SQL_CHANGES_STANDBY_FEED_H_

@@ -1,0 +1,36 @@
+// The keys that a standby gets from the cluster that it follows (SB-KEYS).
+//
+// These are all keys of tables, indexes, sequences and large objects, also of unfinished and
+// dropped ones, and the system rows that say what those keys are.
+#ifndef SQL_CHANGES_STANDBY_KEYS_H_
+#define SQL_CHANGES_STANDBY_KEYS_H_
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "sql/catalog/key_space.h"
+#include "storage/key_range.h"
+
+namespace sql::changes {
+
+// The plugin of a standby's slot, and the replication command for its first copy.
+inline constexpr char kStandbyPlugin[] = "standby";
+inline constexpr char kStandbyCopyCommand[] = "COPY_FOR_STANDBY";
+// In the stream, this byte precedes each StandbyBatch.
+inline constexpr char kStandbyBatchMark = 'K';
+
+// Both lists are sorted and disjoint.
+std::vector<storage::KeyRange> StandbySystemRanges();
+// No shard covers the keys between the tables that have their own shards, so these must be named.
+std::vector<storage::KeyRange> StandbyDataRanges(const std::set<TableId>& with_own_shards);
+
+// Whether a key in these ranges belongs to its cluster alone, and is left out.
+bool IsLocalToCluster(absl::string_view key);
+// Returns the table with its own shards that a key belongs to, or that a system row describes.
+std::optional<TableId> OwnShardsTableOf(absl::string_view key);
+
+}  // namespace sql::changes
+
+#endif  // SQL_CHANGES_STANDBY_KEYS_H_
