@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "runtime/format.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/range_reader.h"
 
 namespace workload {
 namespace {
@@ -273,16 +275,22 @@ runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::Scan(txn::ScanQue
   co_return page;
 }
 
-runtime::Task<absl::Status> RecordedSnapshot::ListVersions(storage::VersionQuery query) {
+runtime::Task<absl::Status> RecordedSnapshot::ListVersions(storage::VersionQuery query,
+                                                           const txn::ShardMap* map) {
   std::vector<storage::KeyVersion> versions;
-  for (std::optional<storage::VersionQuery> rest = query; rest;) {
+  txn::VersionReader reader = map != nullptr ? txn::ReadShardsAtOnce(reads_.get(), *map, query)
+                                             : txn::VersionReader(reads_.get(), query);
+  while (!reader.done()) {
     const runtime::MonotonicTime begin = runtime::Now();
-    absl::StatusOr<storage::VersionPage> page = co_await reads_->ScanVersions(*rest);
+    absl::StatusOr<std::vector<storage::KeyVersion>> page = co_await reader.Next();
     CheckEnd(begin, page.status());
     CO_RETURN_IF_ERROR(page.status());
-    std::ranges::move(page->versions, std::back_inserter(versions));
-    rest = std::move(page->rest);
+    std::ranges::move(*page, std::back_inserter(versions));
   }
+  const auto precedes = [](const storage::KeyVersion& one, const storage::KeyVersion& other) {
+    return std::tie(one.key, other.timestamp) < std::tie(other.key, one.timestamp);
+  };
+  if (map != nullptr) std::ranges::sort(versions, precedes);
   journal_.answers().FoundVersions(query.ranges.front(), query.after, timestamp(),
                                    std::move(versions));
   co_return absl::OkStatus();

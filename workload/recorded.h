@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
 #include "workload/answers/answer_log.h"
@@ -103,8 +104,9 @@ class RecordedSnapshot {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query);
-  // Reads all pages of a query for one range, which asks for the previous rows.
-  runtime::Task<absl::Status> ListVersions(storage::VersionQuery query);
+  // Reads all pages of a query for one range, which asks for the previous rows. With a map, it
+  // reads the shards at once.
+  runtime::Task<absl::Status> ListVersions(storage::VersionQuery query, const txn::ShardMap* map);
   void Saw(checker::EventOperation read) { journal_.Did(entry_, std::move(read)); }
   // Call End() if all reads succeeded, and GiveUp() otherwise.
   void End();

@@ -193,13 +193,14 @@ void RunReads(Universe* universe) {
 }  // namespace
 
 Scenario ReadsScenario() {
-  return {"reads",
-          "reads of every kind while locks are lost: each answer fits the true versions",
-          RunReads,
-          {"txn.read_confirmed_locks", "txn.commit_under_promises", "txn.read_ahead",
-           "txn.read_proposed_commit", "txn.promised_read_changed", "txn.promised_read_locked",
-           "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn",
-           "workload.reopened", "workload.changed_since_snapshot"}};
+  return {
+      "reads",
+      "reads of every kind while locks are lost: each answer fits the true versions",
+      RunReads,
+      {"txn.read_confirmed_locks", "txn.commit_under_promises", "txn.read_ahead",
+       "txn.read_proposed_commit", "txn.promised_read_changed", "txn.promised_read_locked",
+       "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn", "workload.reopened",
+       "workload.changed_since_snapshot", "txn.stored_journal_read", "txn.shards_asked_by_node"}};
 }
 
 Scenario ReshapeScenario() {

@@ -190,15 +190,18 @@ Task<void> MixedReadWorkload::ListChanges(WorkloadClient* client) {
   Random* const random = client->random;
   const std::optional<runtime::Timestamp> last = journal().LastCommit();
   if (!last) co_return;
-  // Half of the windows begin just below a commit, and the last commit may be their end.
-  const runtime::Duration back = random->Chance(0.5) ? 1ns : 1ns + random->Exponential(300ms);
-  const storage::VersionQuery query{.ranges = {KeyRange()},
-                                    .after = *last - back,
-                                    .with_previous = true,
-                                    .rows_max = static_cast<size_t>(random->Uniform(1, 8))};
+  // Many windows begin just below a commit, and the last commit may be their end. Others reach
+  // back over several checkpoints, and so over restarts, splits and merges (TX-JOURNAL).
+  const bool is_long = random->Chance(0.3);
+  runtime::Duration back = 1ns;
+  if (is_long || random->Chance(0.5)) back += random->Exponential(is_long ? 3000ms : 300ms);
+  const auto rows = static_cast<size_t>(is_long ? random->Uniform(30, 300) : random->Uniform(1, 8));
+  const storage::VersionQuery query{
+      .ranges = {KeyRange()}, .after = *last - back, .with_previous = true, .rows_max = rows};
+  const txn::ShardMap* const map = random->Chance(0.5) ? &client->gateway->map() : nullptr;
   RecordedSnapshot snapshot(
       client, random->Chance(0.5) ? txn::ReadBound::At(*last) : txn::ReadBound::Strong());
-  const absl::Status read = co_await snapshot.ListVersions(query);
+  const absl::Status read = co_await snapshot.ListVersions(query, map);
   if (read.ok()) {
     snapshot.End();
   } else {
