@@ -12,6 +12,7 @@
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/subscription.pb.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql::subscriptions {
 
@@ -64,18 +65,16 @@ absl::StatusOr<SubscribedTable> DecodeSubscribedTable(const std::string& bytes) 
                          .copies = stored.copies()};
 }
 
-using PageReader = std::function<Task<absl::StatusOr<txn::ScanPage>>(txn::ScanQuery)>;
-
-Task<absl::StatusOr<SubscribedTables>> ScanTables(ObjectId subscription, PageReader read) {
+template <typename Source, typename... Lock>
+Task<absl::StatusOr<SubscribedTables>> ScanTables(ObjectId subscription, Source* source,
+                                                  Lock... lock) {
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<txn::ScannedRow> rows,
+      co_await txn::ReadAllRows(source, storage::PrefixRange(TablesPrefix(subscription)), lock...));
   SubscribedTables tables;
-  for (std::optional rest = storage::PrefixRange(TablesPrefix(subscription)); rest;) {
-    const txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await read(query));
-    rest = std::move(page.rest);
-    for (const txn::ScannedRow& row : page.rows) {
-      CO_ASSIGN_OR_RETURN(const SubscribedTable table, DecodeSubscribedTable(row.value));
-      tables.emplace(table.id, table);
-    }
+  for (const txn::ScannedRow& row : rows) {
+    CO_ASSIGN_OR_RETURN(const SubscribedTable table, DecodeSubscribedTable(row.value));
+    tables.emplace(table.id, table);
   }
   co_return tables;
 }
@@ -131,15 +130,12 @@ Task<absl::Status> ReplaceJob(const Subscription* subscription, Progress* progre
 }
 
 Task<absl::StatusOr<SubscribedTables>> ReadTables(ObjectId subscription, txn::ReadOnly* snapshot) {
-  return ScanTables(subscription,
-                    [snapshot](txn::ScanQuery query) { return snapshot->Scan(std::move(query)); });
+  return ScanTables(subscription, snapshot);
 }
 
 Task<absl::StatusOr<SubscribedTables>> LockTables(ObjectId subscription,
                                                   txn::Transaction* transaction) {
-  return ScanTables(subscription, [transaction](txn::ScanQuery query) {
-    return transaction->Scan(std::move(query), txn::LockMode::kExclusive);
-  });
+  return ScanTables(subscription, transaction, txn::LockMode::kExclusive);
 }
 
 Task<absl::StatusOr<SubscribedTable>> LockSubscribedTable(ObjectId subscription, TableId table,
