@@ -100,12 +100,6 @@ absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
   return absl::OkStatus();
 }
 
-// ACCESS SHARE allows no more than a plain read, which leaves no trace either.
-bool IsAccessShare(const txn::Lock& lock) {
-  return lock.mode == txn::LockMode::kShared &&
-         lock.range.start == IndexPrefix(TableOfKey(lock.range.start), IndexId(0)) + "a";
-}
-
 }  // namespace
 
 void NotedLocks::Add(txn::Lock lock) {
@@ -158,7 +152,6 @@ Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
     // Nobody else knows a new table. With local reads, a write would wait for their promise to pass
     // (TX-LOCAL-READS), so a replay assumes a mark there.
     if (committed.FindTable(table) == nullptr || HasLocalReads(committed, table)) continue;
-    if (IsAccessShare(lock)) continue;
     if (txn::IsPoint(lock.range)) {
       CO_ASSIGN_OR_RETURN(const auto written,
                           txn::FindWrite(transaction.writes(), lock.range.start));
