@@ -63,9 +63,15 @@ LevelKeeper::LevelKeeper(runtime::World* world, DataDirectory* data, ShardDirect
       .Set(runtime::NumberOf(release.newest));
   Adopt(levels_.current);
   world_.level().SetRaiser([this] { return runtime::RunOn(&world_.loop(0), RaiseIfAlone()); });
+  world_.level().SetPromised(levels_.promised);
+  world_.level().SetFinder(
+      [this] { return runtime::RunOn(&world_.loop(0), ReadLevelRow(&gateway_)); });
 }
 
-LevelKeeper::~LevelKeeper() { world_.level().SetRaiser(nullptr); }
+LevelKeeper::~LevelKeeper() {
+  world_.level().SetRaiser(nullptr);
+  world_.level().SetFinder(nullptr);
+}
 
 Task<absl::Status> LevelKeeper::RaiseIfAlone() {
   CO_ASSIGN_OR_RETURN(const std::string result,
@@ -105,6 +111,7 @@ Task<absl::StatusOr<wire::LevelReply>> LevelKeeper::Answer(wire::LevelRequest re
 // It writes even a repeated promise, because a file found at the start may not be durable.
 Task<absl::Status> LevelKeeper::Promise(Level level) {
   levels_.promised = std::max(levels_.promised, level);
+  world_.level().SetPromised(levels_.promised);
   ++promises_;
   promised_.Set();
   co_return co_await Save();
@@ -123,6 +130,7 @@ Task<absl::Status> LevelKeeper::Settle() {
   if (promises == promises_ && levels_.promised > levels_.current) {
     world_.experiments().Probe("cluster.promise_withdrawn");
     levels_.promised = levels_.current;
+    world_.level().SetPromised(levels_.promised);
   }
   co_return co_await Save();
 }

@@ -9,6 +9,7 @@
 #include "cluster/master.pb.h"
 #include "runtime/release.h"
 #include "runtime/task.h"
+#include "txn/gateway/gateway.h"
 #include "txn/gateway/transaction.h"
 
 namespace cluster {
@@ -19,6 +20,9 @@ using LevelRow = isochron::server::ShardWishes;
 // level is raised to `known`, a level that the caller knows the cluster to have reached.
 runtime::Task<absl::StatusOr<LevelRow>> LockLevelRow(txn::Transaction* transaction,
                                                      txn::LockMode mode, runtime::Level known);
+// Returns the level that the row holds now. It takes no lock, so it neither waits for a running
+// finalize nor aborts it.
+runtime::Task<absl::StatusOr<runtime::Level>> ReadLevelRow(txn::Gateway* gateway);
 absl::Status PutLevelRow(txn::Transaction* transaction, const LevelRow& row);
 
 }  // namespace cluster

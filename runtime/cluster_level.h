@@ -12,7 +12,7 @@
 //              on the present level: replicas would diverge. If the rules of applying change, the
 //              entry itself says which apply.
 // Default:     the newest level, until a node sets its own (cluster/level_keeper.h).
-// Concurrency: any thread. SetRaiser() is called only while no Require() runs.
+// Concurrency: any thread. SetRaiser() and SetFinder() are called only while no task here runs.
 #ifndef RUNTIME_CLUSTER_LEVEL_H_
 #define RUNTIME_CLUSTER_LEVEL_H_
 
@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/features.h"
 #include "runtime/release.h"
 #include "runtime/task.h"
@@ -47,12 +48,28 @@ class ClusterLevel {
   // The raiser finalizes a cluster that needs no operator for that, which is a lone node.
   void SetRaiser(std::function<Task<absl::Status>()> raiser) { raiser_ = std::move(raiser); }
 
+  // Other nodes may learn of a finalize first. These two are for a writer whose omission they would
+  // misread. The first says whether the cluster allows the feature, or may do so without this
+  // node's knowledge. The second settles that doubt, and may have to ask the first shard.
+  bool MayAllow(const Feature& feature) const {
+    return Allows(feature) || promised_ >= NumberOf(feature.level);
+  }
+  Task<absl::StatusOr<bool>> FindOut(Feature feature) const;
+  // `level` is the one that this node has promised to a finalize.
+  void SetPromised(Level level) { promised_ = NumberOf(level); }
+  // The finder reads the cluster's present level.
+  void SetFinder(std::function<Task<absl::StatusOr<Level>>()> finder) {
+    finder_ = std::move(finder);
+  }
+
   void Set(Level level) { number_ = NumberOf(level); }
   bool is_set() const { return number_ != 0; }
 
  private:
   std::atomic<uint32_t> number_ = 0;
+  std::atomic<uint32_t> promised_ = 0;
   std::function<Task<absl::Status>()> raiser_;
+  std::function<Task<absl::StatusOr<Level>>()> finder_;
 };
 
 }  // namespace runtime

@@ -140,10 +140,14 @@ bool LockMarks::HasCommitWork(CommitStage stage) const {
   if (stage != CommitStage::kRows || all_.modes.empty()) return false;
   const bool writes = !core_.transaction.get()->writes().empty();
   return (required_ || (writes && (HasDrawn() || core_.several_statements))) &&
-         core_.schema.catalogs().world().level().Allows(runtime::feature::kRowMarks);
+         core_.schema.catalogs().world().level().MayAllow(runtime::feature::kRowMarks);
 }
 
 Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
+  // A node that has learned of the finalize before this one already relies on the marks.
+  const runtime::ClusterLevel& level = core_.schema.catalogs().world().level();
+  CO_ASSIGN_OR_RETURN(const bool allowed, co_await level.FindOut(runtime::feature::kRowMarks));
+  if (!allowed) co_return absl::OkStatus();
   txn::Transaction& transaction = *commit->transaction;
   const Catalog& committed = *core_.catalog.committed();
   std::map<TableId, std::vector<txn::Lock>> unwritten;
