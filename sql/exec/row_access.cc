@@ -17,7 +17,8 @@ using runtime::Task;
 namespace {
 
 bool IsNoWait(RowLock lock) {
-  return lock == RowLock::kSharedNoWait || lock == RowLock::kExclusiveNoWait;
+  return lock == RowLock::kSharedNoWait || lock == RowLock::kExclusiveNoWait ||
+         lock == RowLock::kDeleteNoWait;
 }
 
 // Returns one part of a read's result.
@@ -98,12 +99,21 @@ Task<absl::Status> ScanOrPostpone(const txn::ReadOnly* reads, Task<absl::Status>
 }  // namespace
 
 txn::LockMode ModeOf(RowLock lock) {
-  if (lock == RowLock::kExistence) return txn::LockMode::kExistence;
-  if (lock == RowLock::kDelete) return txn::LockMode::kDelete;
-  if (lock == RowLock::kForWrite) return txn::LockMode::kExclusive;
-  return lock == RowLock::kExclusive || lock == RowLock::kExclusiveNoWait
-             ? txn::LockMode::kExclusive
-             : txn::LockMode::kShared;
+  switch (lock) {
+    case RowLock::kExistence:
+      return txn::LockMode::kExistence;
+    case RowLock::kDelete:
+    case RowLock::kDeleteNoWait:
+    case RowLock::kDeleteSameRow:
+      return txn::LockMode::kDelete;
+    case RowLock::kExclusive:
+    case RowLock::kExclusiveNoWait:
+    case RowLock::kExclusiveSameRow:
+    case RowLock::kForWrite:
+      return txn::LockMode::kExclusive;
+    default:
+      return txn::LockMode::kShared;
+  }
 }
 
 Task<absl::StatusOr<storage::VersionPage>> RowAccess::ScanVersions(storage::VersionQuery) {

@@ -423,8 +423,7 @@ class Explainer {
     if (plan.hashed != nullptr)
       Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
     if (plan.limit != nullptr) Detail("Limit", Text(plan.limit));
-    if (plan.lock == RowLock::kExclusive || plan.lock == RowLock::kDelete)
-      Detail("Lock", "exclusive");
+    if (IsExclusive(plan.lock) || WantsSameRow(plan.lock)) Detail("Lock", "exclusive");
   }
 
   void AddKeys(const std::vector<ExpressionPtr>& left, const std::vector<ExpressionPtr>& right,

@@ -91,15 +91,26 @@ enum class RowLock : uint8_t {
   kShared,
   kExclusive,
   kNone,          // Finds the candidates of SKIP LOCKED.
-  kSharedNoWait,  // These two fail with 55P03 if another transaction holds a row.
+  kSharedNoWait,  // These three fail with 55P03 if another transaction holds a row.
   kExclusiveNoWait,
-  kExistence,  // These two are for single keys (TX-EXISTS).
+  kDeleteNoWait,
+  kExistence,  // Only for single keys (TX-EXISTS).
   kDelete,
+  // These two are for a single key at READ COMMITTED. They lock it as kExclusive and kDelete do,
+  // and find its newest row only if that is a version of the row that the snapshot has there.
+  kExclusiveSameRow,
+  kDeleteSameRow,
   // In no plan. It stands for kExclusive where no locking clause has asked for the lock.
   kForWrite,
 };
 
 inline bool IsShared(RowLock lock) { return lock == RowLock::kPlain || lock == RowLock::kShared; }
+inline bool IsExclusive(RowLock lock) {
+  return lock == RowLock::kExclusive || lock == RowLock::kDelete;
+}
+inline bool WantsSameRow(RowLock lock) {
+  return lock == RowLock::kExclusiveSameRow || lock == RowLock::kDeleteSameRow;
+}
 
 // An alternative for a scan in a correlated subquery. After `after_runs` runs, the executor reads
 // `all` once into a hash table and answers the later runs from it, as a hash join would.

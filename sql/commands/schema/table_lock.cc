@@ -146,7 +146,9 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
-    const RowLock how = exclusive_from(TableLockMode::kExclusive);
+    // Only a delete lock excludes FOR KEY SHARE and the checks of foreign keys.
+    const RowLock how =
+        lock.mode >= TableLockMode::kExclusive ? RowLock::kDelete : RowLock::kShared;
     Task<absl::Status> locking = &index == &table.primary()
                                      ? LockExplicitly(transaction, std::move(entries), how, draws)
                                      : LockRange(transaction, std::move(entries), how);

@@ -95,7 +95,7 @@ class InvertedCursor final : public Cursor {
     ASSIGN_OR_RETURN(*query, TermQueryOf(*span.search, index, values, in));
     // Writers of different rows that share a term need not exclude each other.
     merge_.emplace(index.codec(), context_.rows,
-                   plan_.lock == RowLock::kExclusive ? RowLock::kShared : plan_.lock);
+                   IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock);
     return absl::OkStatus();
   }
 

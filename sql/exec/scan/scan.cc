@@ -134,8 +134,7 @@ void ScanCursor::KeepToBatch() {
 
 void ScanCursor::PrepareReadAhead() {
   // FOR UPDATE with a LIMIT must leave the other rows free.
-  const bool locks_all =
-      !may_stop_early_ && (IsShared(plan_.lock) || plan_.lock == RowLock::kExclusive);
+  const bool locks_all = !may_stop_early_ && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
   if (plan_.lock != RowLock::kPlain && !locks_all) return;
   ahead_ = std::make_unique<ReadAhead>(
       &context_, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); },
@@ -183,8 +182,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
 
 bool ScanCursor::MayReadAhead() const {
   const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
-  return reader_.covers() && !ends_soon &&
-         (IsShared(plan_.lock) || plan_.lock == RowLock::kExclusive);
+  return reader_.covers() && !ends_soon && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {

@@ -43,8 +43,19 @@ void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
   }
 }
 
-bool IsForUpdate(const syntax::Select& select) {
-  return select.locking >= syntax::Select::Locking::kNoKeyUpdate;
+// Returns the lock of the locking clause. SERIALIZABLE reads no row under less than a shared one.
+RowLock LockOfClause(const syntax::Select& select, Isolation isolation) {
+  using Locking = syntax::Select::Locking;
+  if (select.locking == Locking::kUpdate) return RowLock::kDelete;
+  if (select.locking == Locking::kNoKeyUpdate) return RowLock::kExclusive;
+  return select.locking == Locking::kKeyShare && isolation != Isolation::kSerializable
+             ? RowLock::kExistence
+             : RowLock::kShared;
+}
+
+RowLock WithoutWaiting(RowLock lock) {
+  if (lock == RowLock::kDelete) return RowLock::kDeleteNoWait;
+  return lock == RowLock::kExclusive ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
 }
 
 // Whether the scans take the locks of the locking clause as they read.
@@ -55,12 +66,7 @@ bool LocksInScans(const syntax::Select& select, Isolation isolation) {
 
 // Returns the lock that the LockRows step of the locking clause takes on each row.
 RowLock RowLockOf(const syntax::Select& select, Isolation isolation) {
-  if (LocksInScans(select, isolation)) return RowLock::kNone;
-  if (isolation != Isolation::kSerializable) {
-    if (select.locking == syntax::Select::Locking::kKeyShare) return RowLock::kExistence;
-    if (select.locking == syntax::Select::Locking::kUpdate) return RowLock::kDelete;
-  }
-  return IsForUpdate(select) ? RowLock::kExclusive : RowLock::kShared;
+  return LocksInScans(select, isolation) ? RowLock::kNone : LockOfClause(select, isolation);
 }
 
 LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
@@ -130,7 +136,7 @@ std::vector<TableColumns> SelectBinder::LockTables() {
   using Wait = syntax::Select::LockWait;
   if (select_.locking == syntax::Select::Locking::kNone) return {};
   binding_.LocksRows();
-  const bool update = IsForUpdate(select_);
+  const RowLock lock = LockOfClause(select_, binding_.isolation());
   std::vector<logical::Scan*> scans;
   CollectScans(&relation_, &scans);
   std::vector<TableColumns> tables;
@@ -147,10 +153,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
     if (!in_scan) {
       if (binding_.isolation() == Isolation::kSerializable) scan->lock = RowLock::kNone;
       binding_.CountVolatileCall();  // A second run would find other rows.
-    } else if (select_.lock_wait == Wait::kError) {
-      scan->lock = update ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
     } else {
-      scan->lock = update ? RowLock::kExclusive : RowLock::kShared;
+      scan->lock = select_.lock_wait == Wait::kError ? WithoutWaiting(lock) : lock;
     }
   }
   return tables;
@@ -405,9 +409,9 @@ absl::Status SelectBinder::CheckLocking() const {
                                ? "aggregate functions"
                                : nullptr;
   if (with == nullptr) return absl::OkStatus();
-  return SqlError(sqlstate::kFeatureNotSupported,
-                  absl::StrCat(IsForUpdate(select_) ? "FOR UPDATE" : "FOR SHARE",
-                               " is not allowed with ", with));
+  const bool updates = select_.locking >= syntax::Select::Locking::kNoKeyUpdate;
+  return SqlError(sqlstate::kFeatureNotSupported, absl::StrCat(updates ? "FOR UPDATE" : "FOR SHARE",
+                                                               " is not allowed with ", with));
 }
 
 void SelectBinder::Compute(const std::vector<size_t>& columns) {
