@@ -61,7 +61,7 @@ Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> 
   std::optional<storage::VersionQuery> rest =
       storage::VersionQuery{.ranges = {}, .after = Timestamp::Min()};
   for (const txn::Key& key : keys) {
-    rest->ranges.push_back({key, storage::PrefixRange(absl::StrCat(key, kMarkSeparator)).end});
+    rest->ranges.push_back(RowWithMarks(key));
     known->try_emplace(key);
   }
   size_t found = 0;
@@ -97,6 +97,10 @@ txn::Key LockMarkOfRow(const txn::Key& key) { return MarkOf(key, 0); }
 
 txn::KeyRange MoveMarksOf(const txn::Key& key) {
   return {MarkOf(key, 1), storage::PrefixRange(absl::StrCat(key, kMarkSeparator)).end};
+}
+
+txn::KeyRange RowWithMarks(const txn::Key& key) {
+  return {key, storage::PrefixRange(absl::StrCat(key, kMarkSeparator)).end};
 }
 
 void MoveMarker::BeginWrite(bool removes, bool adds) {

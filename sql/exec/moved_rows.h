@@ -48,6 +48,8 @@ class MoveMarker {
 txn::Key LockMarkOfRow(const txn::Key& key);
 // Returns the range of the marks that a MoveMarker writes for the rows that leave a key.
 txn::KeyRange MoveMarksOf(const txn::Key& key);
+// Returns the range that has a row's key and all its marks, and no other row.
+txn::KeyRange RowWithMarks(const txn::Key& key);
 
 // The last known place of a row that the statement's snapshot has.
 struct RowTrail {

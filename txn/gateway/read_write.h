@@ -55,6 +55,7 @@ class ReadWrite final : public Transaction {
   const Timeline* timeline() const override { return timeline_ ? &*timeline_ : nullptr; }
 
   runtime::Task<absl::StatusOr<ReadResult>> Read(ReadQuery query) override;
+  runtime::Timestamp newest_read() const override { return reads_.newest(); }
   void Foresee(std::vector<Lock> locks) override;
   void LimitLockWaits(runtime::Duration limit, absl::Status error) override;
   void Speculate(Speculation speculation) override;

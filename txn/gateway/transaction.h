@@ -136,6 +136,8 @@ class Transaction {
   runtime::Task<absl::StatusOr<Values>> Get(std::vector<Key> keys, std::optional<LockMode> lock,
                                             AtConflict at_conflict = AtConflict::kWait);
   runtime::Task<absl::StatusOr<ScanPage>> Scan(ScanQuery query, std::optional<LockMode> lock);
+  // No version that the reads so far have returned is newer than this, unless it was read ahead.
+  virtual runtime::Timestamp newest_read() const = 0;
 
   // Announces locks on single keys that will be needed soon. The next read of keys takes them too,
   // so that LockExistence() and the commit need no round trip for them.

@@ -149,13 +149,14 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
   for (const auto& [attribute, variable] : frame.variables) below.attributes.Add(attribute);
 
   Step input = StartWith(Build(*node.input, below), layout);
-  // A change of a row that is named by its key alone needs no snapshot: the scan can lock and read
-  // it. The statement then acts as if it had begun when it got the lock, so nothing else in it may
-  // read the snapshot. That also locks an absent key, which a locking clause is expected not to do.
+  // A change of a row that is named by its key alone needs no recheck: the scan can lock and read
+  // it at once, if nothing else in the statement reads the snapshot. That also locks an absent key,
+  // which a locking clause is expected not to do.
   if (auto* const scan = std::get_if<ScanPlan>(&input.plan->node);
       scan != nullptr && rechecks && node.for_change && ReadsOneRow(*scan) &&
       scan->filter == nullptr && !ReadsOtherRows(&binding_)) {
-    scan->lock = node.lock;
+    scan->lock =
+        node.lock == RowLock::kDelete ? RowLock::kDeleteSameRow : RowLock::kExclusiveSameRow;
     scan->hashed = nullptr;
     return input;
   }

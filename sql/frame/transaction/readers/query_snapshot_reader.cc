@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "txn/gateway/session_errors.h"
 
@@ -167,8 +169,42 @@ Task<absl::StatusOr<T>> QuerySnapshotReader::InSnapshot(absl::Status allowed, Ca
   co_return co_await call(&rows);
 }
 
+Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetSameRows(std::vector<txn::Key> keys,
+                                                                   RowLock lock) {
+  // After a wrong guess, the next attempt would take whichever row has the key by then.
+  if (core_.transaction.speculates()) underlying().Speculate({.follows_writers = true});
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await LockingReader::Get(keys, lock));
+  if (underlying().newest_read() <= read_at_) co_return values;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!values[i].has_value()) continue;
+    CO_ASSIGN_OR_RETURN(const bool same, co_await HasSameRow(std::move(keys[i])));
+    if (!same) values[i].reset();
+  }
+  co_return values;
+}
+
+Task<absl::StatusOr<bool>> QuerySnapshotReader::HasSameRow(txn::Key key) {
+  // The row may be that of a commit which is only proposed, and whose marks are not stored yet.
+  CO_RETURN_IF_ERROR(co_await core_.transaction.ConfirmReads());
+  storage::VersionQuery since{
+      .ranges = {RowWithMarks(key)}, .after = read_at_, .with_previous = true};
+  CO_ASSIGN_OR_RETURN(const storage::VersionPage page, co_await ScanVersions(std::move(since)));
+  const auto is_update = [](const storage::KeyVersion& version) {
+    return version.value.has_value() && version.previous.has_value();
+  };
+  if (!page.rest && std::ranges::all_of(page.versions, is_update)) co_return true;
+  std::vector<txn::Key> keys = {key};
+  CO_ASSIGN_OR_RETURN(const txn::Values old, co_await Get(std::move(keys), RowLock::kPlain));
+  if (!old.front().has_value()) co_return false;
+  std::vector<RowTrail> trails = {{.key = key}};
+  const Table* const table = core_.catalog.current()->FindTable(TableOfKey(key));
+  CO_RETURN_IF_ERROR((co_await FollowTrails(this, table, &trails)).status());
+  co_return !trails.front().deleted && trails.front().key == key;
+}
+
 Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::Get(std::vector<txn::Key> keys,
                                                            RowLock lock) {
+  if (WantsSameRow(lock)) return GetSameRows(std::move(keys), lock);
   std::optional<absl::Status> allowed = MayReadSnapshot(keys, lock);
   if (!allowed.has_value()) return LockingReader::Get(std::move(keys), lock);
   auto read = [keys = std::move(keys)](RowAccess* rows) mutable {

@@ -69,6 +69,10 @@ class QuerySnapshotReader final : public LockingReader {
   // Runs `call`, which makes one read of the RowAccess that it gets, on the query's snapshot.
   template <typename T, typename Call>
   runtime::Task<absl::StatusOr<T>> InSnapshot(absl::Status allowed, Call call);
+  // Implements Get() for the locks of WantsSameRow().
+  runtime::Task<absl::StatusOr<txn::Values>> GetSameRows(std::vector<txn::Key> keys, RowLock lock);
+  // Whether the newest row at this locked key is a version of the snapshot's row there.
+  runtime::Task<absl::StatusOr<bool>> HasSameRow(txn::Key key);
 
   // These do the two steps that altered_tables.h describes, for the tables that still need them.
   runtime::Task<absl::Status> LockAlteredTables();
