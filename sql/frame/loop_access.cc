@@ -101,6 +101,24 @@ void LoopRows::NoteFound(absl::string_view key, absl::string_view value, Hold ho
   inputs.NoteUntracedLock();
 }
 
+bool LoopRows::NotesCheckLocks(RowLock lock) const {
+  return lock != RowLock::kPlain && frame_.session().inputs.repeating() && rows_->takes_snapshots();
+}
+
+void LoopRows::NoteCheckLocks(absl::Span<const txn::Key> keys, RowLock lock) const {
+  // HoldOf() covers the rows that are locked exclusively.
+  if (!NotesCheckLocks(lock) || ModeOf(lock) >= txn::LockMode::kExclusive) return;
+  for (const txn::Key& key : keys)
+    frame_.session().inputs.NoteCheckLock({txn::PointRange(key), ModeOf(lock)});
+}
+
+void LoopRows::NoteCheckLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const {
+  if (!NotesCheckLocks(lock)) return;
+  for (const txn::ScanQuery& query : queries) {
+    if (!query.range.empty()) frame_.session().inputs.NoteCheckLock({query.range, ModeOf(lock)});
+  }
+}
+
 // Only the checks of constraints read without a read point, and they promise no order.
 bool LoopRows::IsExplicitLock(const txn::Key& key, RowLock lock) const {
   if (lock == RowLock::kPlain || lock == RowLock::kNone || read_point_ == nullptr ||
@@ -234,6 +252,7 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
+  NoteCheckLocks(keys, lock);
   Asked asked = ExplicitParts(keys, lock);
   const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);
   std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? keys : std::vector<txn::Key>();
@@ -250,6 +269,7 @@ Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(absl::MakeConstSpan(&query, 1)); !routed.ok())
     return RefusedRead{std::move(routed)};
+  NoteCheckLocks(absl::MakeConstSpan(&query, 1), lock);
   Asked asked = ExplicitParts(absl::MakeConstSpan(&query, 1), lock);
   const Hold hold = HoldOf(query.range.start, lock);
   if (measured_ != nullptr) return MeasuredScan(std::move(query), lock, std::move(asked));
@@ -262,6 +282,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
   if (absl::Status routed = CheckRoute(queries); !routed.ok())
     return RefusedRead{std::move(routed)};
   if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
+  NoteCheckLocks(queries, lock);
   Asked asked = ExplicitParts(queries, lock);
   Hold hold = queries.empty() ? Hold::kNothing : HoldOf(queries.front().range.start, lock);
   // The output of a program does not name the rows.
@@ -282,6 +303,7 @@ Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn:
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
+  NoteCheckLocks(keys, RowLock::kExistence);
   return Read(rows_->LockExistence(std::move(keys)));
 }
 

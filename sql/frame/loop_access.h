@@ -83,6 +83,10 @@ class LoopRows final : public RowAccess {
   // `key` is the first one of the read.
   Hold HoldOf(const txn::Key& key, RowLock lock) const;
   void NoteFound(absl::string_view key, absl::string_view value, Hold hold) const;
+  // These tell a replay at a weaker level about the locks that guard the result of a check.
+  bool NotesCheckLocks(RowLock lock) const;
+  void NoteCheckLocks(absl::Span<const txn::Key> keys, RowLock lock) const;
+  void NoteCheckLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const;
   // The parts of a read, in order, with nullopt where no locking clause asks for the lock. It is
   // empty if none does.
   using Asked = std::vector<std::optional<txn::ScanQuery>>;

@@ -240,7 +240,7 @@ Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
 
 Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {
   KeptValues values(&session().database, &block_.log(), &step_, block_.is_explicit());
-  VoidSteps void_steps(&block_.log(), &values, &transaction());
+  VoidSteps void_steps(&session().database, &block_.log(), &values, &transaction());
   // Nothing is logged during a replay, so the steps stay in place.
   for (LoggedStep& step : block_.log().steps()) {
     if (step.action.apply) {

@@ -64,10 +64,11 @@ txn::Key TableMark(const txn::Lock& lock, bool drew, Timestamp time, const txn::
 }
 
 // Whether a version that a search has found stems from one of the wanted holders.
-absl::StatusOr<bool> ShowsHolder(const txn::Key& key, const std::vector<txn::Lock>& locks,
-                                 Holders holders) {
+absl::StatusOr<bool> ShowsHolder(const storage::KeyVersion& version,
+                                 const std::vector<txn::Lock>& locks, Holders holders) {
+  const txn::Key& key = version.key;
   const txn::Key prefix = LockMarksOf(TableOfKey(key));
-  if (!key.starts_with(prefix)) return true;
+  if (!key.starts_with(prefix)) return holders != Holders::kDeleting || !version.value.has_value();
   storage::KeyReader mark(absl::ClippedSubstr(key, prefix.size()));
   RETURN_IF_ERROR(mark.ReadInt64({}).status());
   ASSIGN_OR_RETURN(const std::optional<bool> drew, mark.ReadBool({}));
@@ -178,6 +179,8 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
     traces.Add({LockMarksAt(table, since), storage::PrefixRange(LockMarksOf(table)).end});
     if (holders == Holders::kAll) {
       traces.Add(WithRowMarks(lock.range));
+    } else if (holders == Holders::kDeleting) {
+      traces.Add(RowWithMarks(start));
     } else {
       traces.Add(txn::PointRange(RowMark(start, /*drew=*/true)));
       traces.Add(txn::PointRange(RowMark(start, /*drew=*/holders == Holders::kDrawing)));
@@ -193,7 +196,7 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
   while (rest.has_value()) {
     CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await newest->ScanVersions(*rest));
     for (const storage::KeyVersion& version : page.versions) {
-      CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version.key, locks, holders));
+      CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version, locks, holders));
       if (shows) co_return true;
     }
     rest = std::move(page.rest);

@@ -82,9 +82,10 @@ class LockMarks : public TransactionPart {
 
 // The holders of a lock that a search is about.
 enum class Holders : uint8_t {
-  kDrawing,  // Those that have left a mark, and have drawn an id or read the clock under the lock.
-  kMarking,  // All that have left a mark.
-  kAll,      // Also those that have written a locked key.
+  kDrawing,   // Those that have left a mark, and have drawn an id or read the clock under the lock.
+  kMarking,   // All that have left a mark.
+  kAll,       // Also those that have written a locked key.
+  kDeleting,  // As kMarking, and those that have deleted or replaced a locked row.
 };
 
 // Whether such a holder of a lock that conflicts with one of `locks` has committed after `since`.

@@ -22,6 +22,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -31,6 +32,7 @@
 #include "sql/catalog/table.h"
 #include "sql/frame/results/traced_results.h"
 #include "sql/types/datum.h"
+#include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
 
 namespace sql {
@@ -104,6 +106,7 @@ class StepInputs {
     bool drew_anew = false;                    // It needed an ordered value that was not recorded.
     std::set<std::string> counters_used = {};  // The counters from which it has drawn.
     std::vector<txn::Key> locked_rows = {};    // The rows that it has found with an exclusive lock.
+    std::vector<txn::Lock> check_locks = {};   // The locks with which it has checked constraints.
   };
 
   explicit StepInputs(const runtime::Random& random) : random_(random) {}
@@ -148,6 +151,13 @@ class StepInputs {
   void NoteRow(absl::string_view key, absl::string_view value);
   // Announces that a repetition has found this row with an exclusive lock.
   void NoteLockedRow(txn::Key key);
+  // Announces that a repetition at a weaker level has taken this lock for a check.
+  // The list ends after kCheckLocksMax + 1 entries.
+  static constexpr size_t kCheckLocksMax = 10'000;
+  void NoteCheckLock(txn::Lock lock) {
+    std::vector<txn::Lock>& locks = run_.summary.check_locks;
+    if (locks.size() <= kCheckLocksMax) locks.push_back(std::move(lock));
+  }
   // These announce a lock whose other holders need not write. The first is for a locking clause and
   // for LOCK TABLE, and the second for any other, such as that of a large object.
   void NoteExplicitLock();

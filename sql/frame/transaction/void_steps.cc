@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -18,8 +20,10 @@ constexpr size_t kCheckedWritesMax = 10'000;
 
 }  // namespace
 
-VoidSteps::VoidSteps(BlockLog* log, KeptValues* values, SqlTransaction* attempt)
-    : values_(*values),
+VoidSteps::VoidSteps(LoopShared* database, BlockLog* log, KeptValues* values,
+                     SqlTransaction* attempt)
+    : database_(*database),
+      values_(*values),
       attempt_(*attempt),
       checks_locks_(std::ranges::count(log->steps(), LoggedStep::Fate::kLost, &LoggedStep::fate) >
                     0) {}
@@ -32,7 +36,9 @@ Task<absl::StatusOr<bool>> VoidSteps::MayLeaveOut(const LoggedStep* step) {
   }
   if (!attempt_.id().has_value()) co_return true;
   if (step->fate != LoggedStep::Fate::kLost || !checks_locks_) co_return false;
-  if (locked_rows_.empty()) co_return true;
+  CO_ASSIGN_OR_RETURN(const bool checks_held, co_await WereCheckLocksHeld(step->ran_after));
+  checks_locks_ = !checks_held;
+  if (checks_held || locked_rows_.empty()) co_return checks_locks_;
   // A new key is locked too. Another holder may have inserted it, and have deleted it again.
   const txn::WriteBuffer& writes = *attempt_.writes();
   if (writes.writes().size() > kCheckedWritesMax) co_return false;
@@ -44,9 +50,29 @@ Task<absl::StatusOr<bool>> VoidSteps::MayLeaveOut(const LoggedStep* step) {
   co_return checks_locks_;
 }
 
+Task<absl::StatusOr<bool>> VoidSteps::WereCheckLocksHeld(runtime::Timestamp since) {
+  // An update does not conflict with the lock on a parent's existence.
+  std::map<Holders, std::vector<txn::Lock>> searches;
+  for (txn::Lock& lock : std::exchange(check_locks_, {})) {
+    const bool of_parent = lock.mode == txn::LockMode::kExistence;
+    searches[of_parent ? Holders::kDeleting : Holders::kAll].push_back(std::move(lock));
+  }
+  for (auto& [holders, locks] : searches) {
+    absl::StatusOr<bool> held =
+        co_await HasOtherHolder(&database_, std::move(locks), since, holders);
+    if (absl::IsOutOfRange(held.status())) co_return true;  // The history is gone.
+    if (!held.ok() || *held) co_return held;
+  }
+  co_return false;
+}
+
 void VoidSteps::NoteRepeated(const LoggedStep& step, const StepInputs::Summary& summary) {
-  if (step.inputs.reads.untraced) checks_locks_ = false;
+  if (step.inputs.reads.untraced ||
+      check_locks_.size() + summary.check_locks.size() > StepInputs::kCheckLocksMax) {
+    checks_locks_ = false;
+  }
   if (!checks_locks_) return;
+  check_locks_.insert(check_locks_.end(), summary.check_locks.begin(), summary.check_locks.end());
   locked_rows_.insert(locked_rows_.end(), summary.locked_rows.begin(), summary.locked_rows.end());
   const txn::WriteBuffer* const writes = attempt_.writes();
   if (writes == nullptr || writes->empty()) return;

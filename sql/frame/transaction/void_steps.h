@@ -6,6 +6,7 @@
 //   - if the block holds no lock before it; or
 //   - if it was rolled back after an error that the loss of the attempt has caused, the earlier
 //     steps hold no explicit lock, and their rows have no version or mark that is newer than it.
+//     Nor may another transaction have changed what their checks of constraints had locked.
 //
 // Owner:       one replay, on the session's loop.
 #ifndef SQL_FRAME_TRANSACTION_VOID_STEPS_H_
@@ -15,10 +16,13 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/block_log.h"
 #include "sql/frame/transaction/kept_values.h"
 #include "sql/frame/transaction/sql_transaction.h"
 #include "sql/frame/transaction/step_inputs.h"
+#include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
 
 namespace sql {
@@ -26,7 +30,7 @@ namespace sql {
 class VoidSteps {
  public:
   // The arguments must outlive this object.
-  VoidSteps(BlockLog* log, KeptValues* values, SqlTransaction* attempt);
+  VoidSteps(LoopShared* database, BlockLog* log, KeptValues* values, SqlTransaction* attempt);
 
   // Call this before each logged step, in order.
   runtime::Task<absl::StatusOr<bool>> MayLeaveOut(const LoggedStep* step);
@@ -34,10 +38,15 @@ class VoidSteps {
   void NoteRepeated(const LoggedStep& step, const StepInputs::Summary& summary);
 
  private:
+  // Whether another transaction may have held one of `check_locks_` after `since`. Clears them.
+  runtime::Task<absl::StatusOr<bool>> WereCheckLocksHeld(runtime::Timestamp since);
+
+  LoopShared& database_;
   KeptValues& values_;
   SqlTransaction& attempt_;
-  bool checks_locks_;                  // A step may still be left out although locks are held.
-  std::vector<txn::Key> locked_rows_;  // Those that have not been checked yet.
+  bool checks_locks_;                   // A step may still be left out although locks are held.
+  std::vector<txn::Key> locked_rows_;   // Those that have not been checked yet.
+  std::vector<txn::Lock> check_locks_;  // The same.
 };
 
 }  // namespace sql
