@@ -129,11 +129,11 @@ Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
   co_return std::make_shared<const Catalog>(version, ObjectSet().With(objects));
 }
 
-Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction) {
-  CO_ASSIGN_OR_RETURN(
-      const txn::Values values,
-      co_await transaction->Get({SystemPrefix(SystemRows::kCatalogVersion)},
-                                txn::LockMode::kExclusive, txn::AtConflict::kWaitLast));
+Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction,
+                                                 txn::LockMode mode) {
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await transaction->Get({SystemPrefix(SystemRows::kCatalogVersion)}, mode,
+                                                txn::AtConflict::kWaitLast));
   co_return VersionIn(values);
 }
 

@@ -35,7 +35,8 @@ runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> ReadCatalog(
     const Builtins* builtins);
 
 // Locks the version row without wounding its holder. This must be the transaction's last lock.
-runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(txn::Transaction* transaction);
+runtime::Task<absl::StatusOr<CatalogVersion>> LockVersion(
+    txn::Transaction* transaction, txn::LockMode mode = txn::LockMode::kExclusive);
 // The same, but also locks all lease rows, and stores their content in `holders`.
 runtime::Task<absl::StatusOr<CatalogVersion>> LockVersionAndLeases(txn::Transaction* transaction,
                                                                    LeaseEnds* holders);

@@ -87,6 +87,7 @@ struct SchemaEdit {
   // A routine whose body should be checked in the new catalog.
   std::optional<ObjectId> new_body = {};
   std::vector<ErrorReport> notices = {};
+  bool skips = false;  // IF EXISTS or IF NOT EXISTS has left something out.
   // The level that `changes` need. EditSchema() adds what their records show. A statement adds only
   // what has no field of its own.
   LevelNeed need = {};

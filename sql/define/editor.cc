@@ -252,10 +252,15 @@ void Editor::Notice(std::string message, std::string detail) {
       {sqlstate::kSuccessfulCompletion, std::move(message), std::move(detail)});
 }
 
+void Editor::Skip(const std::string& reason) {
+  Notice(reason + ", skipping");
+  result_.skips = true;
+}
+
 absl::Status Editor::SkipIf(bool skip, const absl::Status& error) {
   if (!skip || HasState(error, sqlstate::kInsufficientPrivilege)) return error;
   const ErrorReport report = ReportOf(error);
-  Notice(report.message + ", skipping");
+  Skip(report.message);
   // As in PostgreSQL, only the notice of a duplicate keeps its SQLSTATE.
   if (report.message.ends_with("already exists")) result_.notices.back().sqlstate = report.sqlstate;
   return absl::OkStatus();

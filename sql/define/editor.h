@@ -101,6 +101,8 @@ class Editor {
 
   SchemaEdit& result() { return result_; }
   void Notice(std::string message, std::string detail = {});
+  // Tells the client that IF EXISTS or IF NOT EXISTS leaves something out, and why.
+  void Skip(const std::string& reason);
   // Implements IF EXISTS and IF NOT EXISTS: if `skip` is set, turns an error into a notice.
   absl::Status SkipIf(bool skip, const absl::Status& error);
 

@@ -73,8 +73,8 @@ absl::Status Apply(const ChangePolicy& written, Editor* editor) {
   std::vector<Policy> policies = table.row_security.policies;
   const auto policy = std::ranges::find(policies, written.name, &Policy::name);
   if (policy == policies.end() && written.kind == Kind::kDrop && written.if_exists) {
-    editor->Notice(absl::StrCat("policy ", Quoted(written.name), " for relation ",
-                                Quoted(table.name), " does not exist, skipping"));
+    editor->Skip(absl::StrCat("policy ", Quoted(written.name), " for relation ", Quoted(table.name),
+                              " does not exist"));
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(editor->rights().RequireOwner(table));

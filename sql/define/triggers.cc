@@ -338,9 +338,8 @@ absl::Status Apply(const syntax::DropTrigger& written, Editor* editor) {
   absl::Status exists = RequireTrigger(*found->table, written.name);
   if (!exists.ok() && !written.if_exists) return exists;
   if (!exists.ok()) {
-    editor->Notice(absl::StrCat("trigger ", Quoted(written.name), " for relation ",
-                                Quoted(absl::StrJoin(written.table, ".")),
-                                " does not exist, skipping"));
+    editor->Skip(absl::StrCat("trigger ", Quoted(written.name), " for relation ",
+                              Quoted(absl::StrJoin(written.table, ".")), " does not exist"));
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*found->table));

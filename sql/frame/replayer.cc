@@ -314,7 +314,8 @@ void Replayer::StepOfBlock::Log(const absl::Status& status) {
   // Such a step has left nothing in the transaction, and relies on none of its locks.
   // But a replay takes back all sequence values since the first logged step.
   const bool drew = !step_.inputs.sequence_values.empty() || !step_.inputs.calls.empty();
-  if (!block_.begun() && kind != StepKind::kPortal && !(drew && HasSteps(&log))) return;
+  const bool has_read = block_.begun() || transaction().uses_names();
+  if (!has_read && kind != StepKind::kPortal && !(drew && HasSteps(&log))) return;
   if (!status.ok() && traced().seen()) {
     log.Drop("a statement failed after it had sent rows");
   } else if (!status.ok() && IsAccident(status, &experiments())) {

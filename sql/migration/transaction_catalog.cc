@@ -120,6 +120,32 @@ TransactionCatalog::Usage& TransactionCatalog::Watch(TableId id) {
   return *uses_.insert(found, usage);
 }
 
+void TransactionCatalog::UseNames(ObjectId database, std::set<std::string> names) {
+  database_of_names_ = database;
+  used_names_.merge(names);
+}
+
+absl::Status TransactionCatalog::CheckNamesAgainst(const Catalog& newest) const {
+  const auto is_used = [this](const ObjectName& name) {
+    return (name.database == ObjectId() || name.database == database_of_names_) &&
+           (name.schema.empty() || used_names_.contains(std::string(name.schema))) &&
+           used_names_.contains(std::string(name.name));
+  };
+  for (const auto& [id, object] : newest.objects().ChangesSince(committed_->objects())) {
+    // The revision of a used object has been checked. This transaction's build may have raised it.
+    if (RevisionIn(*committed_, id) == RevisionIn(newest, id) ||
+        std::ranges::binary_search(uses_, id, {}, &Usage::id)) {
+      continue;
+    }
+    for (const Object* version : {committed_->Find(id), object.get()}) {
+      if (version == nullptr || std::ranges::none_of(NamesOf(*version), is_used)) continue;
+      return absl::AbortedError(
+          absl::StrCat("another transaction changed the definition of \"", version->name, "\""));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status TransactionCatalog::Changed(TableId id) const {
   const Object* const object = committed_->Find(id);
   return absl::AbortedError(
@@ -154,6 +180,7 @@ absl::Status TransactionCatalog::Rebase(std::shared_ptr<const Catalog> newest) {
   for (const Usage& usage : uses_) {
     if (RevisionIn(*newest, usage.id) != usage.revision) return Changed(usage.id);
   }
+  if (uses_names()) RETURN_IF_ERROR(CheckNamesAgainst(*newest));
   if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
   if (!edited_ids_.empty() || !regranted_ids_.empty()) RETURN_IF_ERROR(CheckAclsAgainst(*newest));
   const Edits edits{committed_, edited_};
@@ -281,7 +308,7 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transacti
     co_return written;
   }
   AfterCommit(absl::AbortedError("the transaction was reopened"));
-  if (uses_.empty()) co_return Timestamp::Max();
+  if (uses_.empty() && !uses_names()) co_return Timestamp::Max();
   // TX-NO-WRITES: the timestamp may be in the past, but not before a definition that was used.
   if (advanced_ && transaction->writes().empty()) {
     CO_RETURN_IF_ERROR(co_await transaction->HoldLocksThrough(catalogs_.truetime().Now().latest));
@@ -311,12 +338,13 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
       if (usage.relied_on) CO_RETURN_IF_ERROR(kept->CheckKeeps(usage.id));
     }
     lease = CommitLease{std::move(kept->catalog), kept->through};
-  } else if (transaction->writes().bytes() <= kLeasedBytesMax &&
+  } else if (!uses_names() && transaction->writes().bytes() <= kLeasedBytesMax &&
              leased_commits_++ < kLeasedCommitsMax) {
     lease = catalogs_.LeaseCommit(objects);
   }
   if (!lease) {
     CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
+    if (uses_names()) CO_RETURN_IF_ERROR(co_await LockNames(transaction));
     co_return Timestamp::Max();
   }
   in_flight_ = std::move(lease->in_flight);
@@ -346,6 +374,16 @@ Task<absl::Status> TransactionCatalog::LockDefinitions(txn::Transaction* transac
     if (object->revision != stored[i].revision) co_return Changed(stored[i].id);
   }
   co_return absl::OkStatus();
+}
+
+// A lease protects only objects that exist. The lock of the version row keeps a name free too.
+Task<absl::Status> TransactionCatalog::LockNames(txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await transaction->LockWrites());
+  CO_ASSIGN_OR_RETURN(const CatalogVersion last,
+                      co_await LockVersion(transaction, txn::LockMode::kShared));
+  if (last.version != committed_->version()) CO_RETURN_IF_ERROR(co_await Refresh());
+  if (last.version == committed_->version()) co_return absl::OkStatus();
+  co_return absl::AbortedError("the catalog changed during the commit");
 }
 
 // SC-TAKEOVER. Below level 2 it only checks a change of roles against the newest rows.

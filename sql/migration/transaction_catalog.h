@@ -6,7 +6,8 @@
 // it.
 //
 // Errors:      ABORTED if another transaction has changed a used object, has taken the name of an
-//              edited object, or has changed an object that depends on an edited one.
+//              edited object, or has changed an object that depends on an edited one or has a
+//              name that UseNames() has listed.
 // Concurrency: one loop, one call at a time.
 #ifndef SQL_MIGRATION_TRANSACTION_CATALOG_H_
 #define SQL_MIGRATION_TRANSACTION_CATALOG_H_
@@ -62,6 +63,10 @@ class TransactionCatalog : public TransactionPart {
   // For an object that a plan may come to use. A change of it aborts the transaction too, but a
   // region that is cut off need not keep it (SC-REGION).
   Usage& Watch(TableId id);
+  // Declares that a statement relies on what these names stand for in the database, or on their
+  // absence. Any of them may be a schema, and any the name of an object in such a schema.
+  void UseNames(ObjectId database, std::set<std::string> names);
+  bool uses_names() const { return !used_names_.empty(); }
   // For a transaction that has had no effect and holds no lock.
   void ForgetUses() { uses_.clear(); }
 
@@ -106,12 +111,14 @@ class TransactionCatalog : public TransactionPart {
 
   absl::Status Changed(TableId id) const;
   absl::Status CheckStandby() const;
+  absl::Status CheckNamesAgainst(const Catalog& newest) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
   absl::Status CheckAclsAgainst(const Catalog& newest) const;
   absl::Status Rebase(std::shared_ptr<const Catalog> newest);
   CatalogChanges changes() const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitions(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockDefinitions(txn::Transaction* transaction);
+  runtime::Task<absl::Status> LockNames(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockAndTakeOver(txn::Transaction* transaction, bool takes_over);
   absl::Status WriteRecords(txn::Transaction* transaction, uint64_t build_claim,
                             bool uses_legacy_rows, Announcement* change);
@@ -123,6 +130,8 @@ class TransactionCatalog : public TransactionPart {
   absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
   bool advanced_ = false;                  // The transaction has moved to a newer catalog.
   std::optional<LegacyRows> legacy_rows_;  // Those that `committed_` includes.
+  ObjectId database_of_names_;
+  std::set<std::string> used_names_;
   // The objects and names of all calls of Change() so far, since a rollback can bring any back.
   std::set<TableId> edited_ids_;
   std::set<Name> edited_names_;

@@ -7,12 +7,16 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
 #include "runtime/random.h"
@@ -38,6 +42,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/plan/planner.h"
 #include "sql/roles/passwords.h"
+#include "sql/syntax/lexeme.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
@@ -346,6 +351,32 @@ Task<absl::StatusOr<SchemaStep>> FireBeforeTruncate(Frame* frame, SchemaStep ste
   co_return step;
 }
 
+// SC-VERSIONED: what IF EXISTS or IF NOT EXISTS has found out must hold at the commit. Each word of
+// the statement counts as a name, which covers all kinds of objects and their parts.
+void UseNamesOfStatement(Frame* frame) {
+  using enum syntax::Lexeme::Kind;
+  constexpr size_t kNameBytesMax = 63;
+  const NameScope& scope = frame->catalog().scope();
+  std::set<std::string> names(scope.search_path.begin(), scope.search_path.end());
+  names.insert(frame->user());
+  const absl::string_view text = frame->statement().Text();
+  for (std::string_view rest(text.data(), text.size()); !rest.empty();) {
+    const syntax::Lexeme lexeme = syntax::FirstLexeme(rest, {});
+    rest.remove_prefix(lexeme.text.size());
+    if (lexeme.kind != kWord && lexeme.kind != kQuotedName) continue;
+    const std::string written(lexeme.text);
+    std::string name =
+        lexeme.kind == kWord
+            ? absl::AsciiStrToLower(written)
+            : absl::StrReplaceAll(written.substr(1, written.size() - 2), {{"\"\"", "\""}});
+    size_t end = std::min(name.size(), kNameBytesMax);
+    while (end < name.size() && (name[end] & 0xc0) == 0x80) --end;  // Do not cut a character.
+    name.resize(end);
+    names.insert(std::move(name));
+  }
+  frame->transaction()->UseNames(scope.database, std::move(names));
+}
+
 absl::Status CheckNewBody(Frame* frame, ObjectId id) {
   if (frame->Setting("check_function_bodies") != "on") return absl::OkStatus();
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
@@ -381,6 +412,8 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
   }
   for (const TableId table : step.edit.truncated)
     CO_RETURN_IF_ERROR(co_await RecordWrittenRows(frame, table));
+  if (step.edit.skips && frame->transaction()->isolation() == Isolation::kSerializable)
+    UseNamesOfStatement(frame);
   session.inputs.NoteObjectIds(step.ids_to_keep);
   CO_RETURN_IF_ERROR(co_await VacateDatabases(&step, statement, &session.database, frame));
   std::ranges::copy(step.edit.notices, std::back_inserter(frame->notices()));

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,6 +95,11 @@ class SqlTransaction final : public RowAccess {
   bool queried() const { return queried_; }
   // Declares that a statement relies on this definition. Reading or writing a table implies that.
   void Use(TableId object) { core_.Use(object); }
+  // The same for names that may stand for nothing. See TransactionCatalog::UseNames().
+  void UseNames(ObjectId database, std::set<std::string> names) {
+    core_.catalog.UseNames(database, std::move(names));
+  }
+  bool uses_names() const { return core_.catalog.uses_names(); }
   // Call after each read of a plan that outlives its statement. Fails with ABORTED if one of its
   // tables has changed, because the rows may be gone.
   runtime::Task<absl::Status> CheckReadsOf(const PlannedStatement* plan);
