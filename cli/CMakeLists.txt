@@ -1,6 +1,7 @@
 find_path(LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)
 find_library(LIBPQ pq REQUIRED)
 find_library(LIBEDIT edit REQUIRED)
+find_package(ZLIB REQUIRED)
 find_library(LIBTOML tomlplusplus REQUIRED)
 find_library(LIBXLSXWRITER xlsxwriter REQUIRED)
 
@@ -104,10 +105,14 @@ add_floor(
     migrate/schema_copy.cc
     migrate/side.cc
     client/backup_list.cc
+    commands/debug_command.cc
+    debug/debug_views.cc
+    debug/gather_debug.cc
+    debug/tar_file.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server workload/checker
          workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
-           ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER})
+           ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
 if(TARGET cli_headers)
   target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})

@@ -36,6 +36,7 @@ std::unique_ptr<Command> MakeChangesCommand();
 std::unique_ptr<Command> MakeCheckCommand();
 std::unique_ptr<Command> MakeRepairCommand();
 std::unique_ptr<Command> MakeCommitWaitCommand();
+std::unique_ptr<Command> MakeDebugCommand();
 std::unique_ptr<Command> MakeDemoCommand();
 std::unique_ptr<Command> MakeFinalizeCommand();
 std::unique_ptr<Command> MakeGenerateCommand();

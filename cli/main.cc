@@ -57,6 +57,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeRestoreCommand());
   commands.push_back(MakeFinalizeCommand());
   commands.push_back(MakeRecoverCommand());
+  commands.push_back(MakeDebugCommand());
   commands.push_back(MakeBankCommand());
   commands.push_back(MakeTpccCommand());
   commands.push_back(MakePaperCommand());

@@ -32,17 +32,19 @@ LogField::LogField(absl::string_view field_name, double number)
 LogField::LogField(absl::string_view field_name, bool flag)
     : name(field_name), value(flag ? "true" : "false") {}
 
+void AppendLogField(const LogField& field, std::string* line) {
+  // Values may come from users. Only printable ASCII reaches the terminal that shows the log.
+  const bool plain = !field.value.empty() && std::ranges::all_of(field.value, [](char c) {
+    return c > ' ' && c <= '~' && c != '"' && c != '=' && c != '\\';
+  });
+  absl::StrAppend(line, " ", field.name, "=",
+                  plain ? field.value : absl::StrCat("\"", absl::CEscape(field.value), "\""));
+}
+
 std::string FormatLogLine(Severity severity, absl::string_view event,
                           std::initializer_list<LogField> fields) {
   std::string line = absl::StrCat(SeverityName(severity), " ", event);
-  for (const LogField& field : fields) {
-    // Values may come from users. Only printable ASCII reaches the terminal that shows the log.
-    const bool plain = !field.value.empty() && std::ranges::all_of(field.value, [](char c) {
-      return c > ' ' && c <= '~' && c != '"' && c != '=' && c != '\\';
-    });
-    absl::StrAppend(&line, " ", field.name, "=",
-                    plain ? field.value : absl::StrCat("\"", absl::CEscape(field.value), "\""));
-  }
+  for (const LogField& field : fields) AppendLogField(field, &line);
   return line;
 }
 

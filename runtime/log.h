@@ -48,6 +48,8 @@ class Log {
 // Formats a line as `severity event name=value name="two words"`, without a timestamp or newline.
 std::string FormatLogLine(Severity severity, absl::string_view event,
                           std::initializer_list<LogField> fields);
+// Appends a blank and one field in that form.
+void AppendLogField(const LogField& field, std::string* line);
 
 }  // namespace runtime
 

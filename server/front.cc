@@ -78,6 +78,7 @@ Task<void> Front::Open() {
   co_await forwarding_.Open(loops_.databases());
   clients_.UseSessionLoops(loops_.databases());
   services_.sessions.Start(loops_.databases());
+  services_.reports.Start(options_.report);
   services_.monitor.Start(options_.monitor, &database_);
   if (!options_.console) co_return;
   console_.emplace(BaseOfConsole(), options_.clients.access, options_.clients.secret);
@@ -100,6 +101,7 @@ Task<void> Front::Close(runtime::Duration grace) {
   co_await http_.Close();
   if (console_) co_await console_->Close();
   services_.sessions.Close();
+  services_.reports.Close();
   co_await services_.monitor.Close();
   co_await backups_.Close();
   co_await forwarding_.Close();

@@ -34,6 +34,7 @@ struct FrontOptions {
   sql::wire::ClientServerOptions clients;
   HttpServerOptions http;
   MonitorOptions monitor;
+  ReportOptions report;
   sql::backup::BackupOptions backup;
   std::optional<sql::AuditOptions> audit;  // Without them, the node records nothing.
   bool console = true;

@@ -9,6 +9,7 @@
 
 #include "runtime/executor.h"
 #include "server/cluster_views.h"
+#include "server/debug/node_reports.h"
 #include "server/experiments/faults.h"
 #include "server/monitor/monitor.h"
 #include "server/monitor/session_calls.h"
@@ -31,6 +32,7 @@ struct NodeServices final : sql::ClusterServices {
         views(own_world, own_directory, master, own_views),
         monitor(own_world, own_directory, master, &views),
         sessions(own_world, own_directory),
+        reports(own_world, own_directory),
         shards(master) {}
 
   // `frame` runs on a node, as every caller of NodeBuiltins() does.
@@ -46,6 +48,7 @@ struct NodeServices final : sql::ClusterServices {
   ClusterViews views;
   Monitor monitor;
   SessionCalls sessions;
+  NodeReports reports;
   shardmaster::ShardFunctions shards;
   const sql::backup::BackupService* backups = nullptr;  // Set before any session starts.
 };

@@ -509,6 +509,8 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.console = node->options_.console;
   options.front.monitor = {std::bind_front(&ReadMachineUse, node->options_.data),
                            node->options_.data};
+  options.front.report = {.settings = node->options_.shown_settings,
+                          .read_log = [world] { return world->RecentLog(); }};
   options.front.database.samples_timelines = true;
   options.front.round_trips = node->options_.round_trips;
   options.front.database.workspace = &node->workspace_;

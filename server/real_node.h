@@ -95,6 +95,7 @@ struct RealNodeOptions {
   std::function<bool()> stopped = [] { return false; };
   // If empty, the log goes to standard error.
   std::string log_file;
+  std::string shown_settings;  // See ReportOptions::settings.
 };
 
 // Checks each number, address and secret on its own, without I/O. Create() calls it too.

@@ -32,6 +32,7 @@
 #include "runtime/real/process/service_manager.h"
 #include "runtime/status_macros.h"
 #include "server/real_node.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/wire/access_rules.h"
 #include "workload/checker/utf8.h"
 
@@ -91,6 +92,22 @@ ConfigType ConfigTypeOf(const CLI::Option& option) {
   if (option.get_items_expected_max() > 1) return ConfigType::kList;
   if (type == "PATH") return ConfigType::kPath;
   return type == "INT" || type == "UINT" ? ConfigType::kInteger : ConfigType::kText;
+}
+
+// Returns a line for each flag, with the value that it has after the configuration file.
+std::string SettingsToShow(const CLI::App& start) {
+  std::string lines;
+  for (const CLI::Option* const option : start.get_options()) {
+    const std::string& name = option->get_lnames().front();
+    if (name == "help") continue;
+    std::string value =
+        option->empty() ? option->get_default_str() : absl::StrJoin(option->results(), ", ");
+    if (option->empty() && option->get_items_expected_max() == 0) value = "false";
+    if (option->get_type_name() == "SECRET" && !value.empty()) value = sql::syntax::kHiddenValue;
+    absl::StrAppend(&lines, name, " = ", absl::CEscape(value), option->empty() ? " (default)" : "",
+                    "\n");
+  }
+  return lines;
 }
 
 class StartCommand final : public Command {
@@ -434,6 +451,7 @@ int StartCommand::Run() {
     return Refuse(absl::InvalidArgumentError("--round-trips needs --region and --experiments"));
   EscapeZone();
   options_.console = !no_console_;
+  options_.shown_settings = SettingsToShow(*start_);
   const bool in_foreground = options_.log_file.empty() && UsesTerminal();
   WatchForInterrupts(in_foreground ? HangUp::kInterrupts : HangUp::kAsksToReload);
   real::QueueStandardStreams();

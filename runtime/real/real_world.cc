@@ -233,6 +233,7 @@ runtime::Network& RealWorld::network() { return *parts_->network; }
 runtime::Datagrams& RealWorld::datagrams() { return parts_->datagrams; }
 leveldb::Env& RealWorld::files() { return parts_->files; }
 runtime::Blocking& RealWorld::blocking() { return *parts_->helpers; }
+std::string RealWorld::RecentLog() { return parts_->log->Recent(); }
 runtime::Log& RealWorld::log() { return *parts_->log; }
 runtime::ClusterLevel& RealWorld::level() { return parts_->level; }
 runtime::Metrics& RealWorld::metrics() { return parts_->metrics; }

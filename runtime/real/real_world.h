@@ -85,6 +85,8 @@ class RealWorld final : public runtime::World {
   // The port this node listens on; 0 if it does not.
   int port() const;
   Keyring& keyring();
+  // Returns the last lines of the log (text_log.h). Any thread may call it.
+  std::string RecentLog();
   // Call it from one loop only.
   runtime::ProcessorTime ReadProcessorTime();
   // Completes a handshake with the node at `address`, and returns its edition. The errors are those

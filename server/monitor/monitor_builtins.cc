@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
+#include "server/debug/node_reports.h"
 #include "server/monitor/history.h"
 #include "server/monitor/statement_views.h"
 #include "server/node_services.h"
@@ -195,7 +196,7 @@ sql::Builtins WithMonitoring(sql::Builtins base) {
   return sql::ExtendBuiltins(std::move(base),
                              {{"Schema isochron", kMonitorFunctions, "isochron"},
                               {"Session and server", StatementFunctions()}},
-                             {kMonitorViews, StatementViews()});
+                             {kMonitorViews, NodeReports::Views(), StatementViews()});
 }
 
 }  // namespace server

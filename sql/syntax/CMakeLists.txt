@@ -34,5 +34,6 @@ add_floor(
     convert_search.cc
     secret_text.cc
     convert_subscription.cc
+    statement_shape.cc
   FLOORS storage sql/types
   PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

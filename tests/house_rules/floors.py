@@ -43,6 +43,7 @@ LIBRARY_HOMES = [
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
     ("xlsxwriter.h", {"cli"}),
+    ("zlib.h", {"cli"}),
 ]
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.

@@ -225,7 +225,11 @@ absl::StatusOr<std::shared_ptr<OutputQueue>> OutputQueue::ToFile(const std::stri
       new OutputQueue(std::make_shared<Writer>(std::move(file), path)));
 }
 
-void OutputQueue::AddLogLine(absl::string_view line) { writer_->Add(WithTime(line), kBytesMax); }
+std::string OutputQueue::AddLogLine(absl::string_view line) {
+  std::string text = WithTime(line);
+  writer_->Add(text, kBytesMax);
+  return text;
+}
 
 void OutputQueue::AddText(absl::string_view text) {
   if (!text.empty()) writer_->Add(std::string(text), kBytesMax + kTextReserveBytes);

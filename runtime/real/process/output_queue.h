@@ -32,8 +32,8 @@ class OutputQueue {
   OutputQueue(const OutputQueue&) = delete;
   OutputQueue& operator=(const OutputQueue&) = delete;
 
-  // Queues `line` with the time before it and a newline after it.
-  void AddLogLine(absl::string_view line);
+  // Queues `line` with the time before it and a newline after it. Returns that text.
+  std::string AddLogLine(absl::string_view line);
   // Queues `text` as it is. It may use a reserve beyond kBytesMax, so that the message of a failed
   // CHECK finds room behind a flood of log lines.
   void AddText(absl::string_view text);
