@@ -146,6 +146,10 @@ class ClientsWithoutRetries {
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() {
     SessionConnector first_node(&universe_);
     first_node.BeSteady();
+    // Each crash holds a schema change up until the node's lease ends (SC-LEASE). Between regions,
+    // the replay of a block takes longer than the gap between two such changes.
+    constexpr int kTripsOfReplays = 100;
+    first_node.WaitLonger(kTripsOfReplays * universe_.options().geography.round_trips().Longest());
     co_return co_await first_node.Connect();
   }
   runtime::Task<absl::Status> Think() {

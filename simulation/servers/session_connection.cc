@@ -150,8 +150,9 @@ namespace {
 
 class SessionConnection final : public workload::SqlConnection {
  public:
-  SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random, bool steady)
-      : line_(std::move(line)), random_(random), steady_(steady) {}
+  SessionConnection(std::shared_ptr<SessionLine> line, runtime::Random random, bool steady,
+                    Duration patience)
+      : line_(std::move(line)), random_(random), steady_(steady), patience_(patience) {}
   ~SessionConnection() override { HangUp(line_); }
 
   Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) override {
@@ -171,7 +172,7 @@ class SessionConnection final : public workload::SqlConnection {
       if (!(co_await runtime::WithTimeout(soon, Heard(line_))).ok()) CancelStatement(line_);
     }
     const Duration patience =
-        !steady_ && random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : kStatementPatience;
+        !steady_ && random_.Chance(kBreaks) ? random_.Exponential(2 * kDelay) : patience_;
     if (!(co_await runtime::WithTimeout(patience, Heard(line_))).ok()) {
       HangUp(line_);
       co_return Broken();
@@ -189,6 +190,7 @@ class SessionConnection final : public workload::SqlConnection {
   const std::shared_ptr<SessionLine> line_;
   runtime::Random random_;
   const bool steady_;
+  const Duration patience_;
 };
 
 }  // namespace
@@ -200,8 +202,8 @@ Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> SessionConnector:
   auto line = std::make_shared<SessionLine>();
   if (node == nullptr || !node->Connect(line))
     co_return absl::UnavailableError("nobody listens there");
-  co_return std::make_unique<SessionConnection>(std::move(line), universe_.random().Fork(),
-                                                steady_);
+  co_return std::make_unique<SessionConnection>(std::move(line), universe_.random().Fork(), steady_,
+                                                kStatementPatience + extra_patience_);
 }
 
 }  // namespace simulation

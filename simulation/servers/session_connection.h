@@ -59,11 +59,14 @@ class SessionConnector final : public workload::SqlConnector {
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
   // Later connections neither cancel statements at random nor break by themselves.
   void BeSteady() { steady_ = true; }
+  // Later connections wait this much longer for an answer, before they give it up.
+  void WaitLonger(runtime::Duration extra) { extra_patience_ = extra; }
 
  private:
   simulated::Universe& universe_;
   size_t next_;
   bool steady_ = false;
+  runtime::Duration extra_patience_{};
 };
 
 }  // namespace simulation
