@@ -229,10 +229,11 @@ std::vector<Piece> SchemaChanges() {
                "INSERT INTO entries (site) VALUES ({site})",
        .errors = {"55006"}},
       {.name = "drop_column",
-       .text = "ALTER TABLE notes DROP IF EXISTS spare; INSERT INTO entries (site) VALUES ({site})",
+       .text = "ALTER TABLE notes DROP IF EXISTS spare; DROP INDEX IF EXISTS by_account; "
+               "INSERT INTO entries (site) VALUES ({site})",
        .errors = {"55006"}},
       {.name = "index",
-       .text = "DROP INDEX by_account; CREATE INDEX by_account ON notes (account); "
+       .text = "DROP INDEX IF EXISTS by_account; CREATE INDEX by_account ON notes (account); "
                "INSERT INTO entries (site) VALUES ({site})",
        .errors = {"55006"}},
       {.name = "truncate",
