@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
+#include "cluster/finalize.h"
 #include "paxos/group.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
@@ -514,6 +515,44 @@ absl::Status UseFeatureAfterUpgrade(uint32_t nodes) {
   EXPECT_TRUE(universe.RunUntil([&] { return result.has_value(); }, kLimit));
   EXPECT_EQ(world.level().get() >= kNextLevel, result == absl::OkStatus());
   return result.value_or(absl::DeadlineExceededError("no answer"));
+}
+
+Task<void> FindOutNextLevel(runtime::World* world, std::optional<absl::StatusOr<bool>>* result) {
+  *result = co_await world->level().FindOut({kNextLevel, "a new feature"});
+}
+
+Task<void> FinalizeAt(runtime::World* world, Node* node) {
+  (co_await cluster::Finalize(world, &node->directory(), &node->gateway())).IgnoreError();
+}
+
+TEST(NodeTest, ANodeThatHasMissedTheEndOfAFinalizeFindsOutTheLevel) {
+  runtime::Release release = runtime::ThisRelease();
+  Universe universe(1);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    AddMachine(&universe, NodeId(node), kShards, &release);
+    ASSERT_TRUE(universe.RunUntil([&] { return Open(&universe, NodeId(node)); }, kLimit));
+  }
+  release = {"next", runtime::kNewestLevel, kNextLevel};
+  for (uint32_t node = 1; node <= 3; ++node) {
+    universe.node(NodeId(node)).Crash();
+    universe.node(NodeId(node)).Restart();
+  }
+  universe.RunFor(30s);
+  const runtime::Feature feature{kNextLevel, "a new feature"};
+  runtime::World& late = universe.node(NodeId(3));
+  EXPECT_FALSE(late.level().MayAllow(feature));
+  auto* const first = FindNode(&universe, NodeId(1));
+  first->Spawn(FinalizeAt(&universe.node(NodeId(1)), first->node()));
+  const auto first_allows = [&] { return universe.node(NodeId(1)).level().Allows(feature); };
+  ASSERT_TRUE(universe.RunUntil(first_allows, kLimit));
+  EXPECT_TRUE(late.level().MayAllow(feature));
+  // This is the state of a node that no news has reached since its promise.
+  universe.RunFor(1s);
+  late.level().Set(runtime::kNewestLevel);
+  std::optional<absl::StatusOr<bool>> found;
+  FindNode(&universe, NodeId(3))->Spawn(FindOutNextLevel(&late, &found));
+  ASSERT_TRUE(universe.RunUntil([&] { return found.has_value(); }, kLimit));
+  EXPECT_TRUE(found->value_or(false)) << found->status();
 }
 
 TEST(NodeTest, ALoneNodeFinalizesWhenAFeatureNeedsTheLevel) {

@@ -4,11 +4,17 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <cstddef>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
+#include "runtime/release.h"
 #include "runtime/strong_id.h"
+#include "runtime/task.h"
+#include "sql/frame/transaction/lock_marks.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {
@@ -56,6 +62,7 @@ class ReplayLocksTest : public ReplayTest {
     EXPECT_EQ(Replays() != replays, outcome == "COMMIT");
     return outcome;
   }
+  runtime::ClusterLevel& LevelOf(int node) { return cluster_.cluster().world(node).level(); }
   void CreatePair() {
     Bob("CREATE TABLE pair (id int PRIMARY KEY, n int); INSERT INTO pair VALUES (1), (2)");
   }
@@ -144,6 +151,9 @@ TEST_F(ReplayLocksTest, ALostLockIsRegainedUnlessAConflictingHolderHasCommitted)
       {"LOCK t IN ROW EXCLUSIVE MODE", "LOCK t IN SHARE MODE", true},
       {"LOCK t IN SHARE UPDATE EXCLUSIVE MODE", "LOCK t IN SHARE UPDATE EXCLUSIVE MODE", true},
       {"LOCK t IN ACCESS SHARE MODE", "LOCK t", true},
+      {"LOCK t", "LOCK t IN ACCESS SHARE MODE", true},
+      {"LOCK t IN EXCLUSIVE MODE", "LOCK t IN ACCESS SHARE MODE", false},
+      {"LOCK t IN ACCESS SHARE MODE", "LOCK t IN ACCESS SHARE MODE", false},
       {"LOCK t", "TRUNCATE t", true}};
   CreatePair();
   for (const Case& each : cases) {
@@ -170,6 +180,71 @@ TEST_F(ReplayLocksTest, ManyLocksLeaveOneMark) {
                      "SELECT FROM t WHERE id = ANY (ARRAY(SELECT generate_series(1, 1100))) "
                      "FOR UPDATE"),
               HasSubstr("which another has held"));
+}
+
+TEST_F(ReplayLocksTest, MoreLocksThanTheListHoldsAreKeptButNotRegained) {
+  const auto lock_keys = [](size_t count) {
+    return absl::StrCat("SELECT FROM t WHERE id = ANY (ARRAY(SELECT generate_series(1, ", count,
+                        "))) FOR UPDATE");
+  };
+  const std::string too_many = lock_keys(NotedLocks::kMax + 1);
+  CreatePair();
+  EXPECT_THAT(LoseTo(too_many, "SELECT 1"), HasSubstr("which another may have held"));
+  // The last key is beyond the list, and its holder still leaves a trace.
+  EXPECT_THAT(LoseTo(absl::StrCat("SELECT FROM t WHERE id = ", NotedLocks::kMax + 1, " FOR UPDATE"),
+                     too_many),
+              HasSubstr("which another has held"));
+  Begin();
+  Ada(too_many);
+  BlowFor(kLockRow);
+  EXPECT_EQ(Ada("DELETE FROM fuse"), "DELETE 0");
+  EXPECT_TRUE(BobStillWaits());
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_EQ(Await("bob"), "1");
+}
+
+TEST_F(ReplayLocksTest, ABlockThatRewritesItsTableRegainsOnlyTheLocksOnOldKeys) {
+  CreatePair();
+  const std::string rewrite =
+      "ALTER TABLE t ALTER n TYPE text; ALTER TABLE t ALTER n TYPE int USING n::int";
+  const std::string before = absl::StrCat(kLockRow, "; ", rewrite);
+  EXPECT_EQ(LoseTo(before, "SELECT 1"), "COMMIT");
+  EXPECT_THAT(LoseTo(before, kLockRow), HasSubstr("which another has held"));
+  for (const std::string& change : {rewrite, std::string("TRUNCATE t; INSERT INTO t VALUES (1)")}) {
+    SCOPED_TRACE(change);
+    EXPECT_THAT(LoseTo(absl::StrCat(change, "; ", kLockRow), kLockRow),
+                HasSubstr("which another may have held"));
+  }
+}
+
+TEST_F(ReplayLocksTest, BelowLevel3ALockIsKeptButNotRegained) {
+  CreatePair();
+  for (int node = 1; node <= kNode; ++node) LevelOf(node).Set(runtime::Level::k2);
+  EXPECT_THAT(LoseTo(kLockRow, kLockRow), HasSubstr("which another may have held"));
+  EXPECT_THAT(LoseTo("LOCK t", "SELECT 1"), HasSubstr("which another may have held"));
+  Begin();
+  Ada(kLockRow);
+  BlowFor(kLockRow);
+  EXPECT_EQ(Ada("DELETE FROM fuse"), "DELETE 0");
+  EXPECT_TRUE(BobStillWaits());
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_EQ(Await("bob"), "1");
+}
+
+runtime::Task<absl::StatusOr<runtime::Level>> FindLevel(runtime::Level level) { co_return level; }
+
+// Node 1 has promised level 3, and has not heard how the finalize has ended. Ada's node has.
+TEST_F(ReplayLocksTest, ANodeThatAwaitsAFinalizeLeavesAMarkOnceThatHasCommitted) {
+  const std::string begin = absl::StrCat("BEGIN; ", kLockRow);
+  LevelOf(1).Set(runtime::Level::k2);
+  LevelOf(1).SetPromised(runtime::Level::k3);
+  // A finalize that has failed allows no mark, so this holder stays unseen.
+  for (const runtime::Level level : {runtime::Level::k2, runtime::Level::k3}) {
+    LevelOf(1).SetFinder([level] { return FindLevel(level); });
+    Ada(begin);
+    ExpireLocks(begin + "; COMMIT");
+    EXPECT_THAT(Ada("COMMIT"), StartsWith(level == runtime::Level::k3 ? "40001" : "COMMIT"));
+  }
 }
 
 TEST_F(ReplayLocksTest, ATableWithLocalReadsShowsNoHolders) {

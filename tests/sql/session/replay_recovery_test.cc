@@ -131,6 +131,24 @@ TEST_F(RecoveryTest, RollbackToDoesNotHideAHolderThatHasLeftNoRow) {
   }
 }
 
+// The check of a foreign key keeps its parent in existence, and lets others update it.
+TEST_F(RecoveryTest, RollbackToDoesNotHideThatTheLockOfACheckWasLost) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"UPDATE parent SET n = 1", "COMMIT"},
+      {"DELETE FROM parent; INSERT INTO parent VALUES (1)", "40P01"}};
+  Bob("CREATE TABLE parent (id int PRIMARY KEY, n int); INSERT INTO parent VALUES (1);"
+      "CREATE TABLE child (parent int REFERENCES parent)");
+  for (const auto& [other, outcome] : cases) {
+    SCOPED_TRACE(other);
+    Bob("DELETE FROM child");
+    BeginBoth("READ COMMITTED");
+    Ada("INSERT INTO child VALUES (1); SAVEPOINT s; UPDATE t SET n = n + 1 WHERE id = 2 RETURNING "
+        "n");
+    EXPECT_THAT(Deadlock("UPDATE t SET n = n + 100 WHERE id = 2; " + other), StartsWith("40P01"));
+    EXPECT_THAT(Ada("ROLLBACK TO s; COMMIT"), StartsWith(outcome));
+  }
+}
+
 TEST_F(RecoveryTest, ASerializableBlockReliesOnWhatItHasRolledBack) {
   BeginBoth("SERIALIZABLE");
   Ada("SAVEPOINT s; UPDATE t SET n = n + 1 WHERE id = 2 RETURNING n");
@@ -200,6 +218,48 @@ TEST_F(RecoveryTest, AnotherPreparedTextEndsTheBlock) {
       "END $$");
   BlowFor("UPDATE t SET n = 11 WHERE id = 1");
   ExpectFailure("the result of");
+}
+
+// --- Names that a schema change has skipped ---
+
+TEST_F(RecoveryTest, ASkippedNameIsARead) {
+  struct Case {
+    std::string skip;
+    std::string other;
+    std::string rest;
+  };
+  const std::string index = "CREATE INDEX i ON t (n)";
+  const std::string write = "INSERT INTO fuse VALUES (1)";
+  const std::string trigger = "CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION idle()";
+  Bob("CREATE FUNCTION idle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'");
+  const Case cases[] = {
+      {"DROP INDEX IF EXISTS i", index, index},
+      {"DROP TABLE IF EXISTS public.\"U\"", "CREATE TABLE \"U\" ()", write},
+      {"CREATE TABLE IF NOT EXISTS \"U\" ()", "DROP TABLE \"U\"", "TABLE \"U\""},
+      {"DROP SCHEMA IF EXISTS s", "CREATE SCHEMA s", "CREATE SCHEMA s"},
+      {"DROP ROLE IF EXISTS r", "CREATE ROLE r", "CREATE ROLE r"},
+      {"DROP FUNCTION IF EXISTS f()", "CREATE FUNCTION f() RETURNS int RETURN 1", write},
+      {"DROP TRIGGER IF EXISTS g ON t", trigger, trigger}};
+  for (const Case& each : cases) {
+    SCOPED_TRACE(each.skip);
+    Ada("BEGIN; " + each.skip);
+    EXPECT_THAT(Bob(each.other), testing::AnyOf(StartsWith("CREATE"), StartsWith("DROP")));
+    EXPECT_THAT(Ada(each.rest + "; COMMIT"), AllOf(StartsWith("40001"), HasSubstr(each.skip)));
+    Ada("ROLLBACK");
+  }
+}
+
+TEST_F(RecoveryTest, ASkippedNameIsCheckedAtTheCommit) {
+  Ada("BEGIN; DROP TABLE IF EXISTS u; INSERT INTO fuse VALUES (1)");
+  Bob("CREATE TABLE u ()");
+  ExpectFailure("the result of \"DROP TABLE IF EXISTS u\"");
+}
+
+TEST_F(RecoveryTest, ASkippedNameConflictsWithNoOtherObject) {
+  Ada("SET isochron.replay = off; SET isochron.online_build_rows = 0");
+  Ada("BEGIN; DROP TABLE IF EXISTS u; CREATE TABLE IF NOT EXISTS t (); CREATE INDEX ON t (n)");
+  Bob("CREATE SCHEMA s; CREATE TABLE s.u (); CREATE TEMP TABLE u (); CREATE TABLE v ()");
+  EXPECT_EQ(Ada("CREATE TABLE u (); COMMIT"), "COMMIT");
 }
 
 // --- Hints ---
