@@ -8,7 +8,7 @@
 //              (Ticket::HeldUntil()), so its writes come before those of the next holder.
 // Waiting:     first come, first served. Waiters poll the row; a local release wakes them at once.
 // Releasing:   a node that is far from the others stores a release in the background (AL-LATE).
-//              Whoever would report such a lock as held asks the holder's node first.
+//              A node that would report such a lock as held asks the holder's node first.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_COORDINATION_ADVISORY_LOCKS_H_
 #define SQL_COORDINATION_ADVISORY_LOCKS_H_
@@ -136,8 +136,8 @@ class AdvisoryLocks {
   std::shared_ptr<Lease> lease_;  // Null unless the node has requests, or has had some lately.
   std::deque<Written> written_;   // The last few, the newest first.
   uint64_t requests_made_ = 0;
-  std::vector<Ticket> given_up_;          // Their late releases have not begun.
-  std::multiset<AdvisoryKey> releasing_;  // Theirs are under way.
+  std::vector<Ticket> given_up_;          // The late releases that have not begun.
+  std::multiset<AdvisoryKey> releasing_;  // The locks of those that are under way.
   runtime::Event released_;
   runtime::TaskScope scope_;
   runtime::Network::Registration questions_;

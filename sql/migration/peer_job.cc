@@ -89,7 +89,7 @@ class PeerJob final : public RowJob {
   txn::Gateway* const gateway_;
   const PeerIndexes own_;
   const PeerIndexes peers_;
-  std::deque<Side> sides_;  // That of `own_`, and then those of `peers_`.
+  std::deque<Side> sides_;  // The first is for `own_`, and the others for `peers_`.
   bool online_ = false;
 };
 

@@ -78,7 +78,7 @@ class OnConflict {
   // The keys of the rows that this command has written. Used only for DO UPDATE.
   absl::flat_hash_set<txn::Key> written_;
   MemoryHold memory_;
-  size_t batch_size_ = 0;  // That of the rows which Write() has now.
+  size_t batch_size_ = 0;  // The number of rows in the present call of Write().
   const bool marks_updates_;
   const bool goes_row_by_row_ = MustGoRowByRow();
 };

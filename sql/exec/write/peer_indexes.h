@@ -3,7 +3,7 @@
 //
 // A "key" below has the values of Index::columns. It has no null, unless nulls are not distinct.
 //
-// Owner:       whoever checks the keys. The catalog must outlive it.
+// Owner:       a writer, a build or a check. The catalog must outlive it.
 // Concurrency: it is immutable.
 #ifndef SQL_EXEC_WRITE_PEER_INDEXES_H_
 #define SQL_EXEC_WRITE_PEER_INDEXES_H_
